@@ -71,6 +71,7 @@
     <logback.version>1.6.6</logback.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <lucene.version>10.6.0</lucene.version>
+    <opentelemetry.version>1.68.0</opentelemetry.version>
     <sketches.version>0.8.3</sketches.version>
     <jose.version>10.10</jose.version>
     <bouncycastle.version>1.84</bouncycastle.version>
@@ -159,6 +160,9 @@
       <dependency><groupId>com.ibm.icu</groupId><artifactId>icu4j</artifactId><version>77.1</version></dependency>
       <dependency><groupId>org.apache.lucene</groupId><artifactId>lucene-queryparser</artifactId><version>${lucene.version}</version></dependency>
       <dependency><groupId>org.apache.lucene</groupId><artifactId>lucene-highlighter</artifactId><version>${lucene.version}</version></dependency>
+      <dependency><groupId>io.opentelemetry</groupId><artifactId>opentelemetry-sdk-trace</artifactId><version>${opentelemetry.version}</version></dependency>
+      <dependency><groupId>io.opentelemetry</groupId><artifactId>opentelemetry-exporter-otlp-common</artifactId><version>${opentelemetry.version}</version></dependency>
+      <dependency><groupId>io.opentelemetry.proto</groupId><artifactId>opentelemetry-proto</artifactId><version>1.11.0-alpha</version></dependency>
       <dependency><groupId>com.datadoghq</groupId><artifactId>sketches-java</artifactId><version>${sketches.version}</version></dependency>
       <dependency><groupId>com.nimbusds</groupId><artifactId>nimbus-jose-jwt</artifactId><version>${jose.version}</version></dependency>
       <dependency><groupId>org.bouncycastle</groupId><artifactId>bcprov-jdk18on</artifactId><version>${bouncycastle.version}</version></dependency>

@@ -10,6 +10,7 @@ import "./access/AccessPage";
 import "./backups/BackupsPage";
 import "./audit/AuditPage";
 import "./leases/LeasesPage";
+import "./usage/UsagePage";
 import "./watchers/WatchersPage";
 import "./cluster/ClusterPage";
 import "./replication/ReplicationPage";

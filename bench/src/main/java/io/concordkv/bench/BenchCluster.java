@@ -177,7 +177,7 @@ public final class BenchCluster implements AutoCloseable {
   }
 
   /// The value of `--endpoints` for commands.
-  String endpoints() {
+  public String endpoints() {
     return asked.stream().map(this::url).collect(Collectors.joining(","));
   }
 

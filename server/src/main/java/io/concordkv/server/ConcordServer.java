@@ -107,7 +107,12 @@ public final class ConcordServer implements AutoCloseable {
     var features = assembled.features();
     var process =
         ProcessLimits.of(
-            node.memory(), config.auth(), config.slowCalls(), assembled.hotspots(), clients);
+            node.memory(),
+            config.auth(),
+            config.slowCalls(),
+            assembled.hotspots(),
+            assembled.tracer(),
+            clients);
     var services =
         new EtcdServices(server, features, assembled.validators(), config.auth(), process);
     services.closeNewKeyspaces(config.keyspaces().closeNew());

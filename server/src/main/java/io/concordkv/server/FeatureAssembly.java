@@ -11,6 +11,7 @@ import io.concordkv.server.inspection.load.Hotspots;
 import io.concordkv.server.inspection.load.LoadRecorder;
 import io.concordkv.server.keyspace.RequestProxy;
 import io.concordkv.server.metrics.CallCounts;
+import io.concordkv.server.otlp.OtlpTracing;
 import io.concordkv.server.plugin.KnownValidators;
 import io.concordkv.server.plugin.ValidatorNotices;
 import io.concordkv.server.plugin.ValidatorService;
@@ -18,15 +19,21 @@ import io.concordkv.server.series.SeriesService;
 import io.concordkv.server.site.LocalSite;
 import io.concordkv.server.site.PrimaryGate;
 import io.concordkv.server.site.StandbyService;
+import io.concordkv.server.trace.CallTracer;
 import java.util.List;
 
-/// The list of all features of a server, and their three parts that the core of the server calls.
+/// The list of all features of a server, and their four parts that the core of the server calls.
 ///
 /// @param validators check the writes
 /// @param hotspots observe the calls
 /// @param site adds a remark to the health
+/// @param tracer starts the spans of calls
 record FeatureAssembly(
-    List<ServerFeature> features, KnownValidators validators, Hotspots hotspots, LocalSite site) {
+    List<ServerFeature> features,
+    KnownValidators validators,
+    Hotspots hotspots,
+    LocalSite site,
+    CallTracer tracer) {
   static FeatureAssembly of(
       ServerContext server,
       ServerConfig config,
@@ -42,6 +49,7 @@ record FeatureAssembly(
     var queries =
         new RequestProxy(
             others.channels(), node.memory(), others.clients()::describe, (service, _) -> service);
+    var tracing = config.tracing() == null ? null : new OtlpTracing(config.tracing());
     return new FeatureAssembly(
         List.of(
             new ValidatorService(validators, node.keyspaces(), notices),
@@ -54,6 +62,7 @@ record FeatureAssembly(
                 others.members(),
                 queries),
             load,
+            tracing == null ? new ServerFeature() {} : tracing,
             InspectionAssembly.of(server, config, others, load, hotspots),
             new BackupService(node),
             new JournalService(node),
@@ -62,6 +71,7 @@ record FeatureAssembly(
             new PrimaryGate(node, server.clients().connections())),
         validators,
         hotspots,
-        site);
+        site,
+        tracing == null ? CallTracer.OFF : tracing);
   }
 }

@@ -5,6 +5,7 @@ import io.concordkv.plugin.host.PluginDirectory;
 import io.concordkv.server.auth.AuthOptions;
 import io.concordkv.server.keyspace.KeyspaceRules;
 import io.concordkv.server.secure.ServerTls;
+import io.concordkv.server.trace.TracingRules;
 import io.concordkv.server.wire.RequestLimits;
 import io.concordkv.server.wire.SettingValue;
 import io.concordkv.server.wire.SlowCallRules;
@@ -29,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// @param slowCalls the calls that the log reports as slow
 /// @param settings all settings that the server was started with, for display
 /// @param plugins the plugins that validators may name
+/// @param tracing the export of traces; null: none
 public record ServerConfig(
     List<ListenAddress> listen,
     List<ListenAddress> http,
@@ -42,7 +44,8 @@ public record ServerConfig(
     KeyspaceRules keyspaces,
     SlowCallRules slowCalls,
     List<SettingValue> settings,
-    PluginDirectory plugins) {
+    PluginDirectory plugins,
+    @Nullable TracingRules tracing) {
   public ServerConfig {
     listen = List.copyOf(listen);
     http = List.copyOf(http);
@@ -52,6 +55,42 @@ public record ServerConfig(
             || Stream.concat(listen.stream(), http.stream()).allMatch(each -> !each.secure()),
         "a secure address needs a certificate");
     Check.that(electionTimeout.isPositive(), "the election timeout must be positive");
+  }
+
+  /// Without traces.
+  ///
+  /// @deprecated use the builder
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
+  public ServerConfig(
+      List<ListenAddress> listen,
+      List<ListenAddress> http,
+      RequestLimits limits,
+      ConnectionRules connections,
+      Duration electionTimeout,
+      Duration drain,
+      @Nullable ServerTls tls,
+      AuthOptions auth,
+      HttpRules httpRules,
+      KeyspaceRules keyspaces,
+      SlowCallRules slowCalls,
+      List<SettingValue> settings,
+      PluginDirectory plugins) {
+    this(
+        listen,
+        http,
+        limits,
+        connections,
+        electionTimeout,
+        drain,
+        tls,
+        auth,
+        httpRules,
+        keyspaces,
+        slowCalls,
+        settings,
+        plugins,
+        null);
   }
 
   /// With the shipped plugins only.
@@ -109,6 +148,7 @@ public record ServerConfig(
     copy.slowCalls = slowCalls;
     copy.settings = settings;
     copy.plugins = plugins;
+    copy.tracing = tracing;
     return copy;
   }
 
@@ -127,6 +167,7 @@ public record ServerConfig(
     private SlowCallRules slowCalls = SlowCallRules.DEFAULT;
     private List<SettingValue> settings = List.of();
     private PluginDirectory plugins = PluginDirectory.of("");
+    private @Nullable TracingRules tracing;
 
     private Builder() {}
 
@@ -195,6 +236,11 @@ public record ServerConfig(
       return this;
     }
 
+    public Builder tracing(@Nullable TracingRules tracing) {
+      this.tracing = tracing;
+      return this;
+    }
+
     public ServerConfig build() {
       return new ServerConfig(
           listen,
@@ -209,7 +255,8 @@ public record ServerConfig(
           keyspaces,
           slowCalls,
           settings,
-          plugins);
+          plugins,
+          tracing);
     }
   }
 }

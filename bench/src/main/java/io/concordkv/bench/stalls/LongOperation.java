@@ -30,6 +30,7 @@ import java.util.stream.Stream;
 /// a tenth of it the number of leases and watches.
 enum LongOperation {
   RANGE("range", store -> store.fill("k", store.count), LongOperation::rangeAll),
+  USAGE("du", UsageComparison::prepare, UsageComparison::run),
   TRANSACTION("txn", _ -> {}, LongOperation::transaction),
   HASH("hash", store -> store.fill("k", store.count), store -> hash(store)),
   SNAPSHOT(

@@ -36,6 +36,9 @@ final class MeasuredStore implements AutoCloseable {
   /// The number of keys, leases or watches of a large operation.
   final int count;
 
+  /// The sums of a full scan, as `concord du` prints them in JSON.
+  String scannedUsage = "";
+
   private final ClientChannels channels;
   private long revisionBeforeFill;
 

@@ -23,15 +23,15 @@ final class StallsReport {
 
   static String header() {
     return """
-    | operation | system | seconds | p50 ms | p99 ms | max ms | max before | max after | errors |
-    |---|---|---:|---:|---:|---:|---:|---:|---:|
+    | operation | system | seconds | p50 ms | p99 ms | max ms | max before | max after | errors | p50 before | p99 before |
+    |---|---|---:|---:|---:|---:|---:|---:|---:|---:|---:|
     """;
   }
 
   static String format(Row row) {
     return String.format(
         Locale.ROOT,
-        "| %s | %s | %.1f | %.1f | %.1f | %.0f | %.0f | %.0f | %d |%n",
+        "| %s | %s | %.1f | %.1f | %.1f | %.0f | %.0f | %.0f | %d | %.1f | %.1f |%n",
         row.operation,
         row.system,
         row.seconds,
@@ -40,7 +40,9 @@ final class StallsReport {
         row.during.maxMillis(),
         row.before.maxMillis(),
         row.after.maxMillis(),
-        row.before.errors() + row.during.errors() + row.after.errors());
+        row.before.errors() + row.during.errors() + row.after.errors(),
+        row.before.p50Millis(),
+        row.before.p99Millis());
   }
 
   /// The rows of an operation stand together, in the order of the first system.

@@ -66,6 +66,13 @@ public enum ServerSetting {
   ENABLE_PPROF("false", "explain at /debug/pprof how to profile the server"),
   WARNING_UNARY_REQUEST_DURATION("300ms", "log requests that take longer"),
   WARNING_APPLY_DURATION("100ms", "log requests whose execution alone takes longer"),
+  ENABLE_DISTRIBUTED_TRACING("false", "send traces of calls to an OpenTelemetry collector"),
+  DISTRIBUTED_TRACING_ADDRESS(
+      "localhost:4317", "host and port of the collector, for OTLP over gRPC"),
+  DISTRIBUTED_TRACING_SERVICE_NAME("etcd", "name of the cluster in traces"),
+  DISTRIBUTED_TRACING_INSTANCE_ID("", "name of this member in traces (default: --name)"),
+  DISTRIBUTED_TRACING_SAMPLING_RATE(
+      "0", "traced calls per million of those without a traceparent header"),
   MAX_CONCURRENT_STREAMS("0", "maximum concurrent calls per client connection; 0: no limit"),
   GRPC_KEEPALIVE_MIN_TIME("5s", "minimum interval between pings of a client"),
   GRPC_KEEPALIVE_INTERVAL("2h", "silence of a client before the server pings it; 0: never"),

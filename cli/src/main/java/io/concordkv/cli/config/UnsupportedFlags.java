@@ -41,10 +41,7 @@ final class UnsupportedFlags {
           entry("discovery", new Refused(NOTHING, MEMBERS)),
           entry("proxy", new Refused(List.of("off"), NO_V2)),
           entry("enable-v2", new Refused(NOTHING, NO_V2)),
-          entry("enable-v2v3", new Refused(NOTHING, NO_V2)),
-          entry(
-              "enable-distributed-tracing",
-              new Refused(NOTHING, "no traces are sent: watch /metrics")));
+          entry("enable-v2v3", new Refused(NOTHING, NO_V2)));
 
   /// Tuning flags without effect. The value explains the consequence if the name may suggest more.
   private static final Map<String, String> IGNORED =
@@ -58,10 +55,6 @@ final class UnsupportedFlags {
           entry("discovery-keepalive-time", ""),
           entry("discovery-keepalive-timeout", ""),
           entry("discovery-proxy", ""),
-          entry("distributed-tracing-address", ""),
-          entry("distributed-tracing-instance-id", ""),
-          entry("distributed-tracing-sampling-rate", ""),
-          entry("distributed-tracing-service-name", ""),
           entry("downgrade-check-time", ""),
           entry("initial-election-tick-advance", ""),
           entry("max-snapshots", ""),
@@ -98,7 +91,6 @@ final class UnsupportedFlags {
           "socket-reuse-address",
           "unsafe-no-fsync",
           "enable-v2",
-          "enable-distributed-tracing",
           "memory-mlock",
           "txn-mode-write-with-shared-buffer",
           "stop-grpc-service-on-defrag");

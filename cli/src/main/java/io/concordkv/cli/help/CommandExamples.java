@@ -46,6 +46,9 @@ public final class CommandExamples {
       concord doctor --production --waive=standby,zones
       concord top
       concord top --count=1
+      concord du
+      concord du /app/ --depth=2 -w json
+      concord du --kubernetes
       concord endpoint health --cluster
       concord endpoint status --cluster -w table
       concord endpoint hashkv --cluster --rev=1200

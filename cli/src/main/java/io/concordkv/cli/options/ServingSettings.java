@@ -26,6 +26,7 @@ final class ServingSettings {
         .auth(AuthSettings.of(settings, plugins))
         .httpRules(HttpSettings.of(settings))
         .slowCalls(LogOptions.of(settings).slowCalls())
+        .tracing(TracingSettings.of(settings))
         .settings(settings.describe())
         .build();
   }

@@ -41,6 +41,7 @@ import io.concordkv.cli.top.TopCommand;
 import io.concordkv.cli.transaction.TransactionCommand;
 import io.concordkv.cli.transfer.ExportCommand;
 import io.concordkv.cli.transfer.ImportCommand;
+import io.concordkv.cli.usage.DuCommand;
 import java.util.HashSet;
 import java.util.List;
 import picocli.CommandLine;
@@ -66,6 +67,7 @@ public final class SharedCommands {
             new DefragCommand(),
             new AlarmCommand(),
             new DoctorCommand(),
+            new DuCommand(),
             new UpgradeCommand(),
             new DowngradeCommand(),
             new SnapshotCommand(),

@@ -31,7 +31,6 @@ final class UnsupportedFlagsTest {
     "--discovery=https://discovery.etcd.io/x, --initial-cluster",
     "--enable-v2, v3 API",
     "--experimental-enable-v2v3=/v2, v3 API",
-    "--enable-distributed-tracing, /metrics",
     "--feature-gates=Nonsense=true, there is no feature gate",
   })
   void a_missing_feature_is_refused_with_an_alternative(String flag, String advice) {

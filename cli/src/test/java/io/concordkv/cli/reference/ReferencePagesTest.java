@@ -42,6 +42,7 @@ final class ReferencePagesTest {
           new Topic("TLS between members", "peer-"),
           new Topic("Users", "auth|require-auth|end-revoked|bcrypt"),
           new Topic("Encryption and audit log", "encryption|audit"),
+          new Topic("Tracing", "(enable-)?distributed-tracing"),
           new Topic("Backups", "backup|journal"),
           new Topic(
               "Keyspaces and placement",

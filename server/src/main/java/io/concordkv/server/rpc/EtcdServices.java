@@ -65,6 +65,7 @@ import io.concordkv.server.sharded.ShardedRules;
 import io.concordkv.server.site.StandbyService;
 import io.concordkv.server.spec.EtcdMethods;
 import io.concordkv.server.store.StoreGateway;
+import io.concordkv.server.trace.CallTracer;
 import io.concordkv.server.wire.RequestLimits;
 import io.concordkv.server.wire.SlowCallRules;
 import io.grpc.HandlerRegistry;
@@ -158,7 +159,7 @@ public final class EtcdServices implements KeyspaceStreams {
             new BackupService(node)),
         declared.validators(),
         auth,
-        ProcessLimits.of(node.memory(), auth, slowCalls, observer, clients));
+        ProcessLimits.of(node.memory(), auth, slowCalls, observer, CallTracer.OFF, clients));
   }
 
   /// The services of the default keyspace.

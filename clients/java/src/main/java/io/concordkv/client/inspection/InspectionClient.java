@@ -35,6 +35,8 @@ import io.concordkv.proto.v1.MetricsRequest;
 import io.concordkv.proto.v1.MetricsResponse;
 import io.concordkv.proto.v1.ReadAuditRequest;
 import io.concordkv.proto.v1.ReadAuditResponse;
+import io.concordkv.proto.v1.ScanUsageRequest;
+import io.concordkv.proto.v1.ScanUsageResponse;
 import io.concordkv.proto.v1.SlowRequestsRequest;
 import io.concordkv.proto.v1.SlowRequestsResponse;
 import io.concordkv.proto.v1.TransferLeaderRequest;
@@ -72,6 +74,12 @@ public final class InspectionClient {
   /// A page of the versions of a key, under the rules of [#listKeys].
   public KeyHistoryResponse keyHistory(KeyHistoryRequest request) {
     return read(InspectionGrpc.getKeyHistoryMethod(), request);
+  }
+
+  /// A page of the sizes of the folders below a prefix. It needs the permission to read all their
+  /// keys, and a quorum.
+  public ScanUsageResponse scanUsage(ScanUsageRequest request) {
+    return read(InspectionGrpc.getScanUsageMethod(), request);
   }
 
   /// The transactions that hold locks in any shard. It needs the root of the default keyspace.

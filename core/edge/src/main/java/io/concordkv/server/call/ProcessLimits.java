@@ -5,6 +5,7 @@ import io.concordkv.server.auth.AuthOptions;
 import io.concordkv.server.auth.PasswordHasher;
 import io.concordkv.server.clients.OpenClients;
 import io.concordkv.server.clients.OpenWatches;
+import io.concordkv.server.trace.CallTracer;
 import io.concordkv.server.wire.SlowCallRules;
 
 /// The limits of this process, which the services of all keyspaces share.
@@ -24,12 +25,13 @@ public record ProcessLimits(
       AuthOptions auth,
       SlowCallRules slowCalls,
       CallObserver observer,
+      CallTracer tracer,
       OpenClients clients) {
     return new ProcessLimits(
         budget,
         new UnsentAnswers(budget, System::nanoTime, clients.connections()::close),
         new PasswordHasher(auth.bcryptCost()),
-        new SlowCalls(slowCalls, observer),
+        new SlowCalls(slowCalls, observer, tracer),
         clients.watches());
   }
 }

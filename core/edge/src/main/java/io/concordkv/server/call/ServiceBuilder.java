@@ -56,7 +56,7 @@ public final class ServiceBuilder {
       MethodSpec<Q, A> spec, ServerCallHandler<ReceivedMessage<Q>, A> handler) {
     var guarded =
         new StreamMemory<>(memory.of(spec), permissionRule.guard(spec.permission(), handler));
-    return add(spec, memberTypeRule.guard(spec.members(), guarded));
+    return add(spec, slowCalls.traced(memberTypeRule.guard(spec.members(), guarded)));
   }
 
   private <Q extends Message, A> ServiceBuilder add(

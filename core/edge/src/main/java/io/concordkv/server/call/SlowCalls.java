@@ -10,9 +10,14 @@ import io.concordkv.server.audit.RequestKeys;
 import io.concordkv.server.secure.PassedClient;
 import io.concordkv.server.spec.MethodSpec;
 import io.concordkv.server.spec.MethodTrait;
+import io.concordkv.server.trace.CallSpan;
+import io.concordkv.server.trace.CallTracer;
+import io.concordkv.server.trace.TracedStream;
 import io.concordkv.server.wire.SlowCallRules;
 import io.grpc.Grpc;
+import io.grpc.Metadata;
 import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import java.net.SocketAddress;
 import java.time.Duration;
@@ -25,7 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Logs unary calls that take long, with their keys and the steps in which they waited. Logs at
-/// most ten lines in ten seconds. A [CallObserver] learns of all of them. Any thread may call it.
+/// most ten lines in ten seconds. A [CallObserver] learns of all of them. It also starts the spans
+/// of traced calls. Any thread may call it.
 public final class SlowCalls {
   private static final Logger LOG = LoggerFactory.getLogger(SlowCalls.class);
   private static final int LINES = 10;
@@ -37,15 +43,17 @@ public final class SlowCalls {
   private final AtomicLong periodStart;
   private final AtomicLong lines;
   private final CallObserver observer;
+  private final CallTracer tracer;
   private final String name;
   private final boolean replica;
 
-  SlowCalls(SlowCallRules rules, CallObserver observer) {
+  SlowCalls(SlowCallRules rules, CallObserver observer, CallTracer tracer) {
     callNanos = rules.call().toNanos();
     applyNanos = rules.apply().toNanos();
     periodStart = new AtomicLong(System.nanoTime());
     lines = new AtomicLong();
     this.observer = observer;
+    this.tracer = tracer;
     name = "";
     replica = false;
   }
@@ -56,6 +64,7 @@ public final class SlowCalls {
     periodStart = all.periodStart;
     lines = all.lines;
     observer = all.observer;
+    tracer = all.tracer;
     this.name = name;
     this.replica = replica;
   }
@@ -65,6 +74,11 @@ public final class SlowCalls {
   /// @param replica false for a sharded keyspace, whose shards get its calls again
   public SlowCalls of(String name, boolean replica) {
     return new SlowCalls(this, name, replica);
+  }
+
+  /// Returns the handler of a stream with its spans.
+  <Q, A> ServerCallHandler<Q, A> traced(ServerCallHandler<Q, A> handler) {
+    return new TracedStream<>(tracer, name, handler);
   }
 
   /// Returns the measurement of a call that starts now.
@@ -83,6 +97,7 @@ public final class SlowCalls {
     private final @Nullable Message request;
     private final @Nullable Message observed;
     private @Nullable EnumMap<RequestDelay, Long> delays;
+    private @Nullable CallSpan span;
 
     private Measured(
         MethodSpec<?, ?> method, @Nullable Message request, @Nullable Message observed) {
@@ -91,8 +106,26 @@ public final class SlowCalls {
       this.request = request;
     }
 
-    /// Ignores delays of less than 1 ms, which no line shows.
+    /// Starts the span if the call is sampled. Returns the headers for its handler.
+    Metadata trace(ServerCall<?, ?> call, Metadata headers, CallEnd end) {
+      var started = tracer.start(name, call, headers);
+      if (started == null) {
+        return headers;
+      }
+      span = started;
+      end.whenClosed(() -> started.end(Status.Code.CANCELLED));
+      return started.headers();
+    }
+
+    boolean isTraced() {
+      return span != null;
+    }
+
+    /// Only a span gets delays of less than 1 ms, which no line shows.
     void delayed(RequestDelay step, long nanos) {
+      if (span != null) {
+        span.delayed(step, nanos);
+      }
       if (nanos < SHOWN_NANOS) {
         return;
       }
@@ -109,6 +142,9 @@ public final class SlowCalls {
 
     void end(ServerCall<?, ?> call, Status status) {
       long took = System.nanoTime() - startNanos;
+      if (span != null) {
+        span.end(call.isCancelled() ? Status.Code.CANCELLED : status.getCode());
+      }
       var known = delays;
       boolean slow =
           took >= callNanos

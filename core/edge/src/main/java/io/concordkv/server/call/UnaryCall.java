@@ -55,7 +55,7 @@ public final class UnaryCall<A> extends Caller {
     this.memory = memory;
     this.measured = measured;
     this.call = call;
-    this.headers = headers;
+    this.headers = measured.trace(call, headers, end);
     this.requestBytes = requestBytes;
     this.end = end;
     AuditedCalls.name(call, this);
@@ -100,6 +100,11 @@ public final class UnaryCall<A> extends Caller {
   @Override
   public void delayed(RequestDelay step, long nanos) {
     measured.delayed(step, nanos);
+  }
+
+  @Override
+  public boolean isTraced() {
+    return measured.isTraced();
   }
 
   /// Applies the [StalenessHeader] to the reads that the handler starts afterwards.

@@ -5,14 +5,17 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// The gRPC metadata of an HTTP request: `Authorization`, which carries the token of a user, and
-/// headers with the prefix `Grpc-Metadata-`.
+/// The gRPC metadata of an HTTP request: `Authorization`, which carries the token of a user, the
+/// trace context, and headers with the prefix `Grpc-Metadata-`.
 final class CallMetadata {
   private static final String PREFIX = "grpc-metadata-";
+  private static final List<String> UNPREFIXED =
+      List.of("authorization", "traceparent", "tracestate");
   private static final Pattern KEY = Pattern.compile("[0-9a-z_.-]+");
   private static final Pattern VALUE = Pattern.compile("[ -~]*");
   private static final Pattern TIMEOUT = Pattern.compile("([0-9]{1,8})([HMSmun])");
@@ -23,7 +26,7 @@ final class CallMetadata {
     var metadata = new Metadata();
     for (var header : request.headers()) {
       var name = header.getKey().toLowerCase(Locale.ROOT);
-      if (name.equals("authorization")) {
+      if (UNPREFIXED.contains(name)) {
         add(metadata, name, header.getValue());
       } else if (name.startsWith(PREFIX)) {
         add(metadata, name.substring(PREFIX.length()), header.getValue());

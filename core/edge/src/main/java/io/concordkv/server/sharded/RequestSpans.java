@@ -10,7 +10,9 @@ import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.proto.etcdserverpb.WatchRequest;
 import io.concordkv.proto.v1.KeyHistoryRequest;
 import io.concordkv.proto.v1.ListKeysRequest;
+import io.concordkv.proto.v1.ScanUsageRequest;
 import io.concordkv.server.wire.BrowseMessages;
+import io.concordkv.server.wire.ByteStrings;
 import io.concordkv.server.wire.KvRequests;
 import io.concordkv.server.wire.WatchMessages;
 import java.util.ArrayList;
@@ -36,6 +38,7 @@ public final class RequestSpans {
       case DeleteRangeRequest delete -> add(delete.getKey(), delete.getRangeEnd());
       case ListKeysRequest listing -> spans.add(BrowseMessages.span(listing));
       case KeyHistoryRequest history -> add(history.getKey(), ByteString.EMPTY);
+      case ScanUsageRequest usage -> spans.add(Span.prefix(ByteStrings.of(usage.getPrefix())));
       case TxnRequest txn -> {
         txn.getCompareList().forEach(each -> add(each.getKey(), each.getRangeEnd()));
         txn.getSuccessList().forEach(this::addOperation);

@@ -13,10 +13,14 @@ import io.concordkv.proto.etcdserverpb.RangeResponse;
 import io.concordkv.proto.etcdserverpb.RangeStreamResponse;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.proto.etcdserverpb.TxnResponse;
+import io.concordkv.proto.v1.InspectionGrpc;
 import io.concordkv.proto.v1.KeyHistoryRequest;
 import io.concordkv.proto.v1.KeyHistoryResponse;
 import io.concordkv.proto.v1.ListKeysRequest;
 import io.concordkv.proto.v1.ListKeysResponse;
+import io.concordkv.proto.v1.ScanUsageRequest;
+import io.concordkv.proto.v1.ScanUsageResponse;
+import io.concordkv.proto.v1.UsageCursor;
 import io.concordkv.server.call.OpenStreams;
 import io.concordkv.server.call.PacedCall;
 import io.concordkv.server.call.ReceivedMessage;
@@ -32,6 +36,7 @@ import io.concordkv.server.wire.KvRequests;
 import io.concordkv.server.wire.RequestChecks;
 import io.concordkv.server.wire.RequestLimits;
 import io.concordkv.server.wire.StreamedRanges;
+import io.concordkv.server.wire.UsageMessages;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
@@ -119,6 +124,40 @@ public final class ShardedKvService {
   public void keyHistory(KeyHistoryRequest request, UnaryCall<KeyHistoryResponse> call) {
     new RoutedCall<>(calls, call, request)
         .to(() -> rules.shards(BrowseMessages.query(request).span()).getFirst());
+  }
+
+  /// Serves `Inspection/ScanUsage`. Each page is one of a single shard. The first response adds a
+  /// cursor for each other shard.
+  public void scanUsage(ScanUsageRequest request, UnaryCall<ScanUsageResponse> call) {
+    var span = UsageMessages.query(request).span();
+    if (request.hasCursor()) {
+      long shard = request.getCursor().getShard();
+      new RoutedCall<>(calls, call, request)
+          .to(() -> {
+            if (!rules.shards(span).contains(shard)) {
+              throw ShardedRules.refusal("a shard was split during the scan. Start it again");
+            }
+            return shard;
+          });
+      return;
+    }
+    var requests = calls.of(call);
+    call.attemptAside(() -> {
+      try {
+        call.answer(requests.acrossSplits(() -> firstUsage(requests, rules.shards(span), request)));
+      } catch (StatusException e) {
+        call.fail(e.getStatus());
+      }
+    });
+  }
+
+  private static ScanUsageResponse firstUsage(
+      ShardRequests requests, List<Long> shards, ScanUsageRequest request) throws StatusException {
+    var cursors =
+        shards.stream().map(shard -> UsageCursor.newBuilder().setShard(shard).build()).toList();
+    var first = request.toBuilder().setCursor(cursors.getFirst()).build();
+    var page = requests.all(shards.subList(0, 1), InspectionGrpc.getScanUsageMethod(), first);
+    return page.getFirst().toBuilder().addAllNext(cursors.subList(1, cursors.size())).build();
   }
 
   private void put(PutRequest request, UnaryCall<PutResponse> call) {

@@ -1,5 +1,6 @@
 package io.concordkv.server.wire;
 
+import com.google.protobuf.ByteString;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
@@ -27,20 +28,28 @@ public final class BrowseMessages {
 
   /// Throws [ConcordException] for an invalid request.
   public static ListingQuery query(ListKeysRequest request) {
-    if (request.getSeparator().size() > MAX_SEPARATOR_BYTES) {
-      throw new ConcordException(
-          ErrorCode.BAD_SETTING,
-          "concordkv: a separator has at most %d bytes".formatted(MAX_SEPARATOR_BYTES));
-    }
     return new ListingQuery(
         span(request),
         request.getRevision(),
         request.getPrefix().size(),
-        ByteStrings.of(request.getSeparator()),
+        separator(request.getSeparator()),
         ByteStrings.of(request.getStart()),
         request.getOffset() < 0 ? Long.MAX_VALUE : request.getOffset(),
         limit(request.getLimit()),
         request.getFoldersOnly());
+  }
+
+  /// The reason reaches the client only after the message of its code.
+  static ConcordException invalid(String reason) {
+    var code = ErrorCode.BAD_SETTING;
+    return new ConcordException(code, code.message() + ": " + reason);
+  }
+
+  static Bytes separator(ByteString separator) {
+    if (separator.size() > MAX_SEPARATOR_BYTES) {
+      throw invalid("a separator has at most %d bytes".formatted(MAX_SEPARATOR_BYTES));
+    }
+    return ByteStrings.of(separator);
   }
 
   /// The keys that have the prefix and are within the bounds.

@@ -17,6 +17,7 @@ import io.concordkv.proto.etcdserverpb.PutResponse;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.spec.EtcdMethods;
+import io.concordkv.server.trace.CallTracer;
 import io.concordkv.server.wire.SlowCallRules;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -215,7 +216,7 @@ final class UnaryMethodIT {
                 new MemberTypeRule(observer -> observer.accept(MemberType.VOTER)),
                 new PermissionRule(_ -> {}, (_, _, next) -> next.run()),
                 memory(),
-                new SlowCalls(SlowCallRules.DEFAULT, CallObserver.NONE),
+                new SlowCalls(SlowCallRules.DEFAULT, CallObserver.NONE, CallTracer.OFF),
                 LIMIT)
             .unary(EtcdMethods.PUT, this::put)
             .build();

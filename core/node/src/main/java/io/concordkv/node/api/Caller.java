@@ -33,8 +33,14 @@ public abstract class Caller {
     return 0;
   }
 
-  /// Reports a delay of the latest request, before its answer. A fast write reports none.
+  /// Reports a delay of the latest request, before its answer. A fast write reports none, unless
+  /// the caller [#isTraced]. Report the steps of a request in the order of their times.
   public void delayed(RequestDelay step, long nanos) {}
+
+  /// Whether the caller wants the delays of fast requests, too.
+  public boolean isTraced() {
+    return false;
+  }
 
   /// Lets a caller that assembles several answers provide the memory of the next one. It replaces
   /// the memory of an earlier call of this method.

@@ -364,7 +364,7 @@ public final class PendingWrites implements ShardComponent {
       waiter.reply.failed(new ConcordException(ErrorCode.TIMEOUT));
       return;
     }
-    if (clock.nanos() - waiter.startNanos >= SLOW_NANOS) {
+    if (clock.nanos() - waiter.startNanos >= SLOW_NANOS || waiter.reply.caller().isTraced()) {
       proposals.explain(waiter.reply.caller(), waiter.startNanos);
     }
     switch (outcome) {

@@ -2,6 +2,7 @@ package io.concordkv.mvcc.browse;
 
 import io.concordkv.base.Bytes;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// The result of a [BrowseQuery].
 public sealed interface BrowsePage {
@@ -21,6 +22,24 @@ public sealed interface BrowsePage {
   /// @param compactRevision -1 if never compacted
   record Versions(long revision, List<Version> versions, boolean more, long compactRevision)
       implements BrowsePage {}
+
+  /// The result of a [UsageQuery].
+  ///
+  /// @param next the start of the next page; null after the last one
+  /// @param compactRevision -1 if never compacted
+  record Usage(
+      long revision,
+      FolderSize total,
+      List<FolderSize> folders,
+      UsageQuery.@Nullable Position next,
+      long compactRevision)
+      implements BrowsePage {}
+
+  /// The bytes of the keys and values in a folder and its subfolders.
+  ///
+  /// @param historyVersions the readable versions that are overwritten, and the deletions
+  record FolderSize(
+      Bytes name, int depth, long keys, long liveBytes, long historyVersions, long historyBytes) {}
 
   /// A folder or a key of a listing.
   sealed interface Row {

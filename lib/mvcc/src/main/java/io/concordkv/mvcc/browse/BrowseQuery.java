@@ -4,7 +4,7 @@ import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Span;
 
 /// A read whose answer is one page of rows.
-public sealed interface BrowseQuery permits ListingQuery, VersionsQuery {
+public sealed interface BrowseQuery permits ListingQuery, UsageQuery, VersionsQuery {
   /// Limit of the rows of a page.
   int MAX_ROWS = 1000;
 

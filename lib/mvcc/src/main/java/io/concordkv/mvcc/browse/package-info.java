@@ -1,5 +1,5 @@
-/// Queries and results for tools that browse a keyspace: the folders and keys below a prefix, and
-/// the versions of a key. `store.FrozenKeyspace` runs them.
+/// Queries and results for tools that browse a keyspace: the folders and keys below a prefix, their
+/// sizes, and the versions of a key. `store.FrozenKeyspace` runs them.
 @NullMarked
 package io.concordkv.mvcc.browse;
 

@@ -8,6 +8,8 @@ import io.concordkv.mvcc.browse.BrowseQuery;
 import io.concordkv.mvcc.browse.ListingQuery;
 import io.concordkv.mvcc.browse.ListingScan;
 import io.concordkv.mvcc.browse.PageSpace;
+import io.concordkv.mvcc.browse.UsageQuery;
+import io.concordkv.mvcc.browse.UsageSums;
 import io.concordkv.mvcc.browse.VersionsQuery;
 import io.concordkv.mvcc.index.LiveView;
 import io.concordkv.storage.engine.KeyRange;
@@ -18,6 +20,9 @@ import java.util.ArrayList;
 /// A keyspace at one point in time, for queries on a worker. Freezing takes O(1). It holds a view
 /// of the engine until it is read or closed.
 public final class FrozenKeyspace implements AutoCloseable {
+  /// The size of the versions at which a page of a [UsageQuery] ends early.
+  private static final int USAGE_READ_BYTES = 16 << 20;
+
   private final LiveView live;
   private final View view;
   private final KeyspaceFormat format;
@@ -76,7 +81,48 @@ public final class FrozenKeyspace implements AutoCloseable {
         yield scan.result();
       }
       case VersionsQuery versions -> versions(versions, revision, space);
+      case UsageQuery usage -> usage(usage, revision, new UsageSums(usage, mostBytes));
     };
+  }
+
+  /// Counts the versions as [SupersededScan] does. A page may end between two revisions of a key,
+  /// because one key can have millions.
+  private BrowsePage usage(UsageQuery query, long revision, UsageSums sums) {
+    var key = query.start().key();
+    // The revision of the previous counted row of `key`.
+    long newer = key.isEmpty() ? 0 : query.start().countedRevision();
+    var all = format.dataRange(query.span());
+    var from =
+        key.isEmpty()
+            ? all.from()
+            : format.dataSeek(key, newer > 0 ? Math.min(revision, newer - 1) : revision);
+    long readBytes = 0;
+    UsageQuery.Position next = null;
+    try (var cursor = view.scanOnce(new KeyRange(from, all.to()), Order.ASCENDING)) {
+      for (int rows = 0; cursor.next(); rows++) {
+        var at = format.readDataKey(cursor.key());
+        if (!at.key().equals(key)) {
+          key = at.key();
+          newer = 0;
+        }
+        boolean full = rows >= query.limit() || readBytes >= USAGE_READ_BYTES || sums.isFull();
+        if (full && rows > 0 && at.main() != newer) {
+          next = new UsageQuery.Position(key.detached(), newer);
+          break;
+        }
+        var version = format.readEntry(at, cursor);
+        long bytes = (long) key.length() + (version == null ? 0 : version.valueBytes());
+        readBytes += bytes;
+        if (at.main() <= revision) {
+          long supersededBy = version == null ? at.main() : newer;
+          if (supersededBy == 0 || supersededBy > meta.compactRevision()) {
+            sums.add(key, bytes, supersededBy == 0);
+          }
+          newer = at.main();
+        }
+      }
+    }
+    return sums.result(meta.revision(), meta.compactRevision(), next);
   }
 
   /// The versions of a key are adjacent rows. Rows that only await their purge are left out, so all

@@ -16,6 +16,7 @@ import io.concordkv.mvcc.Span;
 import io.concordkv.mvcc.browse.BrowsePage;
 import io.concordkv.mvcc.browse.BrowseQuery;
 import io.concordkv.mvcc.browse.ListingQuery;
+import io.concordkv.mvcc.browse.UsageQuery;
 import io.concordkv.mvcc.browse.VersionsQuery;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.testkit.Gen;
@@ -114,6 +115,7 @@ final class FrozenKeyspaceProperty {
         switch (query) {
           case ListingQuery listing -> listing(listing, at);
           case VersionsQuery versions -> versions(versions, at);
+          case UsageQuery _ -> throw new AssertionError("UsageProperty checks it");
         };
     assertThat(store.freeze().read(query, PLENTY)).as("%s", query).isEqualTo(expected);
   }

@@ -333,6 +333,20 @@ final class FeatureContractIT {
   }
 
   @Test
+  void du_sums_the_keys_and_the_history_of_each_folder() {
+    fill("du/in/");
+    ann.kv().put("du/in/a", "later");
+    ann.kv().put("du/top", "1");
+    assertThat(
+            calls
+                .asAnn("du du/")
+                .succeeded()
+                .lines()
+                .map(line -> line.strip().replaceAll(" +", " ")))
+        .containsExactly("KEYS LIVE HISTORY FOLDER", "6 52 B 8 B du/in/", "7 59 B 8 B total");
+  }
+
+  @Test
   void an_import_brings_back_the_keys_of_an_export(@TempDir Path directory) throws IOException {
     fill("export/");
     var file =

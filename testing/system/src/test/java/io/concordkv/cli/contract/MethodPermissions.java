@@ -190,6 +190,9 @@ final class MethodPermissions implements AutoCloseable {
         "ranges {key: 'rights/own'} exclusive: true reads {key: 'rights/own'}",
         "writer");
     check(InspectionGrpc.getKeyHistoryMethod(), ONE, "reader");
+    var usage = InspectionGrpc.getScanUsageMethod();
+    check(usage, "prefix: 'rights/'", "reader");
+    check(usage, "prefix: 'right'");
   }
 
   private static String commit(String parts) {

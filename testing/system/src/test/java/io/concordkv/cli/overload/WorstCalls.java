@@ -33,6 +33,7 @@ import io.concordkv.proto.v1.LockRequest;
 import io.concordkv.proto.v1.MetricsRequest;
 import io.concordkv.proto.v1.ReadAuditRequest;
 import io.concordkv.proto.v1.ReadRequest;
+import io.concordkv.proto.v1.ScanUsageRequest;
 import io.concordkv.proto.v1.WatchRangeRequest;
 import io.concordkv.proto.v1.Write;
 import io.concordkv.proto.v3electionpb.CampaignRequest;
@@ -159,6 +160,8 @@ final class WorstCalls {
               unread(300, ListKeysRequest.newBuilder().setSeparator(text("/"))));
       case "Inspection/KeyHistory" ->
           List.of(unread(300, KeyHistoryRequest.newBuilder().setKey(SmallMembers.LARGE_KEY)));
+      case "Inspection/ScanUsage" ->
+          List.of(unread(300, ScanUsageRequest.newBuilder().setSeparator(text("/")).setDepth(16)));
       case "KV/Put" -> List.of(unread(100, put("again").setPrevKv(true)));
       case "KV/DeleteRange" ->
           List.of(

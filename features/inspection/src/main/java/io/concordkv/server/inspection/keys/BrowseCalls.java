@@ -12,6 +12,8 @@ import io.concordkv.proto.v1.KeyHistoryRequest;
 import io.concordkv.proto.v1.KeyHistoryResponse;
 import io.concordkv.proto.v1.ListKeysRequest;
 import io.concordkv.proto.v1.ListKeysResponse;
+import io.concordkv.proto.v1.ScanUsageRequest;
+import io.concordkv.proto.v1.ScanUsageResponse;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.inspection.InspectedKeyspace;
@@ -19,9 +21,10 @@ import io.concordkv.server.inspection.InspectionCalls;
 import io.concordkv.server.spec.MethodSpec;
 import io.concordkv.server.wire.AnswerHeaders;
 import io.concordkv.server.wire.BrowseMessages;
+import io.concordkv.server.wire.UsageMessages;
 import java.util.Objects;
 
-/// Serves `ListKeys` and `KeyHistory`. The node checks them as it checks the equal range.
+/// Serves `ListKeys`, `KeyHistory` and `ScanUsage`. The node checks them as the equal range.
 public final class BrowseCalls implements InspectionCalls {
   private static final MethodSpec<ListKeysRequest, ListKeysResponse> LIST_KEYS =
       MethodSpec.reads(InspectionGrpc.getListKeysMethod(), CONTENT)
@@ -35,17 +38,36 @@ public final class BrowseCalls implements InspectionCalls {
           .that(CHECKS_KEYS, RESERVES_ANSWER)
           .audits("revision");
 
+  private static final MethodSpec<ScanUsageRequest, ScanUsageResponse> SCAN_USAGE =
+      MethodSpec.reads(InspectionGrpc.getScanUsageMethod(), CONTENT)
+          .that(CHECKS_KEYS, RESERVES_ANSWER)
+          .audits("prefix");
+
   @Override
   public void bind(ServiceBuilder service, InspectedKeyspace keyspace) {
     var sharded = keyspace.sharded();
     if (sharded != null) {
-      service.unary(LIST_KEYS, sharded::listKeys).unary(KEY_HISTORY, sharded::keyHistory);
+      service
+          .unary(LIST_KEYS, sharded::listKeys)
+          .unary(KEY_HISTORY, sharded::keyHistory)
+          .unary(SCAN_USAGE, sharded::scanUsage);
       return;
     }
     var store = Objects.requireNonNull(keyspace.replica());
     service
         .unary(LIST_KEYS, (request, call) -> listKeys(store, request, call))
-        .unary(KEY_HISTORY, (request, call) -> keyHistory(store, request, call));
+        .unary(KEY_HISTORY, (request, call) -> keyHistory(store, request, call))
+        .unary(SCAN_USAGE, (request, call) -> scanUsage(store, request, call));
+  }
+
+  private static void scanUsage(
+      EtcdStore store, ScanUsageRequest request, UnaryCall<ScanUsageResponse> call) {
+    store.browse(
+        UsageMessages.query(request),
+        false,
+        call.reply(page ->
+            UsageMessages.answer(
+                AnswerHeaders.of(page.header()), request, (BrowsePage.Usage) page.value())));
   }
 
   private static void listKeys(

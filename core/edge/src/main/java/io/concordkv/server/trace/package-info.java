@@ -1,0 +1,6 @@
+/// The traces of calls, without a dependency on OpenTelemetry. `server.otlp` records and sends
+/// them.
+@NullMarked
+package io.concordkv.server.trace;
+
+import org.jspecify.annotations.NullMarked;
