@@ -10,6 +10,11 @@ import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import io.concordkv.proto.etcdserverpb.StatusResponse;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.MethodDescriptor;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashSet;
@@ -88,7 +93,15 @@ final class EtcdCluster implements AutoCloseable {
     int maxBytes = (int) Math.min(MAX_MESSAGE_BYTES, Runtime.getRuntime().maxMemory() / 8);
     return ConcordClient.open(
         options.withEndpoints(List.of(currentMember().endpoint)),
-        channel -> channel.maxInboundMessageSize(maxBytes));
+        channel -> channel.intercept(new MessageLimit(maxBytes)));
+  }
+
+  private record MessageLimit(int maxBytes) implements ClientInterceptor {
+    @Override
+    public <Q, A> ClientCall<Q, A> interceptCall(
+        MethodDescriptor<Q, A> method, CallOptions call, Channel next) {
+      return next.newCall(method, call.withMaxInboundMessageSize(maxBytes));
+    }
   }
 
   /// The states of the members that answer.
