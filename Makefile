@@ -249,6 +249,9 @@ test-package: dist ## serve without an installed Java; build programs in five la
 test-kubernetes: build ## install the Helm chart into a real control plane, and disturb it under checked writes; it needs Linux and micromamba
 	@testing/kubernetes/run.sh
 
+test-tenants: build ## run two API servers of Kubernetes on one cluster, each with its own certificate; it needs Linux and micromamba
+	@testing/kubernetes/run.sh test_tenants.py
+
 test-benchmark: ROUNDS = 1
 test-benchmark: bench ## run a short benchmark, to check that it works
 

@@ -28,6 +28,10 @@ class Api:
         self._local = threading.local()
 
     def call(self, method: str, path: str, body: Json | None = None) -> Json:
+        result: Json = json.loads(self.text(method, path, body))
+        return result
+
+    def text(self, method: str, path: str, body: Json | None = None) -> str:
         # The server closes idle connections.
         if time.monotonic() > getattr(self._local, "renewal", 0):
             self._local.renewal = time.monotonic() + 30
@@ -43,8 +47,7 @@ class Api:
             raise ApiError(0, repr(error)) from error
         if response.status >= 300:
             raise ApiError(response.status, text)
-        result: Json = json.loads(text)
-        return result
+        return str(text)
 
     def items(self, path: str) -> list[Json]:
         """Lists objects from the cache of the API server."""

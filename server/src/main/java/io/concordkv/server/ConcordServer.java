@@ -143,6 +143,7 @@ public final class ConcordServer implements AutoCloseable {
     features.forEach(page::register);
     var routes = assembly.routes();
     methods.searchWith(routes);
+    var confined = assembly.confined(routes, clients.connections());
     var gate = new ConnectionGate(node.fileBudget(), node.memory(), clients.connections());
     var ports = new ClientPorts(loop, gate);
     var setUp = new AuthenticationGate(node.defaultShard().access(), config.auth().required());
@@ -152,20 +153,18 @@ public final class ConcordServer implements AutoCloseable {
     var tls = config.tls();
     try {
       for (var listen : config.http()) {
-        var http = new HttpService(probes, probes.front()::serve);
+        var http = new HttpService(probes, confined.guardProbes(probes.front()::serve));
         ports.add(listen, Kind.PROBES, () -> OnePort.open(http, null, listen, tls));
       }
       for (var listen : rules.listen()) {
-        var http = new HttpService(paths, setUp.guard(exchange -> routes.serve(exchange, "")));
+        var http = new HttpService(paths, setUp.guard(exchange -> confined.serve(exchange, "")));
         ports.add(listen, Kind.GATEWAY, () -> OnePort.open(http, null, listen, tls));
       }
       for (var listen : config.listen()) {
         var http =
             new HttpService(
-                paths, setUp.guard(exchange -> routes.serve(exchange, listen.keyspace())));
-        GrpcService.Routes selected =
-            (method, host, headers) -> routes.method(method, host, headers, listen.keyspace());
-        var grpc = new GrpcService(selected, interceptors, calls, limits);
+                paths, setUp.guard(exchange -> confined.serve(exchange, listen.keyspace())));
+        var grpc = new GrpcService(confined.at(listen.keyspace()), interceptors, calls, limits);
         ports.add(listen, Kind.CLIENTS, () -> OnePort.open(http, grpc, listen, tls));
       }
     } catch (IOException e) {

@@ -18,6 +18,7 @@ import io.concordkv.server.series.SeriesService;
 import io.concordkv.server.site.LocalSite;
 import io.concordkv.server.site.PrimaryGate;
 import io.concordkv.server.site.StandbyService;
+import io.concordkv.server.tenant.TenantService;
 import java.util.List;
 
 /// The list of all features of a server, and their three parts that the core of the server calls.
@@ -55,6 +56,7 @@ record FeatureAssembly(
                 queries),
             load,
             InspectionAssembly.of(server, config, others, load, hotspots),
+            new TenantService(node, server.keyspaces(), config.tls()),
             new BackupService(node),
             new JournalService(node),
             new StandbyService(node.standby(), new ProtectedTenants(node)::admit),

@@ -7,6 +7,7 @@ import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.server.call.AuditedCalls;
 import io.concordkv.server.call.RefusedCalls;
 import io.concordkv.server.call.RequestMessages;
+import io.concordkv.server.clients.ClientConnections;
 import io.concordkv.server.feature.ServerContext;
 import io.concordkv.server.gateway.JsonGateway;
 import io.concordkv.server.health.KeyspaceHealth;
@@ -30,6 +31,7 @@ import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.metrics.CallCounts;
 import io.concordkv.server.rpc.EtcdServices;
 import io.concordkv.server.rpc.KeyspaceMembers;
+import io.concordkv.server.tenant.KnownBindings;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
@@ -82,7 +84,7 @@ final class HandlerAssembly {
 
   KeyspaceRoutes routes() {
     return new KeyspaceRoutes(
-        new KeyspaceSelector(config.keyspaces().domain(), members::hosts),
+        selector(),
         config.keyspaces().exclusivePorts() ? this::refusePort : null,
         keyspaces,
         new HistoryHeader(node, keyspaces),
@@ -90,6 +92,20 @@ final class HandlerAssembly {
         services.fallback(),
         this::create,
         this::refuse);
+  }
+
+  /// Adds the rules for the certificates of tenants to `routes`.
+  CertificateRoutes confined(KeyspaceRoutes routes, ClientConnections connections) {
+    return new CertificateRoutes(
+        routes,
+        selector(),
+        new KnownBindings(node, keyspaces, connections, routes::endStreams, loop.thread()),
+        new RequestMessages(services.methods()),
+        why -> refuse(why, service -> AuditedCalls.of(service, services.audit(), "")));
+  }
+
+  private KeyspaceSelector selector() {
+    return new KeyspaceSelector(config.keyspaces().domain(), members::hosts);
   }
 
   private KeyspaceHandlers create(String name, KeyspaceLocation place) {
@@ -163,7 +179,7 @@ final class HandlerAssembly {
     int http =
         switch (why) {
           case KEYSPACE_NOT_FOUND -> 404;
-          case PORT_OF_OTHER_KEYSPACE -> 403;
+          case PORT_OF_OTHER_KEYSPACE, CERTIFICATE_OF_OTHER_KEYSPACE, CERTIFICATE_BLOCKED -> 403;
           default -> 503;
         };
     return new KeyspaceHandlers(

@@ -32,6 +32,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -107,7 +108,12 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
     this.refuse = refuse;
     keyspaces.observe(this::changed);
     // Streams are checked at their start only, so their clients must start them again.
-    keyspaces.observeRevocations(name -> stop(routes.remove(name)));
+    keyspaces.observeRevocations(this::endStreams);
+  }
+
+  /// Ends the endless streams of a keyspace or shard on this member.
+  void endStreams(String name) {
+    stop(routes.remove(name));
   }
 
   private void changed() {
@@ -150,6 +156,12 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
     return refusePort == null || listen.isEmpty()
         ? null
         : portRefusals.computeIfAbsent(listen, refusePort);
+  }
+
+  /// The method of a keyspace for a call that has begun with the messages of the default keyspace.
+  ServerMethodDefinition<?, ?> lateMethod(String method, String keyspace) {
+    var parsed = Objects.requireNonNull(defaults.methods().find(method));
+    return history.addTo(LateCalls.of(parsed, late -> search(keyspace, method, late)), keyspace);
   }
 
   /// Finds the method of a keyspace that another node may just have created.
@@ -207,45 +219,58 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
   ///
   /// @param listen the keyspace of the address; empty if it has none
   void serve(HttpExchange exchange, String listen) {
-    var headers = exchange.request().headers();
-    var header = header(exchange.request());
-    var host = headers.get(HttpHeaderNames.HOST);
     var exclusive = portRefusal(listen);
-    if (exclusive != null
-        && (selector.namesOther(header, listen, host)
-            || !PATHS_OF_KEYSPACE.matcher(exchange.request().uri()).lookingAt())) {
-      exclusive.http().serve(exchange);
+    if (exclusive == null) {
+      serve(exchange, listen, UnaryOperator.identity());
       return;
     }
-    var name = keyspaces.name(selector.select(header, listen, host), headers.get(ShardName.HEADER));
-    if (name.equals(KeyspaceSelector.DEFAULT) || keyspaces.find(name) != null) {
-      serve(exchange, name, listen);
-    } else {
-      keyspaces.search(
-          name,
-          () -> serve(exchange, name, listen),
-          refused -> refusal(refused.code()).http().serve(exchange));
-    }
-  }
-
-  private void serve(HttpExchange exchange, String name, String listen) {
-    var id = history.of(name);
-    if (id != null && exchange.request().uri().startsWith("/v3")) {
-      exchange.header(HistoryHeader.NAME, id);
-    }
-    front(name, listen).serve(exchange);
-  }
-
-  /// At an exclusive port, the gateway checks the keyspaces in requests, as gRPC does.
-  private HttpFront front(String name, String listen) {
-    var front = handlers(name).http();
-    var exclusive = portRefusal(listen);
-    return exclusive == null
-        ? front
-        : front.guarded(method -> {
+    // At an exclusive port, the gateway checks the keyspaces in requests, as gRPC does.
+    serveOnly(
+        exchange,
+        listen,
+        exclusive,
+        method -> {
           var refused = exclusive.methods().find(method.getMethodDescriptor().getFullMethodName());
           return ExclusivePort.guard(method, Objects.requireNonNull(refused), listen, messages);
         });
+  }
+
+  /// Serves an HTTP request that may use one keyspace only.
+  ///
+  /// @param refusal serves requests for other keyspaces, and for the whole member
+  /// @param guard adds a check to each method of the gateway
+  void serveOnly(
+      HttpExchange exchange,
+      String keyspace,
+      KeyspaceHandlers refusal,
+      UnaryOperator<ServerMethodDefinition<?, ?>> guard) {
+    var request = exchange.request();
+    if (selector.namesOther(header(request), keyspace, request.headers().get(HttpHeaderNames.HOST))
+        || !PATHS_OF_KEYSPACE.matcher(request.uri()).lookingAt()) {
+      refusal.http().serve(exchange);
+    } else {
+      serve(exchange, keyspace, front -> front.guarded(guard));
+    }
+  }
+
+  private void serve(HttpExchange exchange, String listen, UnaryOperator<HttpFront> guarded) {
+    var headers = exchange.request().headers();
+    var selected =
+        selector.select(header(exchange.request()), listen, headers.get(HttpHeaderNames.HOST));
+    var name = keyspaces.name(selected, headers.get(ShardName.HEADER));
+    Runnable serve =
+        () -> {
+          var id = history.of(name);
+          if (id != null && exchange.request().uri().startsWith("/v3")) {
+            exchange.header(HistoryHeader.NAME, id);
+          }
+          guarded.apply(handlers(name).http()).serve(exchange);
+        };
+    if (name.equals(KeyspaceSelector.DEFAULT) || keyspaces.find(name) != null) {
+      serve.run();
+    } else {
+      keyspaces.search(name, serve, refused -> refusal(refused.code()).http().serve(exchange));
+    }
   }
 
   private static @Nullable String header(HttpMessage request) {
@@ -277,7 +302,8 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
     return known != null && known.fits(place) ? known.handlers : open(name, place).handlers;
   }
 
-  private KeyspaceHandlers refusal(ErrorCode why) {
+  /// The handlers that fail every call.
+  KeyspaceHandlers refusal(ErrorCode why) {
     return refusals.computeIfAbsent(why, refuse);
   }
 

@@ -7,6 +7,7 @@ import io.concordkv.server.grpc.GrpcService;
 import io.concordkv.server.http.Http2Requests;
 import io.concordkv.server.http.HttpConnection;
 import io.concordkv.server.http.HttpService;
+import io.concordkv.server.secure.ClientCertificate;
 import io.concordkv.server.secure.ServerTls;
 import io.concordkv.server.wire.NetworkLimits;
 import io.concordkv.tls.TlsFailure;
@@ -173,6 +174,7 @@ final class OnePort {
     }
 
     private void serveHttp1(ChannelPipeline pipeline) {
+      ClientCertificate.keep(identify.apply(Attributes.EMPTY), pipeline.channel());
       pipeline.addLast(HttpConnection.DECODER, httpCodec());
       pipeline.addLast("silence", new ReadTimeoutHandler(NetworkLimits.HTTP_SILENCE_SECONDS));
       pipeline.addLast("http", new HttpConnection(http));
@@ -180,13 +182,15 @@ final class OnePort {
     }
 
     private void serveHttp2(ChannelPipeline pipeline) {
+      var identity = identify.apply(Attributes.EMPTY);
+      ClientCertificate.keep(identity, pipeline.channel());
       var arrivals = http.paths().arrivals().open(pipeline.channel());
       Http2ConnectionHandler handler;
       if (grpc == null) {
         handler = Http2Requests.alone(http, arrivals);
       } else {
-        var attributes = ClientConnection.addTo(Attributes.EMPTY, pipeline.channel());
-        handler = GrpcConnection.open(grpc, arrivals, identify.apply(attributes));
+        var attributes = ClientConnection.addTo(identity, pipeline.channel());
+        handler = GrpcConnection.open(grpc, arrivals, attributes);
         Http2Requests.beside(handler, http, arrivals);
       }
       var streams = handler.connection().remote();

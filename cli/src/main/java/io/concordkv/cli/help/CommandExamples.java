@@ -113,6 +113,10 @@ public final class CommandExamples {
       concord keyspace alter orders --quota-bytes=1073741824
       concord keyspace compact sessions
       concord keyspace drop orders
+      concord tenant create team-a --certificate-name=team-a-apiserver --quota-bytes=2147483648
+      concord tenant list -w table
+      concord tenant bind team-a --certificate-name=team-a-reader --as-user=reader
+      concord tenant unbind --certificate-name=team-a-reader
       printf '\\norders put stock 3\\nshipping put parcel/18 apples\\n' | concord transaction commit
       concord transaction list
       concord lock nightly-report ./report.sh

@@ -11,7 +11,7 @@ public enum CommandGroup {
   SERVERS("Run servers", "server cluster demo etcd"),
   HEALTH("Check a cluster", "status doctor top endpoint alarm watchers connections check"),
   COPIES("Back up and move data", "backup snapshot standby import export migrate make-mirror"),
-  ACCESS("Control access", "user role auth setup encryption audit"),
+  ACCESS("Control access", "user role auth tenant setup encryption audit"),
   APPLICATIONS("Build applications", "keyspace transaction lock elect index series validator sink"),
   MEMBERS(
       "Change members and placement", "member move-leader node shard datacenter upgrade downgrade"),

@@ -10,7 +10,8 @@ public enum ExitCode {
   BAD_FEATURE(4, "unsupported value of an option; also: no suitable JDK found"),
   INTERRUPTED(5, "the command was interrupted, such as a watch that the server canceled"),
   IO(6, "an input or output error of a file or the terminal"),
-  NOT_READY(7, "a migration has copied the data, but clients cannot switch before a further step"),
+  NOT_READY(
+      7, "a migration has copied the data, or a tenant exists, but clients need a further step"),
   BAD_ARGUMENTS(128, "an argument is missing, superfluous or malformed"),
   OUTPUT_CLOSED(141, "the reader closed the output, as in `| head`; no message is printed");
 

@@ -17,6 +17,7 @@ import io.concordkv.cli.keyspace.DatacenterCommand;
 import io.concordkv.cli.keyspace.KeyspaceCommand;
 import io.concordkv.cli.keyspace.NodeCommand;
 import io.concordkv.cli.keyspace.ShardCommand;
+import io.concordkv.cli.keyspace.TenantCommand;
 import io.concordkv.cli.lock.ElectCommand;
 import io.concordkv.cli.lock.LockCommand;
 import io.concordkv.cli.maintenance.AlarmCommand;
@@ -71,6 +72,7 @@ public final class SharedCommands {
             new SnapshotCommand(),
             new ClusterBackupCommand(),
             new KeyspaceCommand(),
+            new TenantCommand(),
             new IndexCommand(),
             new NodeCommand(),
             new DatacenterCommand(),

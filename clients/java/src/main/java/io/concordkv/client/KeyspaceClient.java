@@ -1,15 +1,23 @@
 package io.concordkv.client;
 
 import io.concordkv.proto.v1.AlterKeyspaceRequest;
+import io.concordkv.proto.v1.BindCertificateRequest;
+import io.concordkv.proto.v1.CertificateBinding;
+import io.concordkv.proto.v1.CheckBindingRequest;
+import io.concordkv.proto.v1.CheckBindingResponse;
 import io.concordkv.proto.v1.CompactKeyspaceRequest;
 import io.concordkv.proto.v1.CreateKeyspaceRequest;
+import io.concordkv.proto.v1.CreateTenantRequest;
 import io.concordkv.proto.v1.DropKeyspaceRequest;
 import io.concordkv.proto.v1.Keyspace;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.KeyspacesGrpc;
+import io.concordkv.proto.v1.ListBindingsRequest;
 import io.concordkv.proto.v1.ListKeyspacesRequest;
 import io.concordkv.proto.v1.Partitioning;
 import io.concordkv.proto.v1.ResetRootRequest;
+import io.concordkv.proto.v1.TenantsGrpc;
+import io.concordkv.proto.v1.UnbindCertificateRequest;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -126,6 +134,48 @@ public final class KeyspaceClient {
     var request = ResetRootRequest.newBuilder().setName(name).setPassword(password).build();
     return CallRouter.await(calls.write(KeyspacesGrpc.getResetRootMethod(), request))
         .getOtherRootsList();
+  }
+
+  /// Creates a closed keyspace, and binds a certificate to its user `root`, which [#resetRoot]
+  /// creates. It changes nothing if the certificate is bound to that keyspace already.
+  public CertificateBinding createTenant(CreateTenantRequest request) {
+    return CallRouter.await(calls.write(TenantsGrpc.getCreateMethod(), request)).getBinding();
+  }
+
+  /// Makes each client whose certificate has this common name a user of one keyspace. All other
+  /// keyspaces then refuse it.
+  public CertificateBinding bind(String name, String certificateName, String user) {
+    var request =
+        BindCertificateRequest.newBuilder()
+            .setName(name)
+            .setCertificateName(certificateName)
+            .setUser(user)
+            .build();
+    return CallRouter.await(calls.write(TenantsGrpc.getBindMethod(), request)).getBinding();
+  }
+
+  /// Removes the binding of a certificate, and ends its connections.
+  ///
+  /// @param forget false: all keyspaces refuse it; true: it is like one that was never bound
+  public void unbind(String certificateName, boolean forget) {
+    var request =
+        UnbindCertificateRequest.newBuilder()
+            .setCertificateName(certificateName)
+            .setForget(forget)
+            .build();
+    CallRouter.await(calls.write(TenantsGrpc.getUnbindMethod(), request));
+  }
+
+  /// The bound and the blocked certificates, in the order of their names.
+  public List<CertificateBinding> bindings() {
+    var request = ListBindingsRequest.getDefaultInstance();
+    return CallRouter.await(calls.read(TenantsGrpc.getListMethod(), request)).getBindingsList();
+  }
+
+  /// Tells whether the keyspace of a bound certificate has authentication, and has its user.
+  public CheckBindingResponse checkBinding(String certificateName) {
+    var request = CheckBindingRequest.newBuilder().setCertificateName(certificateName).build();
+    return CallRouter.await(calls.read(TenantsGrpc.getCheckMethod(), request));
   }
 
   /// Deletes the history of a sharded keyspace up to now. The keys stay.

@@ -11,6 +11,10 @@ public record AsUser<T>(Reply<T> reply, Caller caller) implements Reply<T> {
     return with(new CallerCredentials.Certificate(user));
   }
 
+  static Caller bound(int keyspace, String user) {
+    return with(new CallerCredentials.BoundCertificate(keyspace, user));
+  }
+
   public static Caller token(String token) {
     return with(new CallerCredentials.Token(token));
   }

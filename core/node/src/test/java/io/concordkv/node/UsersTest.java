@@ -102,6 +102,15 @@ final class UsersTest {
   }
 
   @Test
+  void a_bound_certificate_is_a_user_only_in_the_keyspace_with_its_id() {
+    var at = nodes.follower();
+    enable(at);
+
+    put(at, AsUser.bound(1, "root"), "k", 0);
+    refused(ErrorCode.USER_EMPTY, () -> put(at, AsUser.bound(2, "root"), "k", 0));
+  }
+
+  @Test
   void a_login_is_valid_on_every_member_at_once() {
     enable(nodes.leader());
     for (var member : List.of("n0", "n1", "n2")) {

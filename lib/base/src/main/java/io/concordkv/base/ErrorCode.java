@@ -291,6 +291,16 @@ public enum ErrorCode {
       Kind.PERMISSION_DENIED,
       "concordkv: permission denied: this port serves one keyspace only. Name no other keyspace, or"
           + " use another port"),
+  CERTIFICATE_OF_OTHER_KEYSPACE(
+      Kind.PERMISSION_DENIED,
+      "concordkv: permission denied: the client certificate is bound to one keyspace. Name no other"
+          + " keyspace, and send calls for the whole cluster with another certificate"),
+  CERTIFICATE_BLOCKED(
+      Kind.PERMISSION_DENIED,
+      "concordkv: permission denied: the client certificate was unbound, or its keyspace was"
+          + " dropped. The cluster's root can bind it with `concord tenant bind`"),
+  /// The message names the cause and the next step.
+  BINDING_REFUSED(Kind.FAILED_PRECONDITION, "concordkv: the binding of the certificate is refused"),
   TENANT_NEEDS_CLUSTER_ROOT(
       Kind.FAILED_PRECONDITION,
       "concordkv: only the cluster's root may copy or replace this keyspace"),

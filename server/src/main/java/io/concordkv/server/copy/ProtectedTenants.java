@@ -68,7 +68,9 @@ public record ProtectedTenants(Node node) {
     tenants()
         .filter(each ->
             declarations.of(each.id()).stream()
-                .anyMatch(one -> one.kind() != Declaration.Kind.SERIES))
+                .anyMatch(one ->
+                    one.kind() == Declaration.Kind.INDEX
+                        || one.kind() == Declaration.Kind.VALIDATOR))
         .filter(each -> !each.isHidden() && isEnforcedHere(each).orElse(false))
         .findFirst()
         .ifPresentOrElse(each -> reply.failed(refusal(each, "has")), () -> reply.done(true));

@@ -28,6 +28,7 @@ final class CallStarts {
 
   private final GrpcConnection connection;
   private final GrpcService service;
+  private final GrpcService.Routes routes;
   private final Attributes attributes;
   private final @Nullable ClientConnection client;
 
@@ -39,6 +40,7 @@ final class CallStarts {
   CallStarts(GrpcConnection connection, GrpcService service, Attributes attributes) {
     this.connection = connection;
     this.service = service;
+    routes = service.routes().of(attributes);
     this.attributes = attributes;
     client = ClientConnection.of(attributes);
   }
@@ -79,7 +81,7 @@ final class CallStarts {
     var authority = authority(headers);
     ServerMethodDefinition<?, ?> method;
     try {
-      method = service.routes().find(name, authority, metadata);
+      method = routes.find(name, authority, metadata);
     } catch (RuntimeException e) {
       LOG.error("call failed method={}", CallHeaders.shown(name), e);
       throw NetworkCall.FAULT.asException();

@@ -1,5 +1,6 @@
 package io.concordkv.server.grpc;
 
+import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerMethodDefinition;
@@ -22,6 +23,11 @@ public record GrpcService(
   public interface Routes {
     /// For an unknown name, returns a method that refuses the call.
     ServerMethodDefinition<?, ?> find(String method, @Nullable String authority, Metadata headers);
+
+    /// The routes for the calls of one connection, whose certificate may select a keyspace.
+    default Routes of(Attributes connection) {
+      return this;
+    }
   }
 
   /// @param messageBytes limit of a request, before and after decompression

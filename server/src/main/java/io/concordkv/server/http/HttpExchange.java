@@ -3,6 +3,7 @@ package io.concordkv.server.http;
 import io.concordkv.server.clients.ClientConnection;
 import io.concordkv.server.gateway.GatewayResponse;
 import io.concordkv.server.gateway.JsonGateway;
+import io.concordkv.server.secure.ClientCertificate;
 import io.grpc.Attributes;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -94,7 +95,13 @@ public final class HttpExchange implements GatewayResponse {
     return request;
   }
 
-  Attributes connection() {
+  /// The common name of the client's certificate, which proves no user; null: it has none.
+  public @Nullable String certificateName() {
+    return ClientCertificate.commonName(context.channel());
+  }
+
+  /// The address and the connection of the client.
+  public Attributes connection() {
     return ClientConnection.addTo(Attributes.EMPTY, context.channel());
   }
 

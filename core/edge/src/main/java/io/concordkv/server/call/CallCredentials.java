@@ -8,6 +8,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Finds the credentials of a call: a token in its headers, otherwise the certificate of the
@@ -28,9 +29,9 @@ public final class CallCredentials {
     return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
   }
 
-  /// Returns `service` with calls that no certificate proves. Members check the certificates of all
-  /// keyspaces with the same authorities. So the owner of a certificate for `root` would be `root`
-  /// in each of them.
+  /// Returns `service` with calls that only a bound certificate proves. Members check the
+  /// certificates of all keyspaces with the same authorities. So the owner of a certificate for
+  /// `root` would be `root` in each of them.
   public static ServerServiceDefinition withoutCertificates(ServerServiceDefinition service) {
     return ServerInterceptors.intercept(service, new WithoutCertificate());
   }
@@ -44,6 +45,27 @@ public final class CallCredentials {
   /// Changes `headers` so that the certificate of the connection proves no user.
   public static void ignoreCertificate(Metadata headers) {
     headers.put(PROXY, "");
+  }
+
+  /// Whether the certificate of a call is that of a proxy, or of a member that has not proved its
+  /// client. Marks such a call so that the next member knows it, too. Call it at the port.
+  ///
+  /// @param proved whether a member has passed the call on. Its services may have added empty marks
+  public static boolean markIfProxied(Metadata headers, boolean proved) {
+    var marks = headers.getAll(PROXY);
+    boolean proxied = false;
+    for (var mark : marks == null ? List.<String>of() : marks) {
+      proxied |= !proved || !mark.isEmpty();
+    }
+    if (proxied) {
+      headers.put(PROXY, "*/*");
+    }
+    return proxied;
+  }
+
+  /// Whether the headers of a call have the token of a login.
+  public static boolean hasToken(Metadata headers) {
+    return headers.containsKey(TOKEN) || headers.containsKey(AUTHORIZATION);
   }
 
   /// Returns a copy of `headers` with which the certificate of the connection proves no user.
@@ -71,6 +93,10 @@ public final class CallCredentials {
     if (token != null) {
       return new CallerCredentials.Token(
           token.startsWith(BEARER) ? token.substring(BEARER.length()) : token);
+    }
+    var bound = ClientCertificate.binding(call);
+    if (bound != null) {
+      return bound;
     }
     var user = headers.containsKey(PROXY) ? null : ClientCertificate.commonName(call);
     return user == null ? NONE : new CallerCredentials.Certificate(user);

@@ -17,6 +17,11 @@ public final class RequestMessages {
     this.methods = methods;
   }
 
+  /// Whether a service has the method with this full name.
+  public boolean has(String method) {
+    return methods.find(method) != null;
+  }
+
   /// Returns `request` as a message. It may be encoded or parsed already.
   public ReceivedMessage<?> of(MethodDescriptor<?, ?> method, Object request) {
     if (request instanceof byte[] encoded) {

@@ -9,6 +9,7 @@ import io.concordkv.proto.etcdserverpb.AuthGrpc;
 import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
 import io.concordkv.proto.health.HealthGrpc;
 import io.concordkv.server.local.LocalMethods;
+import io.concordkv.server.secure.ClientCertificate;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -53,7 +54,8 @@ public final class TenantAccess {
     own.observe(now -> enforced = now);
   }
 
-  /// Returns a service of the keyspace with these rules. Certificates prove none of its own users.
+  /// Returns a service of the keyspace with these rules. Only a certificate that is bound to the
+  /// keyspace proves one of its own users.
   ///
   /// @param save serves `Maintenance/Snapshot` without a check of the caller
   public ServerServiceDefinition guard(
@@ -95,6 +97,8 @@ public final class TenantAccess {
             hasUsers -> {
               if (hasUsers) {
                 late.start(usual);
+              } else if (ClientCertificate.binding(call) != null) {
+                late.refuse(new ConcordException(ErrorCode.KEYSPACE_CLOSED));
               } else if (method.equals(LOGIN)) {
                 late.start(
                     same(Objects.requireNonNull(defaults.find(LOGIN)).getServerCallHandler()));

@@ -39,6 +39,8 @@ public final class ClientConnection {
   private volatile String userAgent = "";
   private volatile String user = "";
   private volatile long member;
+  private volatile String certificate = "";
+  private volatile boolean bindingChecked;
   private final AtomicBoolean retired = new AtomicBoolean();
 
   ClientConnection(long number, Channel channel) {
@@ -90,6 +92,26 @@ public final class ClientConnection {
     if (connection != null && connection.member == 0 && !connection.user.equals(name)) {
       connection.user = name;
     }
+  }
+
+  /// Records that a call was admitted with the certificate `name`.
+  ///
+  /// @param checked whether the member knows all bindings from before this connection
+  public void admitCertificate(String name, boolean checked) {
+    certificate = name;
+    if (checked) {
+      bindingChecked = true;
+    }
+  }
+
+  /// The common name of the client's certificate; empty until [#admitCertificate].
+  public String certificate() {
+    return certificate;
+  }
+
+  /// See [#admitCertificate].
+  public boolean isBindingChecked() {
+    return bindingChecked;
   }
 
   /// Another member passes calls on over this connection.

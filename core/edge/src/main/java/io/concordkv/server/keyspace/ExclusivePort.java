@@ -13,8 +13,8 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import java.util.List;
 
-/// Refuses calls whose messages name another keyspace than that of the port. It checks them before
-/// a call is passed on, since the next member does not know the port.
+/// Refuses calls whose messages name another keyspace than that of the port, or of a bound
+/// certificate. It checks them before a call is passed on: the next member does not know the port.
 public final class ExclusivePort {
   private static final Status NO_REQUEST =
       Status.INTERNAL.withDescription("Half-closed without a request");

@@ -32,6 +32,11 @@ public final class SelectedKeyspace extends ServerStreamTracer.Factory {
     return value(headers, HEADER);
   }
 
+  /// Adds the header for keyspaces to a call that has none.
+  public static void select(Metadata headers, String keyspace) {
+    headers.put(HEADER, keyspace);
+  }
+
   /// The value of the header for shards; null if there is none.
   public static @Nullable String shard(Metadata headers) {
     return value(headers, ShardName.KEY);

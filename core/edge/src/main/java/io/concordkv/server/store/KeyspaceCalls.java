@@ -140,7 +140,7 @@ public final class KeyspaceCalls {
 
   /// The headers that prove the user of a call to `keyspace`.
   ///
-  /// Certificates prove users of the default keyspace only. Its own services check that, and the
+  /// A certificate proves users of one keyspace only. Each keyspace checks that itself, and the
   /// header for proxies excludes the certificate of a member that passed the request on.
   public Metadata headers(String keyspace) {
     var headers = new Metadata();

@@ -304,6 +304,10 @@ public final class AccessControl {
           case CallerCredentials.None() -> Principal.NOBODY;
           case CallerCredentials.Certificate(var user) ->
               user.isEmpty() ? Principal.NOBODY : new Principal(user, auth.revision());
+          case CallerCredentials.BoundCertificate(var bound, var user) ->
+              bound != keyspace || user.isEmpty()
+                  ? Principal.NOBODY
+                  : new Principal(user, auth.revision());
           case CallerCredentials.Token(var text) -> user(text, true);
         };
     if (principal != null) {

@@ -15,4 +15,10 @@ public sealed interface CallerCredentials {
 
   /// The subject of a client certificate that the server has verified.
   record Certificate(String user) implements CallerCredentials {}
+
+  /// A verified certificate that is bound to a keyspace. It proves no user of any other one.
+  ///
+  /// @param keyspace the id of the keyspace
+  /// @param user empty: it proves no user there either
+  record BoundCertificate(int keyspace, String user) implements CallerCredentials {}
 }

@@ -19,7 +19,9 @@ public record Declaration(int keyspace, Kind kind, String name, long id, Bytes m
   public enum Kind {
     INDEX(1),
     SERIES(2),
-    VALIDATOR(3);
+    VALIDATOR(3),
+    /// A row of [CertificateBindings].
+    CERTIFICATE(4);
 
     private final int number;
 

@@ -8,6 +8,7 @@ import io.concordkv.base.ErrorCode;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;
@@ -111,13 +112,23 @@ public final class Declarations {
 
   /// The rows that give a keyspace exactly the declarations of [#export]; none if it has them.
   public List<ShardMapUpdate.Row> rowsToImport(int keyspace, Bytes exported) {
+    return rowsToImport(keyspace, read(keyspace, exported));
+  }
+
+  /// Decodes the result of [#export] as declarations of `keyspace`.
+  static List<Declaration> read(int keyspace, Bytes exported) {
     var in = new ByteReader(exported);
     var wanted =
         in.list(each ->
             new Declaration(
                 keyspace, Declaration.Kind.of(each.u8()), each.text(), each.u64(), each.bytes()));
     in.end();
-    var present = of(keyspace);
+    return wanted;
+  }
+
+  List<ShardMapUpdate.Row> rowsToImport(int keyspace, List<Declaration> all) {
+    var wanted = new LinkedHashSet<>(all);
+    var present = new LinkedHashSet<>(of(keyspace));
     var changed = new TreeMap<Bytes, ShardMapUpdate.Row>();
     present.stream()
         .filter(each -> !wanted.contains(each))
@@ -135,7 +146,11 @@ public final class Declarations {
   private static void checkRoom(
       String place, Collection<Declaration> present, Declaration added, int most, int mostBytes) {
     var key = added.key();
-    var others = present.stream().filter(each -> !each.key().equals(key)).toList();
+    // Bindings have limits of their own.
+    var others =
+        present.stream()
+            .filter(each -> each.kind() != Declaration.Kind.CERTIFICATE && !each.key().equals(key))
+            .toList();
     long bytes = others.stream().mapToLong(each -> each.message().length()).sum();
     if (others.size() >= most || bytes + added.message().length() > mostBytes) {
       throw refusal(

@@ -104,6 +104,11 @@ public final class ShardMap {
     return new Declarations(this, index.declarations);
   }
 
+  /// The certificates of tenants.
+  public CertificateBindings bindings() {
+    return new CertificateBindings(this);
+  }
+
   /// All keyspaces, in order of id.
   public Collection<KeyspaceDescriptor> keyspaces() {
     return Collections.unmodifiableCollection(index.keyspaces.values());

@@ -114,6 +114,13 @@ final class ShardMapFormat {
         && row.key().slice(prefix).equals(known.slice(prefix));
   }
 
+  static boolean isOfCertificate(Row row) {
+    int prefix = declarationPrefix(0).length();
+    return isOfDeclaration(row)
+        && row.key().length() > prefix
+        && row.key().at(prefix) == Declaration.Kind.CERTIFICATE.number();
+  }
+
   static Bytes nodeKey(long id) {
     return key(NODE).u64(id).finish();
   }

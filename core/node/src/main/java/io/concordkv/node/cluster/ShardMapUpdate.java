@@ -33,6 +33,11 @@ public record ShardMapUpdate(long ifVersion, List<Row> rows) {
     return rows.stream().anyMatch(ShardMapFormat::isOfPartitionedSeries);
   }
 
+  /// Whether a row is one of the [CertificateBindings].
+  public boolean hasCertificate() {
+    return rows.stream().anyMatch(ShardMapFormat::isOfCertificate);
+  }
+
   /// Whether a row is about datacenters.
   public boolean hasSiteRow() {
     return rows.stream().map(Row::key).anyMatch(SiteRows::isSiteKey);

@@ -57,6 +57,9 @@ public enum CommandKind {
   /// As [#CLOSED_SHARD_MAP], with the row of a declaration.
   DECLARING_SHARD_MAP(42, ClusterFeature.DECLARATIONS),
 
+  /// As [#DECLARING_SHARD_MAP], for the binding of a certificate.
+  BINDING_SHARD_MAP(73, ClusterFeature.TENANT_CERTIFICATES),
+
   /// As [#DECLARING_SHARD_MAP], for time series in partitions.
   SERIES_SHARD_MAP(70, ClusterFeature.SERIES_PARTITIONS),
   FINALIZE_UPGRADE(71, ClusterFeature.FINALIZATION);
@@ -139,6 +142,7 @@ public enum CommandKind {
           SITE_SHARD_MAP,
           CLOSED_SHARD_MAP,
           DECLARING_SHARD_MAP,
+          BINDING_SHARD_MAP,
           SERIES_SHARD_MAP ->
           new Command.UpdateShardMap(
               new ShardMapUpdate(

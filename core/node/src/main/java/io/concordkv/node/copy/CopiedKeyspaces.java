@@ -1,6 +1,7 @@
 package io.concordkv.node.copy;
 
 import io.concordkv.backup.journal.ClusterCatalog;
+import io.concordkv.backup.journal.RestoreRequest;
 import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.Bytes;
@@ -295,7 +296,7 @@ final class CopiedKeyspaces {
   void retire(ShardMapDraft draft) {
     var map = draft.map();
     if (copies.sink().plan() != null) {
-      inheritDatacenters(draft);
+      inherit(draft);
       replaced(map)
           .forEach(each ->
               draft.put(
@@ -323,14 +324,21 @@ final class CopiedKeyspaces {
     }
   }
 
-  /// The datacenters of a replaced keyspace may have changed since the restore began.
-  private void inheritDatacenters(ShardMapDraft draft) {
+  /// Gives each successor the datacenters and the certificates of the keyspace that it replaces.
+  /// They may have changed since the restore began.
+  private void inherit(ShardMapDraft draft) {
     var map = draft.map();
+    var request = copies.sink().request();
+    boolean savedUsers = request != null && request.users() == RestoreRequest.Users.SAVED;
     for (var source : copies.keyspaces().values()) {
       var namesake = map.keyspace(source.name());
       var successor = local(map, source);
       if (namesake != null && successor != null) {
         draft.locate(successor.id(), map.sites().policy(namesake.id()));
+        // An open keyspace without authentication has no users to keep.
+        boolean keepsUsers = !savedUsers && namesake.settings().closed();
+        var saved = settings(source).declarations();
+        draft.add(map.bindings().rowsToInherit(namesake.id(), successor.id(), saved, keepsUsers));
       }
     }
   }
@@ -387,7 +395,13 @@ final class CopiedKeyspaces {
           PortableKeyspace.named(
               closed ? like.with(like.settings().withClosed(true)) : like, id, name));
     }
-    draft.declare(id, source.declarations());
+    var plan = copies.sink().plan();
+    if (plan == null) {
+      draft.declare(id, source.declarations());
+    } else {
+      boolean whole = plan.scope() == RestoreSink.Scope.EMPTY_CLUSTER;
+      draft.add(draft.map().bindings().rowsToRestore(id, source.declarations(), whole));
+    }
   }
 
   /// Deletes the keyspaces and shards that the ended copy has not published.

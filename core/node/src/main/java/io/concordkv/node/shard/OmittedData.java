@@ -38,10 +38,11 @@ public record OmittedData(
     this(keyspaces, transactions, List.of());
   }
 
-  /// The same data, with these declarations.
+  /// The same data, with these declarations. Bindings of certificates are no data of a keyspace.
   public OmittedData with(List<Declaration> declared) {
     var names =
         declared.stream()
+            .filter(each -> each.kind() != Declaration.Kind.CERTIFICATE)
             .map(each -> each.kind().name().toLowerCase(Locale.ROOT) + " " + each.name());
     return new OmittedData(keyspaces, transactions, names.sorted().toList());
   }

@@ -31,6 +31,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 /// The hold and the finalization of upgrades. A stored level decides which releases open the data.
@@ -193,6 +194,22 @@ final class UpgradeTest {
 
     assertThat(createSeries(nodes.one("n0")).keyspace("m")).isNotNull();
     assertThat(storedLevels()).containsOnly(ClusterFeature.SERIES_PARTITIONS.level());
+  }
+
+  @Test
+  void a_certificate_is_bound_only_after_the_finalization() {
+    upgradeFromFormat7();
+    var at = nodes.one("n0");
+    var _ = createSeries(at);
+    Supplier<ShardMap> bind =
+        () ->
+            ask(reply ->
+                at.node().keyspaces().change(map -> map.bindings().bind("c", "m", "u", 1), reply));
+    assertThatThrownBy(bind::get).hasMessage(ErrorCode.UPGRADE_NOT_FINALIZED.message());
+
+    assertThat(finalizeAt(at)).isTrue();
+
+    assertThat(bind.get().bindings().all()).containsOnlyKeys("c");
   }
 
   @Test

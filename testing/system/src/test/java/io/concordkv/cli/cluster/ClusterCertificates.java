@@ -16,23 +16,33 @@ import org.jspecify.annotations.Nullable;
 /// `root`.
 public final class ClusterCertificates {
   private final Path directory;
+  private IssuedCertificate authority;
 
   ClusterCertificates(Path directory) {
     this.directory = directory;
-    issueAll("authority");
+    authority = issueAll("authority");
   }
 
   /// Replaces all certificates by those of another authority, and trusts only that one.
   public void replace() {
-    issueAll("other authority");
+    authority = issueAll("other authority");
   }
 
-  private void issueAll(String authorityName) {
-    var authority = issue(authorityName, null);
-    write("authority", authority);
-    write("server", issue("server", authority));
-    write("client", issue("client", authority));
-    write("root", issue("root", authority));
+  /// Returns the settings of a client with this common name, whose files it writes if needed.
+  public synchronized TlsSettings settingsOf(String name) {
+    if (!Files.exists(directory.resolve(name + ".pem"))) {
+      write(name, issue(name, authority));
+    }
+    return clientSettings().withCertificate(file(name + ".pem"), file(name + ".key"));
+  }
+
+  private IssuedCertificate issueAll(String authorityName) {
+    var issuer = issue(authorityName, null);
+    write("authority", issuer);
+    write("server", issue("server", issuer));
+    write("client", issue("client", issuer));
+    write("root", issue("root", issuer));
+    return issuer;
   }
 
   private static IssuedCertificate issue(String name, @Nullable IssuedCertificate issuer) {

@@ -1,0 +1,82 @@
+package io.concordkv.server.tenant;
+
+import io.concordkv.node.cluster.CertificateBindings.Binding;
+import io.concordkv.proto.etcdserverpb.AuthGrpc;
+import io.concordkv.server.auth.CallPermission;
+import io.concordkv.server.call.CallCredentials;
+import io.concordkv.server.call.LeaderRule;
+import io.concordkv.server.clients.ClientConnection;
+import io.concordkv.server.keyspace.KeyspaceSelector;
+import io.concordkv.server.secure.PassedClient;
+import io.concordkv.server.spec.MethodSpec;
+import io.grpc.Attributes;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import org.jspecify.annotations.Nullable;
+
+/// A call with a client certificate, and the facts that decide how long it waits for bindings.
+///
+/// @param certificate the common name
+/// @param connection that of the client; null: another member has passed the call on
+/// @param expected the id of the keyspace to which that member has bound the certificate
+/// @param spec null: it is an HTTP request, or selects another keyspace than `default`
+public record CertifiedCall(
+    String certificate,
+    @Nullable ClientConnection connection,
+    @Nullable String expected,
+    @Nullable MethodSpec<?, ?> spec,
+    boolean hasToken,
+    boolean needsLeader) {
+  /// It only makes the next member read the latest bindings, so it needs no signature.
+  private static final Metadata.Key<String> BOUND =
+      Metadata.Key.of("concord-bound-to", Metadata.ASCII_STRING_MARSHALLER);
+
+  /// @param selected the keyspace that the call selects without a binding
+  public static CertifiedCall of(
+      String certificate, ServerCall<?, ?> call, Metadata headers, String selected) {
+    boolean passed = PassedClient.of(call) != null;
+    return new CertifiedCall(
+        certificate,
+        passed ? null : ClientConnection.of(call.getAttributes()),
+        passed ? headers.get(BOUND) : null,
+        selected.equals(KeyspaceSelector.DEFAULT)
+            ? MethodSpec.of(call.getMethodDescriptor())
+            : null,
+        CallCredentials.hasToken(headers),
+        LeaderRule.askedFor(headers));
+  }
+
+  public static CertifiedCall ofHttp(String certificate, Attributes connection) {
+    return new CertifiedCall(
+        certificate, ClientConnection.of(connection), null, null, false, false);
+  }
+
+  /// Tells a member to which the call is passed on about its binding.
+  public static void markBound(Metadata headers, Binding binding) {
+    headers.discardAll(BOUND);
+    headers.put(BOUND, Integer.toString(binding.keyspace()));
+  }
+
+  /// Whether the member that has passed the call on knows another binding than this one.
+  boolean contradicts(@Nullable Binding binding) {
+    return expected != null
+        && (binding == null || !expected.equals(Integer.toString(binding.keyspace())));
+  }
+
+  /// Whether the call cannot succeed in `default` without a quorum, unless its certificate is a
+  /// user there. So waiting for a quorum takes nothing from a certificate that is not bound.
+  ///
+  /// @param authentication whether `default` has it
+  boolean needsQuorum(boolean authentication) {
+    if (spec == null) {
+      return false;
+    }
+    boolean ofKeys = spec.permission() == CallPermission.CONTENT;
+    boolean writes =
+        spec.effect() == MethodSpec.Effect.WRITES
+            && (ofKeys || spec.permission() == CallPermission.USER);
+    return writes
+        || spec.name().equals(AuthGrpc.getAuthenticateMethod().getFullMethodName())
+        || (ofKeys && authentication && !hasToken);
+  }
+}

@@ -1,0 +1,238 @@
+package io.concordkv.server.tenant;
+
+import static io.concordkv.node.cluster.CertificateBindings.refusal;
+import static io.concordkv.server.auth.CallPermission.LATEST_ROOT;
+import static io.concordkv.server.spec.MethodScope.CLUSTER;
+
+import io.concordkv.backup.journal.Completion;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.node.Node;
+import io.concordkv.node.auth.AuthCopy;
+import io.concordkv.node.auth.AuthUser;
+import io.concordkv.node.cluster.CertificateBindings.Binding;
+import io.concordkv.node.cluster.KeyspaceSettings;
+import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.cluster.ShardMapUpdate;
+import io.concordkv.proto.v1.BindCertificateRequest;
+import io.concordkv.proto.v1.BindingResponse;
+import io.concordkv.proto.v1.CertificateBinding;
+import io.concordkv.proto.v1.CheckBindingRequest;
+import io.concordkv.proto.v1.CheckBindingResponse;
+import io.concordkv.proto.v1.CreateTenantRequest;
+import io.concordkv.proto.v1.ListBindingsRequest;
+import io.concordkv.proto.v1.ListBindingsResponse;
+import io.concordkv.proto.v1.TenantsGrpc;
+import io.concordkv.proto.v1.UnbindCertificateRequest;
+import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.feature.ServerFeature;
+import io.concordkv.server.feature.ServiceScope;
+import io.concordkv.server.keyspace.HostedKeyspaces;
+import io.concordkv.server.secure.ClientCertificate;
+import io.concordkv.server.secure.ServerTls;
+import io.concordkv.server.spec.MethodSpec;
+import io.concordkv.server.wire.ErrorStatuses;
+import io.concordkv.tls.CertificateNames;
+import io.grpc.ServerServiceDefinition;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// Serves `concordkv.v1.Tenants`.
+///
+/// @param tls that of the ports for clients; null: none
+public record TenantService(Node node, HostedKeyspaces keyspaces, @Nullable ServerTls tls)
+    implements ServerFeature {
+  private static final MethodSpec<CreateTenantRequest, BindingResponse> CREATE =
+      MethodSpec.writes(TenantsGrpc.getCreateMethod(), LATEST_ROOT)
+          .in(CLUSTER)
+          .audits("name", "certificate_name", "quota_bytes", "replicas");
+  private static final MethodSpec<BindCertificateRequest, BindingResponse> BIND =
+      MethodSpec.writes(TenantsGrpc.getBindMethod(), LATEST_ROOT)
+          .in(CLUSTER)
+          .audits("name", "certificate_name", "user");
+  private static final MethodSpec<UnbindCertificateRequest, BindingResponse> UNBIND =
+      MethodSpec.writes(TenantsGrpc.getUnbindMethod(), LATEST_ROOT)
+          .in(CLUSTER)
+          .audits("certificate_name", "forget");
+  private static final MethodSpec<ListBindingsRequest, ListBindingsResponse> LIST =
+      MethodSpec.reads(TenantsGrpc.getListMethod(), LATEST_ROOT).in(CLUSTER);
+  private static final MethodSpec<CheckBindingRequest, CheckBindingResponse> CHECK =
+      MethodSpec.reads(TenantsGrpc.getCheckMethod(), LATEST_ROOT)
+          .in(CLUSTER)
+          .audits("certificate_name");
+
+  private static final int MAX_REPLICAS = 255;
+  private static final SecureRandom IDS = new SecureRandom();
+
+  @Override
+  public List<ServerServiceDefinition> services(ServiceScope scope) {
+    return !scope.isCluster()
+        ? List.of()
+        : List.of(
+            scope
+                .service(TenantsGrpc.SERVICE_NAME)
+                .unary(CREATE, this::create)
+                .unary(BIND, this::bind)
+                .unary(UNBIND, this::unbind)
+                .unary(LIST, this::list)
+                .unary(CHECK, this::check)
+                .build());
+  }
+
+  private void create(CreateTenantRequest request, UnaryCall<BindingResponse> call) {
+    int replicas = request.getReplicas();
+    if (replicas < 0 || replicas > MAX_REPLICAS || request.getQuotaBytes() < 0) {
+      throw new ConcordException(ErrorCode.BAD_SETTING);
+    }
+    var settings =
+        KeyspaceSettings.DEFAULT
+            .withClosed(true)
+            .withReplicas(replicas)
+            .withQuotaBytes(request.getQuotaBytes());
+    var name = request.getName();
+    var certificate = request.getCertificateName();
+    long id = IDS.nextLong();
+    change(
+        certificate,
+        call,
+        map -> {
+          checkCertificate(certificate, map, call);
+          if (map.keyspace(name) != null) {
+            return repeated(map, name, certificate);
+          }
+          var founders = node.keyspaces().founders(map, replicas, 1).getFirst();
+          var creation = map.create(name, settings, founders);
+          var binding = map.with(creation).bindings().bind(certificate, name, AuthUser.ROOT, id);
+          return creation.and(binding.rows());
+        });
+  }
+
+  /// A mistyped name must not give the data of one tenant to another one.
+  private static ShardMapUpdate repeated(ShardMap map, String name, String certificate) {
+    var known = map.bindings().find(certificate);
+    if (known == null || !known.keyspaceName().equals(name)) {
+      throw refusal(
+          "the keyspace %s exists, and this certificate is not bound to it. Choose another name, or give the certificate its data with `concord tenant bind`"
+              .formatted(name));
+    }
+    return map.bindings().bind(certificate, name, known.user(), 0);
+  }
+
+  private void bind(BindCertificateRequest request, UnaryCall<BindingResponse> call) {
+    var certificate = request.getCertificateName();
+    long id = IDS.nextLong();
+    change(
+        certificate,
+        call,
+        map -> {
+          checkCertificate(certificate, map, call);
+          return map.bindings().bind(certificate, request.getName(), request.getUser(), id);
+        });
+  }
+
+  /// Refuses a first binding that would lock out an operator, an application or a member. On the
+  /// loop.
+  private void checkCertificate(String certificate, ShardMap map, UnaryCall<?> call) {
+    if (map.bindings().find(certificate) != null) {
+      return;
+    }
+    var own = tls == null ? null : tls.context().certificate();
+    String owner = null;
+    if (node.defaultShard().stateMachine().auth().user(certificate) != null) {
+      owner = "a user of default";
+    } else if (certificate.equals(ClientCertificate.commonName(call.serverCall()))) {
+      owner = "the certificate of this call";
+    } else if (own != null && certificate.equals(CertificateNames.common(own))) {
+      owner = "the certificate of this member";
+    }
+    if (owner != null) {
+      throw refusal(
+          "%s has this name, and would lose its access. Issue a certificate with another common name"
+              .formatted(owner));
+    }
+  }
+
+  private void unbind(UnbindCertificateRequest request, UnaryCall<BindingResponse> call) {
+    var certificate = request.getCertificateName();
+    change(certificate, call, map -> map.bindings().unbind(certificate, request.getForget()));
+  }
+
+  /// Answers as soon as the change is in effect on this member.
+  private void change(
+      String certificate,
+      UnaryCall<BindingResponse> call,
+      Function<ShardMap, ShardMapUpdate> edit) {
+    requireClusterRoot(call);
+    node.keyspaces()
+        .change(
+            edit,
+            call.handle(map -> {
+              var binding = map.bindings().find(certificate);
+              var response = BindingResponse.newBuilder();
+              if (binding != null) {
+                response.setBinding(message(binding));
+              }
+              keyspaces.whenServed(
+                  map, response.getBinding().getKeyspace(), () -> call.answer(response.build()));
+            }));
+  }
+
+  /// The caller has a name exactly if the default keyspace has authentication.
+  private static void requireClusterRoot(UnaryCall<?> call) {
+    if (call.principal().name().isEmpty()) {
+      throw refusal(
+          "the default keyspace has no authentication, so each client could bind its certificate to any keyspace. Run `concord user add root` and `concord auth enable` first");
+    }
+  }
+
+  private void list(ListBindingsRequest request, UnaryCall<ListBindingsResponse> call) {
+    node.keyspaces()
+        .map(
+            call.reply(map ->
+                ListBindingsResponse.newBuilder()
+                    .addAllBindings(
+                        map.bindings().all().values().stream().map(TenantService::message).toList())
+                    .build()));
+  }
+
+  private void check(CheckBindingRequest request, UnaryCall<CheckBindingResponse> call) {
+    requireClusterRoot(call);
+    node.keyspaces()
+        .map(
+            call.handle(map -> {
+              var binding = map.bindings().find(request.getCertificateName());
+              if (binding == null || binding.isBlocked()) {
+                call.fail(ErrorStatuses.of(refusal("no certificate of this name is bound")));
+                return;
+              }
+              node.copies()
+                  .shards()
+                  .users(
+                      map.shardsOf(binding.keyspace()).getFirst().id(),
+                      Completion.of(
+                          users -> call.answer(checked(binding, users)),
+                          error -> call.fail(ErrorStatuses.of(error))));
+            }));
+  }
+
+  private static CheckBindingResponse checked(Binding binding, AuthCopy users) {
+    var user = users.users().stream().filter(each -> each.name().equals(binding.user())).findAny();
+    return CheckBindingResponse.newBuilder()
+        .setBinding(message(binding))
+        .setAuthentication(users.enabled())
+        .setUserExists(user.isPresent())
+        .setUserIsRoot(user.filter(AuthUser::isRoot).isPresent())
+        .build();
+  }
+
+  private static CertificateBinding message(Binding binding) {
+    return CertificateBinding.newBuilder()
+        .setCertificateName(binding.certificate())
+        .setKeyspace(binding.keyspaceName())
+        .setKeyspaceId(binding.keyspace())
+        .setUser(binding.user())
+        .build();
+  }
+}

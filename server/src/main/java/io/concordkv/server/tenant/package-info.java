@@ -1,0 +1,5 @@
+/// Certificates for tenants: the service `Tenants`, and the bindings as a member knows them.
+@NullMarked
+package io.concordkv.server.tenant;
+
+import org.jspecify.annotations.NullMarked;
