@@ -20,6 +20,7 @@ import io.concordkv.server.shadow.ShadowService;
 import io.concordkv.server.site.LocalSite;
 import io.concordkv.server.site.PrimaryGate;
 import io.concordkv.server.site.StandbyService;
+import io.concordkv.server.tenant.TenantService;
 import io.concordkv.server.trace.CallTracer;
 import java.util.List;
 
@@ -65,6 +66,7 @@ record FeatureAssembly(
             load,
             tracing == null ? new ServerFeature() {} : tracing,
             InspectionAssembly.of(server, config, others, load, hotspots),
+            new TenantService(node, server.keyspaces(), config.tls()),
             new BackupService(node),
             new JournalService(node),
             new ShadowService(server),

@@ -9,9 +9,9 @@ import picocli.CommandLine;
 public enum CommandGroup {
   KEYS("Read and write keys", "put get del watch txn lease shell"),
   SERVERS("Run servers", "server cluster demo etcd"),
-  COPIES("Back up and move data", "backup snapshot standby import export shadow migrate make-mirror"),
   HEALTH("Check a cluster", "status doctor top du endpoint alarm watchers connections check"),
-  ACCESS("Control access", "user role auth setup encryption audit"),
+  COPIES("Back up and move data", "backup snapshot standby import export shadow migrate make-mirror"),
+  ACCESS("Control access", "user role auth tenant setup encryption audit"),
   APPLICATIONS("Build applications", "keyspace transaction lock elect index series validator sink"),
   MEMBERS(
       "Change members and placement", "member move-leader node shard datacenter upgrade downgrade"),
