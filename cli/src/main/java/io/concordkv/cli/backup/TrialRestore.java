@@ -20,6 +20,7 @@ import io.concordkv.node.Node;
 import io.concordkv.node.RestoredHashes;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.api.Reply;
 import io.concordkv.node.copy.ClusterSink;
 import io.concordkv.node.journal.TrialItems;
 import io.concordkv.transport.SilentTransport;
@@ -114,11 +115,14 @@ record TrialRestore(
             new Bootstrap("trial", "trial", new TreeMap<>(Map.of("trial", urls)), urls),
             (_, _, _) -> new SilentTransport());
     var plain = point.plan(RestoreSink.Scope.EMPTY_CLUSTER, false);
-    node.defaultShard()
-        .whenReady(() ->
+    Runnable restore =
+        () ->
             worker.run(
                 () -> TrialItems.shorten(plain, point),
-                reply.after(plan -> load(node, worker, point, plan, reply))));
+                reply.after(plan -> load(node, worker, point, plan, reply)));
+    // A new node accepts data of the newest format only after its finalization.
+    node.defaultShard()
+        .whenReady(() -> node.upgrade().finalizeNow(Reply.from(_ -> restore.run(), reply::failed)));
     return node;
   }
 
