@@ -96,6 +96,7 @@ public final class KeyspaceCommand {
 
     @Mixin final TenantOptions tenant = new TenantOptions();
     @Mixin final SiteOptions sites = new SiteOptions();
+    @Mixin final RateLimitOptions rateLimit = new RateLimitOptions();
 
     KeyspaceSettings settings() {
       var settings = KeyspaceSettings.newBuilder();
@@ -109,6 +110,7 @@ public final class KeyspaceCommand {
         settings.setTransactions(transactions);
       }
       sites.addTo(settings);
+      rateLimit.addTo(settings);
       return tenant.addTo(settings).build();
     }
   }
@@ -159,6 +161,7 @@ public final class KeyspaceCommand {
               name(),
               shards != null,
               access -> create(settings().toBuilder().mergeFrom(access).build()));
+      RateLimitOptions.check(settings(), created);
       if (format() == OutputFormat.SIMPLE) {
         out().line("Keyspace " + created.getName() + " created");
       } else {
@@ -239,6 +242,7 @@ public final class KeyspaceCommand {
               ? keyspaces().alter(name(), settings)
               : moves ? keyspaces().place(name(), ids) : keyspaces().describe(name());
       TenantOptions.checkClosed(settings, altered);
+      RateLimitOptions.check(settings, altered);
       if (format() == OutputFormat.SIMPLE) {
         out().line("Keyspace " + altered.getName() + " altered");
       } else {

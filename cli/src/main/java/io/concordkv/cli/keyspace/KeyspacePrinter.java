@@ -60,6 +60,11 @@ record KeyspacePrinter(ResultOutput out, OutputFormat format, Supplier<MemberNam
             .raw("Closed", settings.getClosed())
             .raw("Closing", keyspace.getClosing())
             .raw("Leaderless", keyspace.getLeaderless());
+    if (settings.hasRateLimit() || settings.hasRateLimitReportOnly()) {
+      fields
+          .raw("RateLimit", settings.getRateLimit())
+          .quoted("RateLimitMode", RateLimitOptions.mode(settings));
+    }
     if (keyspace.hasPartitioning()) {
       fields.quoted("By", HashedKeys.text(keyspace.getPartitioning()));
     }

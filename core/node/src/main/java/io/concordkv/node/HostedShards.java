@@ -3,6 +3,7 @@ package io.concordkv.node;
 import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.env.Env;
+import io.concordkv.node.admission.FairAdmission;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.MemberCondition;
 import io.concordkv.node.api.NodeConfig;
@@ -94,14 +95,26 @@ final class HostedShards {
             transport,
             () -> defaultShard().stateMachine(),
             this::replica);
+    var admission = new FairAdmission(env, config);
     var node =
         new NodeContext(
-            env, bootstrap, identity, host, disk, transport, levels, this::defaultShard, leases);
+            env,
+            bootstrap,
+            identity,
+            host,
+            disk,
+            transport,
+            levels,
+            this::defaultShard,
+            leases,
+            admission);
     var site = ShardSite.ofDefault(identity);
     valueHeads = config.members().autoFinalize() || identity.isFounderSinceFinalization();
     var engine = ShardEngines.ofDefault(env, site, config.lsm(), valueHeads);
     defaultShard = new HostedShard(node, config, site, engine, new ClusterEvents(members));
-    limits = new ShardLimits(new NodeLimits(env, config, host), config.background().quotaBytes());
+    limits =
+        new ShardLimits(
+            new NodeLimits(env, config, host), admission, config.background().quotaBytes());
     limits.add(defaultShard, ShardMap.EMPTY);
     shards.put(defaultShard.id(), defaultShard);
     wake(defaultShard.id());
@@ -205,6 +218,10 @@ final class HostedShards {
 
   NodeLimits limits() {
     return limits.node();
+  }
+
+  FairAdmission admission() {
+    return limits.admission();
   }
 
   ShardedLeases leases() {

@@ -7,6 +7,7 @@ import io.concordkv.base.budget.FileBudget;
 import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
+import io.concordkv.node.admission.FairAdmission;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.HistoryRetention;
 import io.concordkv.node.api.MemberCondition;
@@ -208,6 +209,11 @@ public final class Node {
   /// The free space on the disk that the log and the compactions need. On the loop.
   public long diskReserveBytes() {
     return shards.limits().diskReserveBytes();
+  }
+
+  /// The turns and the counts of the calls of clients. On the loop.
+  public FairAdmission admission() {
+    return shards.admission();
   }
 
   /// The open files that this node shares with its server.

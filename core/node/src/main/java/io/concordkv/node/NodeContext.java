@@ -1,6 +1,7 @@
 package io.concordkv.node;
 
 import io.concordkv.base.env.Env;
+import io.concordkv.node.admission.FairAdmission;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.health.DiskWatch;
 import io.concordkv.node.members.FeatureLevels;
@@ -20,4 +21,5 @@ record NodeContext(
     Transport transport,
     FeatureLevels levels,
     Supplier<HostedShard> defaultShard,
-    ShardedLeases leases) {}
+    ShardedLeases leases,
+    FairAdmission admission) {}

@@ -17,11 +17,11 @@ import io.concordkv.node.members.MemberChanges;
 import io.concordkv.node.members.ShardMembers;
 import io.concordkv.node.requests.KeyspaceReads;
 import io.concordkv.node.requests.KeyspaceRequests;
-import io.concordkv.node.requests.KeyspaceWrites;
 import io.concordkv.node.requests.LeaderProposals;
 import io.concordkv.node.requests.LinearizableReads;
 import io.concordkv.node.requests.PendingWrites;
 import io.concordkv.node.requests.ReadAdmission;
+import io.concordkv.node.requests.RequestAdmission;
 import io.concordkv.node.requests.RequestDispatcher;
 import io.concordkv.node.requests.RequestGuard;
 import io.concordkv.node.requests.ResponseHeaders;
@@ -121,25 +121,21 @@ final class ShardAssembly {
             : new CallerGuard(access, state);
     accounts = new UserAccounts(dispatcher, access, state, reads, writes, quota, headers::latest);
     var keyspaceReads = new KeyspaceReads(env, config, site.keyspace(), state, repair::readFailed);
-    var keyspaceWrites =
-        new KeyspaceWrites(
-            config.mvcc(),
-            state.store(),
-            keyspaceReads.answers(),
-            writes,
-            quota,
-            readiness::isWitness);
+    var queue =
+        node.admission()
+            .open(site.keyspace(), () -> replica.applyLag() > 0 || keyspaceReads.fillsWorkers());
+    var limits = new RequestAdmission(context, queue, quota, keyspaceReads.answers());
     keyspace =
         new KeyspaceRequests(
             dispatcher,
             context.admission(),
             guard,
             keyspaceReads,
-            keyspaceWrites,
+            limits,
             maintenance.compactionWaiters(),
             headers);
     watchStreams = new WatchStreams(env.loop(), state.watches());
-    leases = new ShardLeases(context, life, guard, quota);
+    leases = new ShardLeases(context, life, guard, limits, quota);
     sharded = owner != null && owner.isSharded();
     if (sharded) {
       var split = state.tables().split();
@@ -154,7 +150,7 @@ final class ShardAssembly {
     members = new ShardMembers(context, changes, identity, node.bootstrap());
     leadershipTransfer = new LeadershipTransfer(env.clock(), config, replica);
 
-    components.add(List.of(watchStreams, writes, reads, keyspaceReads));
+    components.add(List.of(limits, watchStreams, writes, reads, keyspaceReads));
     components.add(leases.components());
     components.add(maintenance.components());
     components.add(members.components());

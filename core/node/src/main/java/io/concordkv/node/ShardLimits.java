@@ -1,13 +1,15 @@
 package io.concordkv.node;
 
+import io.concordkv.node.admission.FairAdmission;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.SplitPlans;
 import io.concordkv.node.limits.NodeLimits;
 
-/// Puts the replicas of a node under its limits, and under the quotas of their keyspaces.
+/// Puts the replicas of a node under its limits, and under the quotas and rate limits of their
+/// keyspaces.
 ///
 /// @param quotaBytes the quota of a shard whose keyspace has none; 0: none
-record ShardLimits(NodeLimits node, long quotaBytes) {
+record ShardLimits(NodeLimits node, FairAdmission admission, long quotaBytes) {
   /// Counts a replica that has just opened.
   void add(HostedShard shard, ShardMap map) {
     var descriptor = map.shard(shard.id());
@@ -28,6 +30,7 @@ record ShardLimits(NodeLimits node, long quotaBytes) {
     if (descriptor != null && keyspace != null) {
       long own = SplitPlans.share(map, descriptor, keyspace.settings().quotaBytes());
       shard.parts.maintenance.quota().limit(own == 0 ? quotaBytes : own);
+      admission.limit(keyspace.id(), keyspace.settings().rateLimit());
     }
   }
 }

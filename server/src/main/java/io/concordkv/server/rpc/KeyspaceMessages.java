@@ -4,6 +4,7 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.KeyspaceDescriptor.HashInput;
+import io.concordkv.node.cluster.RateLimit;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Alarm;
@@ -36,6 +37,12 @@ final class KeyspaceMessages {
                     .setTransactions(settings.transactions()))
             .setClosing(keyspace.closing());
     SiteMessages.add(map.sites().policy(keyspace.id()), message.getSettingsBuilder());
+    if (settings.rateLimit().callsPerSecond() > 0) {
+      message.getSettingsBuilder().setRateLimit(settings.rateLimit().callsPerSecond());
+    }
+    if (settings.rateLimit().reportOnly()) {
+      message.getSettingsBuilder().setRateLimitReportOnly(true);
+    }
     // Programs send settings back, or copy them. The value false would then open a keyspace.
     if (settings.closed() || keyspace.isSharded()) {
       message.getSettingsBuilder().setClosed(true);
@@ -115,7 +122,9 @@ final class KeyspaceMessages {
     boolean valid =
         wanted.getReplicas() >= 0
             && wanted.getReplicas() <= MAX_REPLICAS
-            && wanted.getQuotaBytes() >= 0;
+            && wanted.getQuotaBytes() >= 0
+            && wanted.getRateLimit() >= 0
+            && wanted.getRateLimit() <= RateLimit.MAX_CALLS_PER_SECOND;
     if (!valid) {
       throw new ConcordException(ErrorCode.BAD_SETTING);
     }
@@ -127,6 +136,14 @@ final class KeyspaceMessages {
     check(wanted);
     var changed =
         wanted.hasQuotaBytes() ? settings.withQuotaBytes(wanted.getQuotaBytes()) : settings;
+    var limit = settings.rateLimit();
+    changed =
+        changed.withRateLimit(
+            new RateLimit(
+                wanted.hasRateLimit() ? wanted.getRateLimit() : limit.callsPerSecond(),
+                wanted.hasRateLimitReportOnly()
+                    ? wanted.getRateLimitReportOnly()
+                    : limit.reportOnly()));
     if (wanted.hasTransactions()) {
       changed = changed.withTransactions(wanted.getTransactions());
     }

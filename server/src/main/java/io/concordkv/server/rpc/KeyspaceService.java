@@ -55,7 +55,15 @@ final class KeyspaceService {
   private static final MethodSpec<CreateKeyspaceRequest, KeyspaceResponse> CREATE =
       MethodSpec.writes(KeyspacesGrpc.getCreateMethod(), LATEST_ROOT)
           .in(CLUSTER)
-          .audits("name", "replicas", "quota_bytes", "transactions", "closed", "shards");
+          .audits(
+              "name",
+              "replicas",
+              "quota_bytes",
+              "transactions",
+              "closed",
+              "shards",
+              "rate_limit",
+              "rate_limit_report_only");
 
   private static final MethodSpec<ListKeyspacesRequest, ListKeyspacesResponse> LIST =
       MethodSpec.reads(KeyspacesGrpc.getListMethod(), ROOT)
@@ -66,7 +74,15 @@ final class KeyspaceService {
   private static final MethodSpec<AlterKeyspaceRequest, KeyspaceResponse> ALTER =
       MethodSpec.writes(KeyspacesGrpc.getAlterMethod(), LATEST_ROOT)
           .in(CLUSTER)
-          .audits("name", "replicas", "quota_bytes", "transactions", "closed", "members");
+          .audits(
+              "name",
+              "replicas",
+              "quota_bytes",
+              "transactions",
+              "closed",
+              "members",
+              "rate_limit",
+              "rate_limit_report_only");
 
   private static final MethodSpec<CompactKeyspaceRequest, CompactKeyspaceResponse> COMPACT =
       MethodSpec.writes(KeyspacesGrpc.getCompactMethod(), ROOT).in(CLUSTER).audits("name");

@@ -88,7 +88,17 @@ record ProjectLayout(String root) {
             "proto"));
     SEES.put(
         "bench",
-        List.of("proto", "client", "base", "raft", "storage", "transport", "replica", "embedded"));
+        List.of(
+            "proto",
+            "client",
+            "base",
+            "raft",
+            "storage",
+            "transport",
+            "replica",
+            "embedded",
+            "mvcc",
+            "node"));
     SEES.put("spring", List.of("client", "proto", "tls"));
     SEES.put("junit", List.of("client", "proto", "cli", "node"));
     // Contains only tests, each in the package that it tests.
@@ -140,6 +150,7 @@ record ProjectLayout(String root) {
           "node.table",
           "node.shard",
           "node.api",
+          "node.admission",
           "node.requests",
           "node.leases",
           "node.access",

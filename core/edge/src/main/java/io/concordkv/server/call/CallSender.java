@@ -33,6 +33,16 @@ public final class CallSender extends Caller {
   }
 
   @Override
+  public long connection() {
+    return CallClients.connection(call);
+  }
+
+  @Override
+  public String describeClient() {
+    return CallClients.describe(call);
+  }
+
+  @Override
   public CallerCredentials credentials() {
     return CallCredentials.of(call, headers);
   }

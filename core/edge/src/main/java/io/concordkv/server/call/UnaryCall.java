@@ -93,6 +93,16 @@ public final class UnaryCall<A> extends Caller {
   }
 
   @Override
+  public long connection() {
+    return CallClients.connection(call);
+  }
+
+  @Override
+  public String describeClient() {
+    return CallClients.describe(call);
+  }
+
+  @Override
   public CallerCredentials credentials() {
     return CallCredentials.of(call, headers);
   }

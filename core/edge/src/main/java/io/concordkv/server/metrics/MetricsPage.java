@@ -88,6 +88,7 @@ public final class MetricsPage {
         "Replicas whose shard is idle and sends no heartbeats.",
         node.hosted().stream().filter(HostedShard::isIdle).count());
     new BackupMetrics(BackupMessages.status(node)).collect(out);
+    AdmissionMetrics.collect(node, out);
     var replicas = new KeyspaceMetrics(node);
     var members = node.defaultShard().stateMachine().members().stream().map(Member::id).toList();
     long quotaBytes = node.defaultShard().quotaBytes();

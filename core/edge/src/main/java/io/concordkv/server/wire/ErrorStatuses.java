@@ -39,7 +39,7 @@ public final class ErrorStatuses {
     var message = error.getMessage();
     if (message != null
         && error.code() == ErrorCode.TOO_MANY_REQUESTS
-        && message.startsWith(ErrorCode.MEMORY_LIMIT.message())) {
+        && message.startsWith("concordkv: ")) {
       return status.withCause(error);
     }
     return message != null && message.startsWith(error.code().message() + ": ")

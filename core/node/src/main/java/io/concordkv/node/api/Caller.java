@@ -33,6 +33,16 @@ public abstract class Caller {
     return 0;
   }
 
+  /// Tells the connections of clients apart. Under overload they take turns. 0: this process.
+  public long connection() {
+    return 0;
+  }
+
+  /// The address, user and program of the client, for operators; empty: unknown.
+  public String describeClient() {
+    return "";
+  }
+
   /// Reports a delay of the latest request, before its answer. A fast write reports none.
   public void delayed(RequestDelay step, long nanos) {}
 

@@ -2,6 +2,8 @@ package io.concordkv.node.api;
 
 /// The steps in which a request can wait.
 public enum RequestDelay {
+  /// For its turn, or for the rate limit of its keyspace.
+  ADMISSION,
   /// For a leader that accepts the command.
   LEADER,
   /// For the disk of this member: to sync the log, or to read data that is not in memory.

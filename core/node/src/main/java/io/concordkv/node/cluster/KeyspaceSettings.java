@@ -18,13 +18,24 @@ public record KeyspaceSettings(
     long flushBytes,
     boolean transactions,
     boolean pinned,
-    boolean closed) {
+    boolean closed,
+    RateLimit rateLimit) {
   /// Replicas on all members, with the engine of the default keyspace.
   public static final KeyspaceSettings DEFAULT = new KeyspaceSettings(0, 0, 1 << 20, false);
 
   public KeyspaceSettings {
     Check.that(replicas >= 0 && replicas <= 255, "a shard has 0 to 255 replicas");
     Check.that(quotaBytes >= 0 && flushBytes > 0, "sizes are not negative");
+  }
+
+  public KeyspaceSettings(
+      int replicas,
+      long quotaBytes,
+      long flushBytes,
+      boolean transactions,
+      boolean pinned,
+      boolean closed) {
+    this(replicas, quotaBytes, flushBytes, transactions, pinned, closed, RateLimit.NONE);
   }
 
   public KeyspaceSettings(
@@ -43,23 +54,38 @@ public record KeyspaceSettings(
 
   /// Replicas on `count` nodes that the cluster chooses.
   public KeyspaceSettings withReplicas(int count) {
-    return new KeyspaceSettings(count, quotaBytes, flushBytes, transactions, false, closed);
+    return new KeyspaceSettings(
+        count, quotaBytes, flushBytes, transactions, false, closed, rateLimit);
   }
 
   /// Replicas on `count` nodes that a user has chosen.
   public KeyspaceSettings pinnedTo(int count) {
-    return new KeyspaceSettings(count, quotaBytes, flushBytes, transactions, true, closed);
+    return new KeyspaceSettings(
+        count, quotaBytes, flushBytes, transactions, true, closed, rateLimit);
   }
 
   public KeyspaceSettings withQuotaBytes(long bytes) {
-    return new KeyspaceSettings(replicas, bytes, flushBytes, transactions, pinned, closed);
+    return new KeyspaceSettings(
+        replicas, bytes, flushBytes, transactions, pinned, closed, rateLimit);
   }
 
   public KeyspaceSettings withTransactions(boolean allowed) {
-    return new KeyspaceSettings(replicas, quotaBytes, flushBytes, allowed, pinned, closed);
+    return new KeyspaceSettings(
+        replicas, quotaBytes, flushBytes, allowed, pinned, closed, rateLimit);
   }
 
   public KeyspaceSettings withClosed(boolean closed) {
-    return new KeyspaceSettings(replicas, quotaBytes, flushBytes, transactions, pinned, closed);
+    return new KeyspaceSettings(
+        replicas, quotaBytes, flushBytes, transactions, pinned, closed, rateLimit);
+  }
+
+  public KeyspaceSettings withRateLimit(RateLimit limit) {
+    return new KeyspaceSettings(
+        replicas, quotaBytes, flushBytes, transactions, pinned, closed, limit);
+  }
+
+  /// Whether the row of the keyspace has a rate limit, which older releases cannot read.
+  public boolean hasRateLimit() {
+    return !rateLimit.equals(RateLimit.NONE);
   }
 }

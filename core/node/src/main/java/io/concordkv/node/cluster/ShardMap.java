@@ -99,6 +99,11 @@ public final class ShardMap {
     return index.hasClosedKeyspaces() || index.hasRankedKeyspaces();
   }
 
+  /// Whether a keyspace has a [RateLimit].
+  public boolean hasRateLimits() {
+    return index.hasRateLimits();
+  }
+
   /// The indexes and other declarations of the keyspaces.
   public Declarations declarations() {
     return new Declarations(this, index.declarations);

@@ -25,6 +25,11 @@ final class ShardMapFormat {
   private static final int CLOSED = 4;
   private static final int RANKED = 8;
 
+  /// The last byte of a row with a rate limit. No flags have this value.
+  private static final int ENFORCED_LIMIT = 0x10;
+
+  private static final int REPORTED_LIMIT = 0x30;
+
   /// The number of path parts in an etcd keyspace, which hashes no path. Older releases keep the
   /// value and ignore it.
   private static final int PINNED = 1;
@@ -167,6 +172,10 @@ final class ShardMapFormat {
             .varint(settings.quotaBytes())
             .raw(flushBytes(keyspace))
             .u8(flags);
+    if (settings.hasRateLimit()) {
+      var limit = settings.rateLimit();
+      out.varint(limit.callsPerSecond()).u8(limit.reportOnly() ? REPORTED_LIMIT : ENFORCED_LIMIT);
+    }
     return new Row(keyspaceKey(keyspace.id()), out.finish());
   }
 
@@ -186,12 +195,20 @@ final class ShardMapFormat {
         .finish();
   }
 
-  /// It accepts malformed rows, too. The flags are the last byte of a keyspace.
+  /// It accepts malformed rows, too. A row with a rate limit never counts.
   static boolean isOfClosedOrRankedKeyspace(Row row) {
+    return isKeyspaceEndingWith(row, CLOSED | RANKED);
+  }
+
+  static boolean isOfRateLimitedKeyspace(Row row) {
+    return isKeyspaceEndingWith(row, ENFORCED_LIMIT);
+  }
+
+  private static boolean isKeyspaceEndingWith(Row row, int bits) {
     var value = row.value();
     return row.key().startsWith(key(KEYSPACE).finish())
         && !value.isEmpty()
-        && (value.at(value.length() - 1) & (CLOSED | RANKED)) != 0;
+        && (value.at(value.length() - 1) & bits) != 0;
   }
 
   private static int pathParts(KeyspaceDescriptor keyspace) {
@@ -212,7 +229,9 @@ final class ShardMapFormat {
     int replicas = in.u8();
     long quotaBytes = in.varint();
     long flushBytes = in.varint();
+    boolean hadTransactions = value.at(in.position() - 1) == 0;
     int flags = in.u8();
+    var limit = in.remaining() == 0 ? RateLimit.NONE : rateLimit(in);
     in.end();
     boolean pinned = kind == 1 ? pathParts == PINNED : (pathParts & PINNED_SHARDS) != 0;
     if (quotaBytes < 0 || flushBytes <= 0 || flags > (TRANSACTIONS | CLOSING | CLOSED | RANKED)) {
@@ -241,10 +260,22 @@ final class ShardMapFormat {
             flushBytes,
             (flags & TRANSACTIONS) != 0,
             pinned,
-            (flags & CLOSED) != 0),
+            (flags & CLOSED) != 0,
+            limit),
         (flags & CLOSING) != 0,
         (flags & RANKED) != 0,
-        value.at(value.length() - 2) == 0);
+        hadTransactions);
+  }
+
+  private static RateLimit rateLimit(ByteReader in) {
+    long calls = in.varint();
+    int mode = in.u8();
+    if (calls < 0
+        || calls > RateLimit.MAX_CALLS_PER_SECOND
+        || (mode != ENFORCED_LIMIT && mode != REPORTED_LIMIT)) {
+      throw new CorruptionError("the shard map has a keyspace with an impossible rate limit");
+    }
+    return new RateLimit(calls, mode == REPORTED_LIMIT);
   }
 
   static Row row(ShardDescriptor shard) {

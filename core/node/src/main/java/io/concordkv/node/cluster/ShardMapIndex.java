@@ -38,6 +38,7 @@ final class ShardMapIndex {
   private int closed;
 
   private int ranked;
+  private int rateLimited;
 
   /// The default keyspace and its shard, which exist without rows.
   ShardMapIndex() {
@@ -66,6 +67,7 @@ final class ShardMapIndex {
     sharded = other.sharded;
     closed = other.closed;
     ranked = other.ranked;
+    rateLimited = other.rateLimited;
   }
 
   boolean hasTransactions() {
@@ -78,6 +80,10 @@ final class ShardMapIndex {
 
   boolean hasClosedKeyspaces() {
     return closed > 0;
+  }
+
+  boolean hasRateLimits() {
+    return rateLimited > 0;
   }
 
   boolean hasRankedKeyspaces() {
@@ -106,6 +112,7 @@ final class ShardMapIndex {
     sharded += keyspace.isSharded() ? change : 0;
     closed += keyspace.settings().closed() ? change : 0;
     ranked += keyspace.ranked() ? change : 0;
+    rateLimited += keyspace.settings().hasRateLimit() ? change : 0;
   }
 
   /// Adds or replaces shards.

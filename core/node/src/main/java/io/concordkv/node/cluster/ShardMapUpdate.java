@@ -28,6 +28,11 @@ public record ShardMapUpdate(long ifVersion, List<Row> rows) {
     return rows.stream().anyMatch(ShardMapFormat::isOfClosedOrRankedKeyspace);
   }
 
+  /// Whether a row is that of a keyspace with a [RateLimit].
+  public boolean hasRateLimit() {
+    return rows.stream().anyMatch(ShardMapFormat::isOfRateLimitedKeyspace);
+  }
+
   /// Whether a row declares time series in partitions.
   public boolean hasPartitionedSeries() {
     return rows.stream().anyMatch(ShardMapFormat::isOfPartitionedSeries);

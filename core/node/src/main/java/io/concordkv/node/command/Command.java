@@ -88,6 +88,9 @@ public sealed interface Command {
   record UpdateShardMap(ShardMapUpdate update) implements TableChange {
     @Override
     public CommandKind kind() {
+      if (update.hasRateLimit()) {
+        return CommandKind.RATE_LIMITED_SHARD_MAP;
+      }
       if (update.hasPartitionedSeries()) {
         return CommandKind.SERIES_SHARD_MAP;
       }

@@ -59,6 +59,8 @@ public enum CommandKind {
 
   /// As [#DECLARING_SHARD_MAP], for time series in partitions.
   SERIES_SHARD_MAP(70, ClusterFeature.SERIES_PARTITIONS),
+  /// As [#CLOSED_SHARD_MAP], with the rate limit of a keyspace.
+  RATE_LIMITED_SHARD_MAP(76, ClusterFeature.TENANT_CERTIFICATES),
   FINALIZE_UPGRADE(71, ClusterFeature.FINALIZATION);
 
   private static final @Nullable CommandKind[] BY_NUMBER = new CommandKind[256];
@@ -139,6 +141,7 @@ public enum CommandKind {
           SITE_SHARD_MAP,
           CLOSED_SHARD_MAP,
           DECLARING_SHARD_MAP,
+          RATE_LIMITED_SHARD_MAP,
           SERIES_SHARD_MAP ->
           new Command.UpdateShardMap(
               new ShardMapUpdate(

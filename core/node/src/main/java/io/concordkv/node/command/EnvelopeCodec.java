@@ -162,6 +162,7 @@ public final class EnvelopeCodec {
                 || kind == CommandKind.CLOSED_SHARD_MAP
                 || kind == CommandKind.SITE_SHARD_MAP
                 || kind == CommandKind.DECLARING_SHARD_MAP
+                || kind == CommandKind.RATE_LIMITED_SHARD_MAP
                 || kind == CommandKind.SERIES_SHARD_MAP)
             && decode(encoded).command() instanceof Command.UpdateShardMap(var update)
         ? update

@@ -340,7 +340,9 @@ public final class KeyspaceChanges {
               next.hasShardedKeyspaces()
                   ? () -> levels.await(ClusterFeature.SHARDING, task, reply::failed)
                   : task;
-          if (next.declarations().hasPartitionedSeries()) {
+          if (next.hasRateLimits()) {
+            levels.await(ClusterFeature.TENANT_CERTIFICATES, task, reply::failed);
+          } else if (next.declarations().hasPartitionedSeries()) {
             levels.await(ClusterFeature.SERIES_PARTITIONS, task, reply::failed);
           } else if (!next.declarations().isEmpty()) {
             levels.await(ClusterFeature.DECLARATIONS, task, reply::failed);

@@ -2,6 +2,7 @@ package io.concordkv.node.leases;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.mvcc.Result;
+import io.concordkv.node.admission.CallCost;
 import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.LeaseState;
 import io.concordkv.node.api.Reply;
@@ -9,6 +10,7 @@ import io.concordkv.node.api.RequestStep;
 import io.concordkv.node.leases.LeaseQueries.Told;
 import io.concordkv.node.requests.NodeFrames.Question;
 import io.concordkv.node.requests.ReadAdmission;
+import io.concordkv.node.requests.RequestAdmission;
 import io.concordkv.node.requests.RequestDispatcher;
 import io.concordkv.node.requests.RequestGuard;
 import io.concordkv.node.requests.ResponseHeaders;
@@ -20,6 +22,7 @@ public final class LeaseRequests {
   private final RequestDispatcher dispatcher;
   private final ReadAdmission admission;
   private final RequestGuard guard;
+  private final RequestAdmission limits;
   private final LeaseGrants grants;
   private final LeaseQueries queries;
   private final ResponseHeaders headers;
@@ -28,12 +31,14 @@ public final class LeaseRequests {
       RequestDispatcher dispatcher,
       ReadAdmission admission,
       RequestGuard guard,
+      RequestAdmission limits,
       LeaseGrants grants,
       LeaseQueries queries,
       ResponseHeaders headers) {
     this.dispatcher = dispatcher;
     this.admission = admission;
     this.guard = guard;
+    this.limits = limits;
     this.grants = grants;
     this.queries = queries;
     this.headers = headers;
@@ -41,7 +46,13 @@ public final class LeaseRequests {
 
   /// `id` 0: the node chooses an id.
   public void grant(long id, long ttlSeconds, Reply<Answer<Result>> reply) {
-    dispatcher.start(reply, caller -> grants.grant(id, ttlSeconds, headers.forResult(caller)));
+    dispatcher.start(
+        reply,
+        waiting ->
+            limits.inTurn(
+                CallCost.GRANT,
+                waiting,
+                caller -> grants.grant(id, ttlSeconds, headers.forResult(caller))));
   }
 
   /// The granted TTL, or 0 if there is no such lease.

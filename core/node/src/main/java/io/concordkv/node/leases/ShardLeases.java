@@ -1,6 +1,7 @@
 package io.concordkv.node.leases;
 
 import io.concordkv.node.requests.ChangeGuard;
+import io.concordkv.node.requests.RequestAdmission;
 import io.concordkv.node.requests.RequestGuard;
 import io.concordkv.node.requests.ShardComponent;
 import io.concordkv.node.requests.ShardContext;
@@ -16,7 +17,11 @@ public final class ShardLeases {
   /// @param firstQuestion the number of the first question, different after each start of the node
   /// @param quota may refuse a grant
   public ShardLeases(
-      ShardContext shard, long firstQuestion, RequestGuard guard, ChangeGuard quota) {
+      ShardContext shard,
+      long firstQuestion,
+      RequestGuard guard,
+      RequestAdmission limits,
+      ChangeGuard quota) {
     var env = shard.env();
     var writes = shard.writes();
     queries =
@@ -34,7 +39,7 @@ public final class ShardLeases {
     var grants = new LeaseGrants(env, shard.config(), shard.state().store(), writes, quota);
     requests =
         new LeaseRequests(
-            shard.dispatcher(), shard.admission(), guard, grants, queries, shard.headers());
+            shard.dispatcher(), shard.admission(), guard, limits, grants, queries, shard.headers());
   }
 
   public List<ShardComponent> components() {

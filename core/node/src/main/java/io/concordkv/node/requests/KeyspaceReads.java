@@ -34,6 +34,9 @@ public final class KeyspaceReads implements ShardComponent {
   /// Factor of the reservation for a read that has exceeded the previous one.
   private static final int GROWTH = 4;
 
+  /// The largest number of threads for scans.
+  private static final int SCAN_THREADS = 8;
+
   private final Env env;
   private final ShardStateMachine shard;
   private final MvccStore store;
@@ -44,6 +47,9 @@ public final class KeyspaceReads implements ShardComponent {
 
   /// Reads that a worker has, or that wait for one: at most `maxReading`.
   private int reading;
+
+  /// The part of `reading` that reads ranges.
+  private int scanning;
 
   private final Consumer<CorruptionError> damaged;
   private final boolean isDefault;
@@ -71,6 +77,11 @@ public final class KeyspaceReads implements ShardComponent {
     maxReading = config.maxPending();
     this.damaged = damaged;
     isDefault = keyspace == KeyspaceDescriptor.DEFAULT.id();
+  }
+
+  /// Whether the ranges of this shard suffice for all workers.
+  public boolean fillsWorkers() {
+    return scanning >= SCAN_THREADS;
   }
 
   /// The memory for all large answers of this shard.
@@ -280,6 +291,7 @@ public final class KeyspaceReads implements ShardComponent {
   private <T> void work(
       boolean scans, Supplier<Optional<T>> read, Runnable discard, Reply<T> reply) {
     reading++;
+    scanning += scans ? 1 : 0;
     long startNanos = env.clock().nanos();
     env.workers()
         .<Attempt<T>>runSteps(
@@ -293,6 +305,7 @@ public final class KeyspaceReads implements ShardComponent {
             env.loop(),
             attempt -> {
               reading--;
+              scanning -= scans ? 1 : 0;
               reply.caller().delayed(RequestDelay.DISK, env.clock().nanos() - startNanos);
               settle(attempt, reply);
             });

@@ -7,9 +7,12 @@ import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.browse.BrowsePage;
 import io.concordkv.mvcc.browse.BrowseQuery;
+import io.concordkv.node.admission.CallCost;
 import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.api.RequestStep;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /// The requests of clients for keys: reads, writes and compactions. Any thread may call it.
 public final class KeyspaceRequests {
@@ -17,7 +20,7 @@ public final class KeyspaceRequests {
   private final ReadAdmission admission;
   private final RequestGuard guard;
   private final KeyspaceReads reads;
-  private final KeyspaceWrites writes;
+  private final RequestAdmission limits;
   private final CompactionWaiters compactions;
   private final ResponseHeaders headers;
 
@@ -26,14 +29,14 @@ public final class KeyspaceRequests {
       ReadAdmission admission,
       RequestGuard guard,
       KeyspaceReads reads,
-      KeyspaceWrites writes,
+      RequestAdmission limits,
       CompactionWaiters compactions,
       ResponseHeaders headers) {
     this.dispatcher = dispatcher;
     this.admission = admission;
     this.guard = guard;
     this.reads = reads;
-    this.writes = writes;
+    this.limits = limits;
     this.compactions = compactions;
     this.headers = headers;
   }
@@ -41,14 +44,20 @@ public final class KeyspaceRequests {
   /// Reads keys. A serializable read uses the local state. A linearizable read sees every write
   /// that was acknowledged before the call.
   public void range(RangeQuery query, boolean serializable, Reply<Answer<Result.Ranged>> reply) {
-    dispatcher.start(
+    start(
         reply,
+        () -> limits.cost(query),
         caller ->
             admission.admit(
                 serializable,
                 stalenessNanos(query, caller),
                 caller,
                 () -> readRange(query, serializable, headers.forResult(caller))));
+  }
+
+  /// Runs `request` on the loop, in its turn.
+  private <T> void start(Reply<T> reply, Supplier<CallCost> cost, Consumer<Reply<T>> request) {
+    dispatcher.start(reply, caller -> limits.inTurn(cost.get(), caller, request));
   }
 
   /// Another member may have shown the client a revision that this one has yet to apply.
@@ -67,8 +76,9 @@ public final class KeyspaceRequests {
 
   /// Lists folders and keys, or the versions of a key, under the rules of [#range].
   public void browse(BrowseQuery query, boolean serializable, Reply<Answer<BrowsePage>> reply) {
-    dispatcher.start(
+    start(
         reply,
+        () -> CallCost.ofRead(query.answerBytes()),
         caller -> admission.admit(serializable, caller, () -> page(query, serializable, caller)));
   }
 
@@ -86,8 +96,9 @@ public final class KeyspaceRequests {
   /// Writes: a put, a deletion, a guarded commit, the end of a lease. A read-only guarded commit
   /// does not go through the log.
   public void write(Mutation mutation, Reply<Answer<Result>> reply) {
-    dispatcher.start(
+    start(
         reply,
+        () -> limits.cost(mutation),
         caller -> {
           if (mutation instanceof Operation.GuardedCommit commit
               && KeyspaceReads.readsOnly(commit)) {
@@ -124,7 +135,7 @@ public final class KeyspaceRequests {
   public void readSerializable(Operation.GuardedCommit commit, Reply<Answer<Result>> reply) {
     Check.that(
         KeyspaceReads.readsOnly(commit), "only what writes nothing can be read from one node");
-    dispatcher.start(reply, caller -> read(commit, true, caller));
+    start(reply, () -> limits.cost(commit), caller -> read(commit, true, caller));
   }
 
   private void read(
@@ -144,8 +155,9 @@ public final class KeyspaceRequests {
   /// `physical`: the reply waits until this node has deleted the compacted revisions.
   public void compact(long revision, boolean physical, Reply<Answer<Result>> reply) {
     var compact = new Mutation.Compact(revision);
-    dispatcher.start(
+    start(
         reply,
+        () -> limits.cost(compact),
         caller -> {
           if (physical) {
             compactions.start(caller, proposed -> submit(compact, proposed));
@@ -157,9 +169,9 @@ public final class KeyspaceRequests {
 
   private void submit(Mutation mutation, Reply<Answer<Result>> caller) {
     if (guard.enforced()) {
-      guard.write(mutation, caller, () -> writes.submit(mutation, headers.forResult(caller)));
+      guard.write(mutation, caller, () -> limits.submit(mutation, headers.forResult(caller)));
     } else {
-      writes.submit(mutation, headers.forResult(caller));
+      limits.submit(mutation, headers.forResult(caller));
     }
   }
 }

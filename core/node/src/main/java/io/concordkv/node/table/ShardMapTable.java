@@ -37,7 +37,9 @@ public final class ShardMapTable implements ReplicatedTable<Command.UpdateShardM
   }
 
   private ClusterFeature newestFeature() {
-    if (uses(ClusterFeature.SERIES_PARTITIONS)) {
+    if (current.hasRateLimits()) {
+      return ClusterFeature.TENANT_CERTIFICATES;
+    } else if (uses(ClusterFeature.SERIES_PARTITIONS)) {
       return ClusterFeature.SERIES_PARTITIONS;
     } else if (uses(ClusterFeature.DECLARATIONS)) {
       return ClusterFeature.DECLARATIONS;
@@ -61,6 +63,7 @@ public final class ShardMapTable implements ReplicatedTable<Command.UpdateShardM
       case CLOSED_KEYSPACES -> current.hasClosedOrRankedKeyspaces();
       case DECLARATIONS -> !current.declarations().isEmpty();
       case SERIES_PARTITIONS -> current.declarations().hasPartitionedSeries();
+      case TENANT_CERTIFICATES -> current.hasRateLimits();
       default -> false;
     };
   }

@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.cluster.KeyspaceDescriptor.HashInput;
 import io.concordkv.node.cluster.KeyspaceDescriptor.Kind;
 import io.concordkv.node.cluster.KeyspaceDescriptor.Partitioning;
+import io.concordkv.node.command.Command;
+import io.concordkv.node.command.CommandKind;
 import io.concordkv.testkit.DecoderFuzzer;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -197,6 +200,29 @@ final class ShardMapTest {
             .isEqualTo(each);
       }
     }
+  }
+
+  @Test
+  void a_rate_limit_follows_the_flags_and_needs_its_own_command() {
+    var plain = KeyspaceSettings.DEFAULT.withClosed(true);
+    var had = KeyspaceDescriptor.DEFAULT.with(plain.withTransactions(true)).with(plain);
+    var before = ShardMapFormat.row(had).value();
+    for (boolean reportOnly : List.of(false, true)) {
+      var limited = had.with(plain.withRateLimit(new RateLimit(300, reportOnly)));
+      var value = ShardMapFormat.row(limited).value();
+
+      assertThat(value)
+          .isEqualTo(
+              new ByteWriter().raw(before).u8(0xac).u8(2).u8(reportOnly ? 0x30 : 0x10).finish());
+      assertThat(ShardMapFormat.keyspace(limited.id(), value)).isEqualTo(limited);
+      assertThat(new Command.UpdateShardMap(ShardMap.EMPTY.put(limited)).kind())
+          .isEqualTo(CommandKind.RATE_LIMITED_SHARD_MAP);
+    }
+    assertThat(ShardMap.EMPTY.put(had).hasRateLimit()).isFalse();
+    var unknownMode = new ByteWriter().raw(before).u8(1).u8(0x50).finish();
+    var row = new ShardMapUpdate.Row(ShardMapFormat.keyspaceKey(had.id()), unknownMode);
+    assertThat(ShardMap.EMPTY.refusal(new ShardMapUpdate(0, List.of(row))))
+        .isEqualTo(ErrorCode.BAD_SHARD_MAP);
   }
 
   @Test

@@ -19,6 +19,7 @@ import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.Declaration;
 import io.concordkv.node.cluster.KeyspaceSettings;
+import io.concordkv.node.cluster.RateLimit;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.HistoryChange;
 import io.concordkv.node.command.MemberType;
@@ -129,6 +130,25 @@ final class UpgradeTest {
     assertThat(upgrade(at).isFinalized(ClusterFeature.NEWEST)).isTrue();
     nodes.kill("n2");
     assertThat(finalizeAt(nodes.one("n0"))).isFalse();
+  }
+
+  @Test
+  void a_rate_limit_needs_the_finalization() {
+    upgradeFromFormat7();
+    var at = nodes.follower();
+    Consumer<Reply<ShardMap>> limit =
+        reply ->
+            at.node()
+                .keyspaces()
+                .alter("default", old -> old.withRateLimit(new RateLimit(9, false)), reply);
+    assertThatThrownBy(() -> ask(limit))
+        .hasMessageContaining(ErrorCode.UPGRADE_NOT_FINALIZED.message());
+
+    assertThat(finalizeAt(at)).isTrue();
+
+    assertThat(ask(limit).hasRateLimits()).isTrue();
+    assertThat(at.node().defaultShard().stateMachine().tables().contentFeature())
+        .isEqualTo(ClusterFeature.TENANT_CERTIFICATES);
   }
 
   @Test

@@ -45,6 +45,8 @@ public final class WatchHub {
   /// The number of lagging watches that get their events in one task of the loop.
   private static final int FED_AT_ONCE = 8;
 
+  private static final int FAN_OUT_REVISIONS = 8;
+
   private final MvccStore store;
   private final Env env;
   private final WatchOptions options;
@@ -54,6 +56,7 @@ public final class WatchHub {
   private final LaggingWatches lagging;
   private final PreviousPairs previousPairs;
   private long turns;
+  private double fanOut;
 
   // The streams with a request for progress that waits for events.
   private final LinkedHashSet<WatchStream> awaitingProgress = new LinkedHashSet<>();
@@ -116,6 +119,11 @@ public final class WatchHub {
     return syncedByTurn.size() + lagging.size();
   }
 
+  /// The moving average of the number of synced watches that a revision reaches.
+  public long fanOut() {
+    return syncedByTurn.isEmpty() ? 0 : (long) fanOut;
+  }
+
   public int laggingWatchers() {
     return lagging.size();
   }
@@ -140,6 +148,7 @@ public final class WatchHub {
         continue;
       }
       var touched = touchedWatches.find(revision);
+      fanOut += (touched.size() - fanOut) / FAN_OUT_REVISIONS;
       for (var watch : touched) {
         boolean late = env.fault("watch/lag") || watch.overrun;
         watch.overrun = false;

@@ -6,6 +6,7 @@ import java.util.List;
 public final class CoverageMarks {
   public static final List<String> ALL =
       List.of(
+          "fault/admission/wait",
           "fault/host/tick-lost",
           "fault/replica/early-flush",
           "fault/replica/overloaded",

@@ -47,6 +47,7 @@ final class BackupIT {
       assertThat(old.ok("doctor")).contains("The cluster has no backup");
       assertThat(old.refused("backup save", repository)).contains("--yes");
       assertThat(repository).doesNotExist();
+      old.ok("keyspace alter team --rate-limit=5000");
       assertThat(old.ok("backup save --yes", repository)).contains("3 keyspaces");
       assertThat(old.ok("doctor")).doesNotContain("backup");
       long seen = old.client.kv().put("later", "").getHeader().getRevision();
@@ -68,6 +69,8 @@ final class BackupIT {
       assertThat(fresh.ok("lease timetolive --keys", lease)).contains("TTL(600s)", "leased");
       assertThat(fresh.client.keyspaces().describe("team").getSettings().getQuotaBytes())
           .isEqualTo(123456789);
+      assertThat(fresh.client.keyspaces().describe("team").getSettings().getRateLimit())
+          .isEqualTo(5000);
       fresh.ok("--keyspace=team auth enable");
       assertThat(fresh.refused("--keyspace=team get k")).contains("user name is empty");
       assertThat(fresh.ok("--keyspace=team --user=root:secret get k -w json"))

@@ -41,6 +41,7 @@ final class ClusterDiagnosis {
           QuorumChecks::shardsWithoutLeader,
           QuorumChecks::missingReplicas,
           MemberChecks::slowDisk,
+          OverloadChecks::overload,
           ConditionChecks::slowWitness,
           MemberChecks::lag,
           MemberChecks::lowDisk,
@@ -56,6 +57,7 @@ final class ClusterDiagnosis {
           MemberChecks::mixedVersions,
           MemberChecks::openUpgrade,
           MemberChecks::laggingWatches,
+          OverloadChecks::rateLimit,
           BackupChecks::noRecentBackup,
           QuorumChecks::evenVoters);
 

@@ -83,7 +83,7 @@ final class ConditionChecks {
     return texts(member, kind.label()).findAny().isPresent();
   }
 
-  private static Stream<String> texts(MemberDescription member, String kind) {
+  static Stream<String> texts(MemberDescription member, String kind) {
     return member.getReport().getConditionsList().stream()
         .filter(each -> each.getKind().equals(kind))
         .map(each -> each.getText());

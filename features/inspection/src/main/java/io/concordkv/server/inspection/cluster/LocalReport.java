@@ -128,6 +128,7 @@ public final class LocalReport {
     if (!slowWitnesses.isEmpty()) {
       report.addConditionsBuilder().setKind(ConditionChecks.SLOW_WITNESS).setText(slowWitnesses);
     }
+    OverloadChecks.report(node, report);
     if (withSettings) {
       settings.forEach(setting -> report.addSettings(message(setting)));
     }

@@ -227,6 +227,21 @@ class ClusterDiagnosisTest {
   }
 
   @Test
+  void an_overload_names_its_keyspace_and_its_client() {
+    three.report(
+        2,
+        report ->
+            report.addConditionsBuilder().setKind("overload").setText("team: By 10.0.0.7: 5%s."));
+
+    var finding = only(three, "overload", WARNING);
+
+    assertThat(finding.getSummary())
+        .isEqualTo("The keyspace team sends more calls than n2 can serve");
+    assertThat(finding.getKeyspace()).isEqualTo("team");
+    assertThat(finding.getCause()).isEqualTo("By 10.0.0.7: 5%s.");
+  }
+
+  @Test
   void the_leader_speaks_for_a_slow_witness() {
     three.report(1, report -> report.addConditionsBuilder().setKind("slow_witness").setText("w"));
     assertThat(only(three, "slow-disk", WARNING).getSummary()).startsWith("The witness w ");

@@ -1,0 +1,119 @@
+package io.concordkv.node.admission;
+
+/// The number of rows that each keyspace may have in progress on this node.
+///
+/// The window follows the delay of a timer on the loop. It shrinks while the loop is late, and
+/// grows while the loop is on time and calls wait. So calls that only wait for a disk, a distant
+/// quorum or a lock do not limit the throughput.
+///
+/// A small window costs throughput, since batches become smaller. So the window stays at
+/// [#LARGE_ROWS] or more unless another keyspace or a light client gains from it.
+final class AdmissionWindow {
+  /// The least window. Below it, a shard is not busy and its calls start at once.
+  static final long SMALL_ROWS = 64;
+
+  /// The first window, and the least one without contention.
+  static final long LARGE_ROWS = 2048;
+
+  private static final long MAX_ROWS = 1L << 32;
+
+  /// A timer with a shorter delay is on time.
+  private static final long LATE_NANOS = 1_000_000;
+
+  private static final double GROWTH_PER_TICK = 1.125;
+  private static final double DECAY_PER_MILLI = 0.94;
+
+  /// One long pause, such as a garbage collection, says little about the load.
+  private static final double MAX_LATE_MILLIS = 16;
+
+  /// The time after which contention and a learned window are forgotten.
+  private static final long MEMORY_NANOS = 3_000_000_000L;
+
+  private static final long TURN_MEMORY_NANOS = 1_000_000_000;
+
+  /// A loop that is late with fewer rows a second has another reason, such as other processes. A
+  /// small window would then only cost throughput, so it grows up to [#STARVED_ROWS].
+  private static final long STARVED_ROWS_PER_SECOND = 8000;
+
+  private static final long STARVED_ROWS = 512;
+  private static final long RATE_NANOS = 100_000_000;
+
+  private long rows = LARGE_ROWS;
+  private long contendedNanos;
+  private long tickNanos;
+
+  /// The largest call that has recently started after a wait.
+  private long turnRows;
+
+  private int turnKeyspace;
+  private long turnNanos;
+
+  /// The rows that have started after a wait since `rateNanos`.
+  private long startedRows;
+
+  private long rateNanos;
+  private boolean starved;
+
+  AdmissionWindow(long nowNanos) {
+    contendedNanos = nowNanos - MEMORY_NANOS;
+    tickNanos = nowNanos;
+    rateNanos = nowNanos;
+  }
+
+  long rows() {
+    return rows;
+  }
+
+  /// The least window at the latest tick.
+  long leastRows() {
+    return tickNanos - contendedNanos < MEMORY_NANOS ? SMALL_ROWS : LARGE_ROWS;
+  }
+
+  /// A waiting call of `keyspace` with `callRows` starts.
+  void turn(int keyspace, long callRows) {
+    startedRows += callRows;
+    if (callRows >= turnRows || tickNanos - turnNanos >= TURN_MEMORY_NANOS) {
+      turnRows = callRows;
+      turnKeyspace = keyspace;
+      turnNanos = tickNanos;
+    }
+  }
+
+  /// The rows that another keyspace starts with one call. A call cannot be divided, so it may
+  /// exceed the window. The small calls of `keyspace` then get as many rows, up to [#LARGE_ROWS].
+  long turnOfOthers(int keyspace) {
+    boolean recent = keyspace != turnKeyspace && tickNanos - turnNanos < TURN_MEMORY_NANOS;
+    return recent ? Math.min(turnRows, LARGE_ROWS) : 0;
+  }
+
+  /// Calls of several keyspaces, or of a heavy and a light client, have arrived.
+  void contend(long nowNanos) {
+    contendedNanos = nowNanos;
+  }
+
+  /// The ticks begin after a time without a busy shard.
+  void resume(long nowNanos) {
+    if (nowNanos - tickNanos >= MEMORY_NANOS) {
+      rows = LARGE_ROWS;
+    }
+    tickNanos = nowNanos;
+    rateNanos = nowNanos;
+    starved = false;
+  }
+
+  /// @param lateNanos the delay of this tick
+  /// @param wanted whether calls wait only because of the window
+  void tick(long nowNanos, long lateNanos, boolean wanted) {
+    tickNanos = nowNanos;
+    if (nowNanos - rateNanos >= RATE_NANOS) {
+      starved = startedRows < STARVED_ROWS_PER_SECOND * ((nowNanos - rateNanos) / 1e9);
+      startedRows = 0;
+      rateNanos = nowNanos;
+    }
+    double factor = wanted ? GROWTH_PER_TICK : 1;
+    if (lateNanos >= LATE_NANOS && !(starved && rows < STARVED_ROWS)) {
+      factor = StrictMath.pow(DECAY_PER_MILLI, Math.min(MAX_LATE_MILLIS, lateNanos / 1e6));
+    }
+    rows = Math.clamp((long) (rows * factor), leastRows(), MAX_ROWS);
+  }
+}

@@ -1,0 +1,108 @@
+package io.concordkv.node.admission;
+
+import io.concordkv.mvcc.KeyValue;
+import io.concordkv.mvcc.Mutation;
+import io.concordkv.mvcc.Operation;
+import io.concordkv.mvcc.Result;
+import io.concordkv.mvcc.store.RequestFootprint;
+import java.util.List;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/// The estimated work of a call.
+///
+/// @param rows the weight in turns: 1 for each operation, each watch that gets its events, each KiB
+///   that it writes, and each 4 KiB of memory that it reads
+/// @param writtenBytes the size of its keys and values
+public record CallCost(Kind kind, long rows, long writtenBytes) {
+  /// The read of one key.
+  public static final CallCost GET = new CallCost(Kind.READ, 1, 0);
+
+  /// The grant of a lease.
+  public static final CallCost GRANT = new CallCost(Kind.WRITE, 1, 0);
+
+  private static final int WRITTEN_ROW_BYTES = 1 << 10;
+  private static final int READ_ROW_BYTES = 4 << 10;
+
+  /// Requests that are too large for an answer have any size. They are refused in their turn.
+  private static final long MAX_ROWS = 1 << 20;
+
+  /// How a call is counted and admitted.
+  public enum Kind {
+    READ,
+    WRITE,
+    /// A revocation or a compaction. It frees resources, so it waits only for the earlier calls of
+    /// its own connection.
+    CLEANUP
+  }
+
+  public CallCost {
+    rows = Math.clamp(rows, 1, MAX_ROWS);
+  }
+
+  /// The cost of a read whose answer takes `answerBytes` of memory.
+  public static CallCost ofRead(long answerBytes) {
+    return new CallCost(Kind.READ, 1 + answerBytes / READ_ROW_BYTES, 0);
+  }
+
+  /// The cost of a guarded commit that only reads.
+  public static CallCost ofRead(Operation.GuardedCommit commit, RequestFootprint footprint) {
+    return new CallCost(Kind.READ, operations(commit) + readRows(footprint), 0);
+  }
+
+  /// @param watches the number of watches that a change reaches at present
+  public static CallCost ofWrite(Mutation mutation, RequestFootprint footprint, long watches) {
+    if (!(mutation instanceof Operation operation)) {
+      return mutation instanceof Mutation.GrantLease ? GRANT : new CallCost(Kind.CLEANUP, 1, 0);
+    }
+    long bytes = bytes(operation);
+    return new CallCost(
+        Kind.WRITE,
+        operations(operation) + watches + bytes / WRITTEN_ROW_BYTES + readRows(footprint),
+        bytes);
+  }
+
+  private static long readRows(RequestFootprint footprint) {
+    return (footprint.answerBytes() + footprint.changeBytes()) / READ_ROW_BYTES;
+  }
+
+  private static long operations(Operation operation) {
+    if (!(operation instanceof Operation.GuardedCommit commit)) {
+      return 1;
+    }
+    return Math.max(
+        sum(commit.success(), CallCost::operations), sum(commit.failure(), CallCost::operations));
+  }
+
+  private static long bytes(Operation operation) {
+    return switch (operation) {
+      case Operation.Put put -> (long) put.key().length() + put.value().length();
+      case Operation.GuardedCommit commit ->
+          Math.max(sum(commit.success(), CallCost::bytes), sum(commit.failure(), CallCost::bytes));
+      case Operation.Range _, Operation.DeleteRange _ -> 0;
+    };
+  }
+
+  /// The size of the keys and values that a result returns.
+  static long returnedBytes(Result result) {
+    return switch (result) {
+      case Result.Ranged ranged -> sum(ranged.pairs(), CallCost::pairBytes);
+      case Result.Committed committed -> sum(committed.results(), CallCost::returnedBytes);
+      case Result.PutDone put -> pairBytes(put.previous());
+      case Result.Deleted deleted -> sum(deleted.previous(), CallCost::pairBytes);
+      case Result.Compacted _, Result.Granted _, Result.Revoked _ -> 0;
+    };
+  }
+
+  private static long pairBytes(@Nullable KeyValue pair) {
+    return pair == null ? 0 : (long) pair.key().length() + pair.value().length();
+  }
+
+  private static <T> long sum(List<T> all, ToLongFunction<T> value) {
+    long sum = 0;
+    for (var each : all) {
+      sum += value.applyAsLong(each);
+    }
+    return sum;
+  }
+}

@@ -1,0 +1,175 @@
+package io.concordkv.node.admission;
+
+import io.concordkv.base.env.Env;
+import io.concordkv.base.env.Timer;
+import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.cluster.KeyspaceDescriptor;
+import io.concordkv.node.cluster.RateLimit;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Divides the time of a node between its keyspaces and their clients. On the loop.
+///
+/// All keyspaces share one loop and one log, which work in the order of arrival. A call waits there
+/// for all work that was accepted before it. So a keyspace may have only a limited amount of work
+/// in progress, and its other calls wait in front of the loop, where they delay nobody else.
+///
+/// 1. Each call has a weight in rows ([CallCost]). Calls of the cluster itself always pass.
+/// 2. While a shard has few rows in progress, its calls start at once and are only counted.
+/// 3. Otherwise the shard is busy. Its calls start while its keyspace has room in the
+///    [AdmissionWindow] and in its rate limit. All keyspaces have the same window.
+/// 4. The others wait in its [AdmissionQueue], and take turns by connection ([ClientTurns]).
+/// 5. A timer runs while a shard is busy. It adapts the window, and refuses calls that have waited
+///    for the request timeout.
+///
+/// Raft, lease renewals and the calls of operators never come here.
+public final class FairAdmission {
+  /// The number of keyspaces with counts of their own. Later ones share [#otherCounts].
+  public static final int MAX_COUNTED_KEYSPACES = 256;
+
+  private static final Duration TICK = Duration.ofMillis(1);
+
+  /// The tick while no shard has much work in progress.
+  private static final Duration SLOW_TICK = Duration.ofMillis(10);
+
+  private static final long REPORT_NANOS = Duration.ofSeconds(30).toNanos();
+
+  final Env env;
+  final AdmissionWindow window;
+  final int maxWaiting;
+  final long maxWaitNanos;
+
+  private final TreeMap<Integer, KeyspaceShare> keyspaces = new TreeMap<>();
+  private final TreeMap<Integer, KeyspaceCounts> counted = new TreeMap<>();
+  private final KeyspaceCounts others = new KeyspaceCounts();
+  private final LinkedHashSet<AdmissionQueue> open = new LinkedHashSet<>();
+  private final ArrayDeque<AdmissionQueue> busy = new ArrayDeque<>();
+  private int latestKeyspace = -1;
+  private @Nullable Timer timer;
+  private boolean slow;
+
+  public FairAdmission(Env env, NodeConfig config) {
+    this.env = env;
+    window = new AdmissionWindow(env.clock().nanos());
+    maxWaiting = config.maxPending();
+    maxWaitNanos = config.requestTimeout().toNanos();
+    counted.put(KeyspaceDescriptor.DEFAULT.id(), new KeyspaceCounts());
+  }
+
+  /// Returns the queue of a new shard of `keyspace`.
+  ///
+  /// @param backlog whether accepted work of the shard waits for its state machine or for workers
+  public AdmissionQueue open(int keyspace, BooleanSupplier backlog) {
+    var share = keyspaces.computeIfAbsent(keyspace, KeyspaceShare::new);
+    share.shards++;
+    var queue = new AdmissionQueue(this, share, backlog);
+    open.add(queue);
+    return queue;
+  }
+
+  void closed(AdmissionQueue queue, KeyspaceShare keyspace) {
+    open.remove(queue);
+    if (--keyspace.shards == 0) {
+      keyspaces.remove(keyspace.id);
+      counted.remove(keyspace.id);
+    }
+  }
+
+  /// Sets the rate limit of a keyspace with an open shard.
+  public void limit(int keyspace, RateLimit limit) {
+    var share = keyspaces.get(keyspace);
+    if (share != null) {
+      share.limit(limit, env.clock().nanos());
+    }
+  }
+
+  /// Notes a call to `keyspace`, and returns its counts.
+  KeyspaceCounts arrived(KeyspaceShare keyspace) {
+    if (keyspace.id != latestKeyspace) {
+      if (latestKeyspace >= 0) {
+        window.contend(env.clock().nanos());
+      }
+      latestKeyspace = keyspace.id;
+    }
+    if (keyspace.counts == null) {
+      keyspace.counts =
+          counted.size() < MAX_COUNTED_KEYSPACES || counted.containsKey(keyspace.id)
+              ? counted.computeIfAbsent(keyspace.id, _ -> new KeyspaceCounts())
+              : others;
+    }
+    return keyspace.counts;
+  }
+
+  /// Gives `queue` the ticks until it is no longer busy.
+  void follow(AdmissionQueue queue) {
+    busy.add(queue);
+    if (timer == null) {
+      window.resume(env.clock().nanos());
+      schedule(TICK);
+    }
+  }
+
+  /// Ends a slow tick early, because a shard has much work in progress.
+  void hurry() {
+    if (slow && timer != null) {
+      timer.cancel();
+      schedule(TICK);
+    }
+  }
+
+  private void schedule(Duration delay) {
+    long dueNanos = env.clock().nanos() + delay.toNanos();
+    slow = delay.equals(SLOW_TICK);
+    timer = env.loop().after(delay, () -> tick(dueNanos));
+  }
+
+  private void tick(long dueNanos) {
+    slow = false;
+    long now = env.clock().nanos();
+    window.tick(now, now - dueNanos, busy.stream().anyMatch(AdmissionQueue::wantsRoom));
+    for (int left = busy.size(); left > 0; left--) {
+      var queue = busy.removeFirst();
+      if (queue.tick(now)) {
+        busy.add(queue);
+      }
+    }
+    if (busy.isEmpty()) {
+      timer = null;
+    } else {
+      // The shards of a keyspace share its tokens, so none may always be the first.
+      busy.add(busy.removeFirst());
+      schedule(busy.stream().anyMatch(AdmissionQueue::isLoaded) ? TICK : SLOW_TICK);
+    }
+  }
+
+  /// The counts by the id of the keyspace: those of the default one, and of others with calls.
+  public SortedMap<Integer, KeyspaceCounts> counts() {
+    return Collections.unmodifiableSortedMap(counted);
+  }
+
+  /// The sum for the keyspaces beyond [#MAX_COUNTED_KEYSPACES].
+  public KeyspaceCounts otherCounts() {
+    return others;
+  }
+
+  /// The overloads of the last 30 seconds, one for each keyspace, the longest wait first.
+  public List<KeyspaceOverload> overloads() {
+    long since = env.clock().nanos() - REPORT_NANOS;
+    var named = new TreeSet<Integer>();
+    return open.stream()
+        .flatMap(queue -> Stream.ofNullable(queue.overloadSince(since)))
+        .sorted(Comparator.comparingLong(KeyspaceOverload::waitMillis).reversed())
+        .filter(overload -> named.add(overload.keyspace()))
+        .toList();
+  }
+}

@@ -1,0 +1,18 @@
+package io.concordkv.node.admission;
+
+import io.concordkv.node.cluster.RateLimit;
+import org.jspecify.annotations.Nullable;
+
+/// A keyspace whose calls have recently waited for their turn, or exceeded its rate limit.
+///
+/// @param keyspace its id
+/// @param exceeded the limit that it has exceeded; null: its calls have waited for the member
+/// @param waitMillis the longest recent wait
+/// @param client describes the connection with the most load; empty: unknown
+/// @param clientPercent its part of the load of the shard
+public record KeyspaceOverload(
+    int keyspace,
+    @Nullable RateLimit exceeded,
+    long waitMillis,
+    String client,
+    int clientPercent) {}

@@ -1,0 +1,77 @@
+package io.concordkv.node.admission;
+
+import io.concordkv.base.env.Clock;
+import io.concordkv.node.cluster.RateLimit;
+import org.jspecify.annotations.Nullable;
+
+/// The state that the shards of one keyspace share on this node: the counts, and the token bucket
+/// of the rate limit. The bucket holds the calls of one second.
+final class KeyspaceShare {
+  final int id;
+
+  /// The number of shards that are open, and of those that are busy. The latter divide the window.
+  int shards;
+
+  int busyShards;
+
+  /// Null before the first call.
+  @Nullable KeyspaceCounts counts;
+
+  private RateLimit limit = RateLimit.NONE;
+  private double tokens;
+  private long filledNanos;
+  private @Nullable Long exceededNanos;
+
+  KeyspaceShare(int id) {
+    this.id = id;
+  }
+
+  RateLimit limit() {
+    return limit;
+  }
+
+  void limit(RateLimit next, long nowNanos) {
+    if (!next.equals(limit)) {
+      limit = next;
+      tokens = (double) next.callsPerSecond();
+      filledNanos = nowNanos;
+      exceededNanos = null;
+    }
+  }
+
+  /// Whether the rate limit has room for a call.
+  boolean hasToken(Clock clock) {
+    if (limit.callsPerSecond() == 0) {
+      return true;
+    }
+    long now = clock.nanos();
+    double rate = (double) limit.callsPerSecond();
+    tokens = Math.min(rate, tokens + rate * ((now - filledNanos) / 1e9));
+    filledNanos = now;
+    return tokens >= 1;
+  }
+
+  /// Whether the rate limit lets a call start.
+  boolean permits(Clock clock) {
+    return hasToken(clock) || limit.reportOnly();
+  }
+
+  /// Returns whether there was a token.
+  boolean takeToken() {
+    boolean present = tokens >= 1;
+    tokens -= present ? 1 : 0;
+    return present;
+  }
+
+  void returnToken() {
+    tokens = Math.min((double) limit.callsPerSecond(), tokens + 1);
+  }
+
+  void exceeded(long nowNanos) {
+    exceededNanos = nowNanos;
+  }
+
+  boolean hasExceededSince(long nanos) {
+    return exceededNanos != null && exceededNanos - nanos >= 0;
+  }
+}

@@ -1,0 +1,6 @@
+/// Decides when the calls of clients start: in turns under overload, and within the rate limits of
+/// their keyspaces. [FairAdmission] has the overview.
+@NullMarked
+package io.concordkv.node.admission;
+
+import org.jspecify.annotations.NullMarked;

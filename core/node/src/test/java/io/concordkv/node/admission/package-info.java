@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.node.admission;
+
+import org.jspecify.annotations.NullMarked;
