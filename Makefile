@@ -382,6 +382,10 @@ bench-groups: build $(bench-jar) ## measure idle and active Raft groups
 bench-keyspaces: cache $(bench-jar) ## measure COUNT=1000 small keyspaces on three nodes; with ETCD=path, 20 beside as many etcd clusters
 	@export ETCD='$(ETCD)' COUNT='$(COUNT)' && $(java) -XX:+UseSerialGC $(bench) io.concordkv.bench.KeyspacesBench
 
+bench-tenants: cache $(bench-jar) ## measure a quiet tenant beside a flood, and COUNT=100 small control planes: ETCD=path WORKLOADS=puts,cost SECONDS_PER=10 MEMBERS=3
+	@export ETCD='$(ETCD)' COUNT='$(COUNT)' WORKLOADS='$(WORKLOADS)' && $(java) -XX:+UseSerialGC -Xmn640m -Xmx1g \
+	  $(bench) io.concordkv.bench.tenants.TenantsBench
+
 bench-shards: cache $(bench-jar) ## measure COUNT=64 shards beside one, and the balancing after a fourth node joins
 	@export COUNT='$(COUNT)' && $(java) -XX:+UseSerialGC $(bench) io.concordkv.bench.ShardsBench
 

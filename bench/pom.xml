@@ -28,6 +28,7 @@
     <dependency><groupId>io.concordkv</groupId><artifactId>proto</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>client</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>replica</artifactId></dependency>
+    <dependency><groupId>io.concordkv</groupId><artifactId>node</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>embedded</artifactId></dependency>
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-netty</artifactId></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-transport-classes-epoll</artifactId></dependency>

@@ -19,7 +19,7 @@ import org.HdrHistogram.Histogram;
 /// A late answer does not delay the next request, and each latency counts from the planned time of
 /// its request. So a stall delays all requests that fall into it, as it would those of many
 /// independent clients.
-final class SteadyClient implements AutoCloseable {
+public final class SteadyClient implements AutoCloseable {
   private static final long MAX_NANOS = TimeUnit.MINUTES.toNanos(10);
   private static final int KEYS = 10;
 
@@ -40,7 +40,7 @@ final class SteadyClient implements AutoCloseable {
   /// @param headers of all requests
   /// @param channels closed with this client
   /// @param perSecond the number of requests in a second
-  SteadyClient(ClientChannels channels, Metadata headers, int perSecond) {
+  public SteadyClient(ClientChannels channels, Metadata headers, int perSecond) {
     this.channels = channels;
     this.headers = headers;
     intervalNanos = TimeUnit.SECONDS.toNanos(1) / perSecond;
@@ -52,7 +52,7 @@ final class SteadyClient implements AutoCloseable {
   }
 
   /// The latencies since the last call, of the requests that were answered.
-  SteadyLatencies take() {
+  public SteadyLatencies take() {
     return channels.ask(() -> {
       var taken = SteadyLatencies.of(nanos, errors);
       if (errors > 0) {

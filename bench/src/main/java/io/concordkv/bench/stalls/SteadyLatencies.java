@@ -3,7 +3,7 @@ package io.concordkv.bench.stalls;
 import org.HdrHistogram.Histogram;
 
 /// The latencies of the steady client in one period.
-record SteadyLatencies(
+public record SteadyLatencies(
     long requests, long errors, double p50Millis, double p99Millis, double maxMillis) {
   static SteadyLatencies of(Histogram nanos, long errors) {
     return new SteadyLatencies(
