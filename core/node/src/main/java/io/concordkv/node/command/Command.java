@@ -91,6 +91,9 @@ public sealed interface Command {
       if (update.hasCertificate()) {
         return CommandKind.BINDING_SHARD_MAP;
       }
+      if (update.hasRateLimit()) {
+        return CommandKind.RATE_LIMITED_SHARD_MAP;
+      }
       if (update.hasPartitionedSeries()) {
         return CommandKind.SERIES_SHARD_MAP;
       }

@@ -62,6 +62,8 @@ public enum CommandKind {
 
   /// As [#DECLARING_SHARD_MAP], for time series in partitions.
   SERIES_SHARD_MAP(70, ClusterFeature.SERIES_PARTITIONS),
+  /// As [#CLOSED_SHARD_MAP], with the rate limit of a keyspace.
+  RATE_LIMITED_SHARD_MAP(76, ClusterFeature.TENANT_CERTIFICATES),
   FINALIZE_UPGRADE(71, ClusterFeature.FINALIZATION),
   SHADOW(72, ClusterFeature.SHADOWS);
 
@@ -145,6 +147,7 @@ public enum CommandKind {
           CLOSED_SHARD_MAP,
           DECLARING_SHARD_MAP,
           BINDING_SHARD_MAP,
+          RATE_LIMITED_SHARD_MAP,
           SERIES_SHARD_MAP ->
           new Command.UpdateShardMap(
               new ShardMapUpdate(

@@ -340,7 +340,7 @@ public final class KeyspaceChanges {
               next.hasShardedKeyspaces()
                   ? () -> levels.await(ClusterFeature.SHARDING, task, reply::failed)
                   : task;
-          if (!next.bindings().isEmpty()) {
+          if (!next.bindings().isEmpty() || next.hasRateLimits()) {
             levels.await(ClusterFeature.TENANT_CERTIFICATES, task, reply::failed);
           } else if (next.declarations().hasPartitionedSeries()) {
             levels.await(ClusterFeature.SERIES_PARTITIONS, task, reply::failed);

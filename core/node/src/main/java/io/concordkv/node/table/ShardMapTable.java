@@ -63,7 +63,7 @@ public final class ShardMapTable implements ReplicatedTable<Command.UpdateShardM
       case CLOSED_KEYSPACES -> current.hasClosedOrRankedKeyspaces();
       case DECLARATIONS -> !current.declarations().isEmpty();
       case SERIES_PARTITIONS -> current.declarations().hasPartitionedSeries();
-      case TENANT_CERTIFICATES -> !current.bindings().isEmpty();
+      case TENANT_CERTIFICATES -> !current.bindings().isEmpty() || current.hasRateLimits();
       default -> false;
     };
   }
