@@ -198,7 +198,7 @@ test-upgrade: $(compiled) ## build the older commit FROM=8026e547, and upgrade, 
 lint: ## check the code with Error Prone and NullAway, its format, and for unused dependencies
 	@$(maven) -T 3 -Plint process-test-classes
 
-test-all: lint lint-queries lint-chart test test-long test-upgrade test-protocol test-console test-java test-clients test-kubernetes sim ## run all checks and tests, then many simulated clusters
+test-all: lint lint-queries lint-chart test test-long test-upgrade test-protocol test-etcd test-console test-java test-clients test-kubernetes sim ## run all checks and tests, then many simulated clusters
 
 test-unit: $(compiled) ## run the quick tests without the integration tests
 	@$(call quick-tests,*Test$(comma)*Property)
@@ -221,6 +221,10 @@ test-contract: build ## run the contract of all clients with the Java client; th
 test-kafka: $(compiled) ## kill members and sinks, and compare a real Kafka broker with a scan
 	@$(maven) -q -f plugins/kafka/broker.xml dependency:copy-dependencies
 	@$(call long-tests,long,SinkFailoverIT) -Dkafka.jars="$$PWD/plugins/kafka/target/dependency"
+
+ETCDS ?= etcd
+test-etcd: $(compiled) ## follow real etcd clusters with a shadow, switch and return; ETCDS=a/etcd,b/etcd
+	@$(call long-tests,protocol,EtcdShadowIT) -Detcd.programs='$(ETCDS)'
 
 test-protocol: $(compiled) ## run h2spec and the interop cases of gRPC, with and without TLS; it needs Go
 	@cd testing/protocol && go build -o target/ tool

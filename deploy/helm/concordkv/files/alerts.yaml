@@ -231,6 +231,24 @@ groups:
           summary: "The pair of {{ $labels.job }} has a problem."
           description: "`concord standby status` prints the cause and the next step."
 
+      - alert: ConcordShadowProblem
+        expr: max by (job, keyspace) (concordkv_shadow_has_problem) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The shadow {{ $labels.keyspace }} of {{ $labels.job }} has a problem."
+          description: "`concord shadow status` prints the cause and the next step."
+
+      - alert: ConcordShadowBehind
+        expr: max by (job, keyspace) (concordkv_shadow_lag_seconds) > 60
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The shadow {{ $labels.keyspace }} of {{ $labels.job }} lags by {{ $value | humanizeDuration }}."
+          description: "`concord shadow status` prints the cause and the next step."
+
       - alert: ConcordFewFileDescriptors
         expr: process_open_fds{job=~".*(concord|etcd).*"} / process_max_fds > 0.8
         for: 10m

@@ -11,13 +11,17 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.mvcc.Compare;
+import io.concordkv.mvcc.ImportedVersion;
+import io.concordkv.mvcc.KeyValue;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.PurgeStep;
 import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Span;
+import io.concordkv.mvcc.lease.StoredLease;
 import io.concordkv.mvcc.store.PartialCopy;
 import io.concordkv.node.auth.AuthChange;
+import io.concordkv.node.auth.AuthCopy;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.protocol.ClusterFeature;
@@ -83,6 +87,17 @@ class EnvelopeCodecTest {
         new ScheduleChange.Report(
             "", TargetState.ofSingle("/backups", true, new TargetState.Listed("id", 1, 2, 3), 4)),
         new EnableShardGrowth(),
+        new ShadowCommand.Update(-1, 2, 3, ShadowMode.FOLLOWING, true, 4, Bytes.of("report")),
+        new ShadowCommand.Clear(1),
+        new ShadowCommand.Load(
+            1,
+            List.of(
+                new ImportedVersion(new KeyValue(Bytes.of("k"), 2, 3, 4, -5, Bytes.of("v")), 6, false)),
+            7,
+            3),
+        new ShadowCommand.Replay(1, 2, List.of(new Mutation.Compact(2)), List.of(-1)),
+        new ShadowCommand.SetLeases(1, List.of(new StoredLease(-2, 3)), List.of(4L)),
+        new ShadowCommand.SetUsers(1, AuthCopy.NONE),
         new FinalizeUpgrade(ClusterFeature.FINALIZATION),
         new SplitCommand.Advance(7, SplitCommand.Phase.FROZEN),
         new SplitCommand.Fill(
