@@ -126,7 +126,7 @@ final class EtcdCluster implements AutoCloseable {
     try {
       var _ = member.read(RevisionReads.PROBE.toBuilder(), revision);
       return known;
-    } catch (ClientException.Compacted newer) {
+    } catch (RevisionReads.Compacted newer) {
       try (var watcher = member.client.watch().key(KeySpan.ZERO, revision)) {
         var _ = watcher.poll(PROBE_TIMEOUT);
         return known;

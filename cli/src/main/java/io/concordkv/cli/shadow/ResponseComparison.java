@@ -75,7 +75,7 @@ final class ResponseComparison {
             range.clearRangeEnd().setKey(page.getKvsCount() == 0 ? range.getKey() : page.getKvs(0).getKey());
       }
       var _ = compare(member, range, at, true);
-    } catch (ClientException.Compacted meanwhile) {
+    } catch (RevisionReads.Compacted meanwhile) {
       // The next sample has a later revision.
     } catch (ClientException.Rejected rejected) {
       if (!ShadowKeyspace.is(rejected, ErrorCode.SHADOW_LOADING)) {
@@ -86,7 +86,7 @@ final class ResponseComparison {
 
   /// Compares all keys. Each page is read at the revision that `revision` returns then.
   ///
-  /// @throws ClientException.Compacted if a store has compacted a revision that stays the same
+  /// @throws RevisionReads.Compacted if a store has compacted a revision that stays the same
   void compareAll(LongSupplier revision) throws InterruptedException {
     var member = etcd.currentMember();
     var pages = new PageSize(LARGEST_VALUE_BYTES);
@@ -99,7 +99,7 @@ final class ResponseComparison {
         pages.observe(compare(member, range, at, false).getSerializedSize(), true);
         from = range.getRangeEnd();
         more = !from.equals(KeySpan.ZERO);
-      } catch (ClientException.Compacted compacted) {
+      } catch (RevisionReads.Compacted compacted) {
         Thread.sleep(Duration.ofMillis(500));
         if (revision.getAsLong() == at) {
           throw compacted;

@@ -120,7 +120,7 @@ final class ReverseShadowCommand extends FollowerCommand {
                 throw refusal("etcd is no copy of the keyspace: %s. %s", text, remedy);
               })
           .compareAll(() -> revision);
-    } catch (ClientException.Compacted meanwhile) {
+    } catch (RevisionReads.Compacted meanwhile) {
       throw refusal("the keyspace has compacted the revision %d meanwhile. %s", revision, remedy);
     } finally {
       renewing.interrupt();

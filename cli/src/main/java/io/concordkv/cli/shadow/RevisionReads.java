@@ -16,11 +16,22 @@ final class RevisionReads {
   private static final int MAX_ATTEMPTS = 500;
   private static final Duration PAUSE = Duration.ofMillis(10);
 
+  /// The store no longer has the revision of a read.
+  static final class Compacted extends RuntimeException {
+    Compacted(ClientException.Rejected cause) {
+      super(cause.getMessage(), cause, false, false);
+    }
+  }
+
   private RevisionReads() {}
+
+  static boolean isCompacted(ClientException.Rejected rejected) {
+    return String.valueOf(rejected.getMessage()).contains("has been compacted");
+  }
 
   /// Reads from the called member's own data. It waits up to 5 s for a member that lags.
   ///
-  /// @throws ClientException.Compacted if the revision is compacted
+  /// @throws Compacted if the revision is compacted
   static RangeResponse read(
       Function<RangeRequest, RangeResponse> store, RangeRequest.Builder request, long revision)
       throws InterruptedException {
@@ -29,7 +40,9 @@ final class RevisionReads {
       try {
         return store.apply(fixed);
       } catch (ClientException.Rejected rejected) {
-        if (attempt == MAX_ATTEMPTS
+        if (isCompacted(rejected)) {
+          throw new Compacted(rejected);
+        } else if (attempt == MAX_ATTEMPTS
             || !String.valueOf(rejected.getMessage()).contains("future revision")) {
           throw rejected;
         }

@@ -39,7 +39,11 @@ final class RevisionWrites {
   /// @param keyspace it must have the revision before `change`
   static Mutation compact(RevisionQueue.Change change, ShadowKeyspace keyspace, int maxOperations)
       throws InterruptedException {
-    return new RevisionWrites(keyspace, change).compact(maxOperations);
+    try {
+      return new RevisionWrites(keyspace, change).compact(maxOperations);
+    } catch (RevisionReads.Compacted unknown) {
+      return plain(change);
+    }
   }
 
   private Mutation compact(int maxOperations) throws InterruptedException {

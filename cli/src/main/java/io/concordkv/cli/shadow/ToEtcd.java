@@ -270,8 +270,11 @@ final class ToEtcd implements ShadowDirection {
       try {
         term.requireCurrent();
         var _ = etcd.client().kv().compact(CompactionRequest.newBuilder().setRevision(revision).build());
-      } catch (ClientException.Compacted already) {
+      } catch (ClientException.Rejected rejected) {
         // A snapshot begins with a compaction.
+        if (!RevisionReads.isCompacted(rejected)) {
+          throw rejected;
+        }
       }
       compacted = revision;
     }

@@ -141,6 +141,7 @@ final class ShadowTest {
   @Test
   void clients_change_nothing_and_no_lease_expires_until_the_keyspace_opens() {
     follow();
+    nodes.settle();
     refused(ErrorCode.KEYSPACE_IS_SHADOW, () -> nodes.put(nodes.follower(), "b"));
     refused(ErrorCode.KEYSPACE_IS_SHADOW, () -> read(false, 0));
     refused(ErrorCode.KEYSPACE_IS_SHADOW, () -> nodes.<Long>ask(reply -> shard().keepAlive(5, reply)));

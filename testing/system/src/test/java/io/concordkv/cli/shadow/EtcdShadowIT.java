@@ -139,6 +139,7 @@ final class EtcdShadowIT {
     var _ = Stores.put(into, "kept", into.lease().open(Duration.ofSeconds(5)).id());
     writer.proceeds();
     var leases = Stores.leases(into);
+    Stores.compact(into, saved);
 
     assertThat(target.ok("shadow switch --yes")).contains("etcd has all data");
 
