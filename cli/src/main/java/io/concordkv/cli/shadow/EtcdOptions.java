@@ -15,7 +15,6 @@ final class EtcdOptions {
 
   @Option(
       names = {"--etcd", "--source"},
-      required = true,
       paramLabel = "URL,...",
       description = "client addresses of all members of etcd")
   private String endpoints = "";
@@ -45,7 +44,10 @@ final class EtcdOptions {
   private String key = "";
 
   ClientOptions client(CommandSession session) {
-    if (certificate.isEmpty() != key.isEmpty()) {
+    if (endpoints.isBlank()) {
+      throw new CommandFailure(
+          ExitCode.BAD_ARGUMENTS, "give the client URLs of all members of etcd: --etcd=URL,URL,URL");
+    } else if (certificate.isEmpty() != key.isEmpty()) {
       throw new CommandFailure(ExitCode.BAD_ARGUMENTS, "give both --etcd-cert and --etcd-key");
     }
     TlsSettings tls = null;

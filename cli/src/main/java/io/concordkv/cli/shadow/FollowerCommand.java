@@ -57,6 +57,10 @@ abstract class FollowerCommand extends ClientCommand {
               ? "etcd rejects the login (%s): give --etcd-user=root:PASSWORD"
               : "the store at --etcd cannot be read: %s",
           rejected.getMessage());
+    } catch (ClientException silent) {
+      throw new CommandFailure(
+          ExitCode.BAD_CONNECTION,
+          ShownText.of("etcd: " + silent.getMessage() + ". --etcd takes its client URLs"));
     }
     for (var status : etcd.statuses().values()) {
       if (status.getHeader().getClusterId() != header.getClusterId()) {
@@ -64,6 +68,19 @@ abstract class FollowerCommand extends ClientCommand {
       }
     }
     return header;
+  }
+
+  /// Only ConcordKV has the service `Shadows`, and its cluster id tells the keyspaces apart.
+  static void requireTwoStores(EtcdCluster etcd, ShadowKeyspace keyspace) {
+    try {
+      var _ = etcd.client().shadow().status();
+    } catch (ClientException.Rejected other) {
+      return;
+    }
+    var own = keyspace.call(client -> client.kv().range(RevisionReads.PROBE)).getHeader();
+    if (own.getClusterId() == etcd.header().getClusterId()) {
+      throw refusal("--etcd and --endpoints name the same store");
+    }
   }
 
   /// The report of a new shadow.

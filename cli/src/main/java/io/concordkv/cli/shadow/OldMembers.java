@@ -16,10 +16,12 @@ import java.util.concurrent.ConcurrentSkipListSet;
 /// and renewals of leases, so their clients would not notice the switch.
 final class OldMembers {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration SILENCE = Duration.ofSeconds(30);
   private static final Duration POLL = Duration.ofMillis(500);
 
   private final ShadowParts parts;
   private final ShadowReport switched;
+  private long answeredNanos = System.nanoTime();
   private boolean reportedWrite;
   private boolean reportedUsers;
 
@@ -37,7 +39,7 @@ final class OldMembers {
     long cluster = parts.term().figures().getEtcdCluster();
     for (var member : etcd.client().cluster().members(false).getMembersList()) {
       if (statuses.stream().noneMatch(each -> each.getHeader().getMemberId() == member.getID())) {
-        var found = member.getClientURLsList().stream().filter(url -> answers(etcd, url, cluster));
+        var found = member.getClientURLsList().stream().filter(url -> probe(etcd, url, cluster) == State.RUNNING);
         found.findFirst().ifPresentOrElse(addresses::add, () -> unchecked.add(member.getName()));
       }
     }
@@ -51,30 +53,58 @@ final class OldMembers {
                 .addAllUncheckedMembers(unchecked));
   }
 
+  private enum State {
+    RUNNING,
+    /// The machine refuses connections, its name is gone, or another store has the address.
+    STOPPED,
+    /// It may be frozen, cut off from the follower, or switched off.
+    SILENT
+  }
+
   /// Asks without a password, since another program may have the address now. In doubt, it is etcd.
-  private static boolean answers(EtcdCluster etcd, String address, long cluster) {
+  private static State probe(EtcdCluster etcd, String address, long cluster) {
     var endpoint = Endpoint.parse(address);
     var options =
         new ClientOptions(List.of(endpoint), TIMEOUT, TIMEOUT).withTls(etcd.options().tls());
     try (var client = ConcordClient.open(options)) {
-      return client.maintenance().status(endpoint).getHeader().getClusterId() == cluster;
+      long found = client.maintenance().status(endpoint).getHeader().getClusterId();
+      return found == cluster ? State.RUNNING : State.STOPPED;
+    } catch (ClientException.Unreachable failure) {
+      var reason = failure.failures().getFirst().reason();
+      return reason.startsWith("connection refused") || reason.startsWith("unknown host")
+          ? State.STOPPED
+          : State.SILENT;
     } catch (ClientException failure) {
-      return !(failure instanceof ClientException.Unreachable);
+      return failure instanceof ClientException.Rejected rejected && !rejected.isConnectionLost()
+          ? State.RUNNING
+          : State.SILENT;
     }
   }
 
-  /// Reports the members that answer. Returns true when there is none.
+  /// Reports the members that may still run. Returns true when there is none. A member that stays
+  /// silent counts as unchecked.
   boolean haveStopped() throws InterruptedException {
     var running = new ConcurrentSkipListSet<String>();
+    var silent = new ConcurrentSkipListSet<String>();
     ConcurrentCalls.forEach(
         switched.getMemberAddressesList(),
         address -> {
-          if (answers(parts.etcd(), address, switched.getEtcdCluster())) {
-            running.add(address);
+          var state = probe(parts.etcd(), address, switched.getEtcdCluster());
+          if (state != State.STOPPED) {
+            (state == State.RUNNING ? running : silent).add(address);
           }
         });
+    if (!running.isEmpty()) {
+      answeredNanos = System.nanoTime();
+    }
     if (running.size() > switched.getMemberAddressesCount() / 2) {
       checkUnchanged();
+    }
+    if (System.nanoTime() - answeredNanos < SILENCE.toNanos()) {
+      running.addAll(silent);
+    } else {
+      silent.removeAll(parts.term().figures().getUncheckedMembersList());
+      parts.term().edit(report -> report.addAllUncheckedMembers(silent));
     }
     var _ =
         parts

@@ -105,9 +105,8 @@ final class ReverseShadowCommand extends FollowerCommand {
           revision, Math.max(1, status.getCompactRevision()), status.getRevision(), remedy);
     } else if (EtcdFence.hasOtherAlarm(etcd, shadow)) {
       throw refusal("etcd has an alarm CORRUPT that is no fence of this shadow");
-    } else if (isKeyspace(etcd, keyspace)) {
-      throw refusal("--etcd and --endpoints name the same store");
     }
+    requireTwoStores(etcd, keyspace);
     log.line("comparing all keys at revision " + revision);
     var renewal = new LeaseRenewal(etcd);
     renewal.renewAll();
@@ -126,16 +125,5 @@ final class ReverseShadowCommand extends FollowerCommand {
       renewing.interrupt();
     }
     EtcdFence.active(etcd, shadow).forEach(EtcdFence::lift);
-  }
-
-  /// Only ConcordKV has the service `Shadows`, and its cluster id tells the keyspaces apart.
-  private static boolean isKeyspace(EtcdCluster etcd, ShadowKeyspace keyspace) {
-    try {
-      var _ = etcd.client().shadow().status();
-      var own = keyspace.call(client -> client.kv().range(RevisionReads.PROBE)).getHeader();
-      return own.getClusterId() == etcd.header().getClusterId();
-    } catch (ClientException.Rejected other) {
-      return false;
-    }
   }
 }

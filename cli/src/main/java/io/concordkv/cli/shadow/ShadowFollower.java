@@ -116,7 +116,8 @@ final class ShadowFollower {
   private boolean claim(ShadowKeyspace.Edit edit, long version, long owner) {
     edit.owner = owner;
     edit.report.setFollower(machine()).clearEtcdEndpoints().addAllEtcdEndpoints(etcd.endpoints());
-    long patience = Math.max(MAX_SWITCH_AGE.toMillis(), edit.report.getMaxPauseMillis());
+    long patience =
+        edit.phase() == Phase.FENCING ? edit.report.getMaxPauseMillis() : MAX_SWITCH_AGE.toMillis();
     if (isSwitching(edit.phase()) && edit.before.getAgeMillis() > patience) {
       var _ = ShadowSwitch.abort(edit, "no follower ran for too long");
     }

@@ -57,12 +57,23 @@ final class ShadowSwitch {
   void run() throws InterruptedException {
     try {
       if (request.getPhase() == Phase.COMPARING) {
-        within(Duration.ofDays(1), this::compare);
+        var _ = within(System.nanoTime(), Duration.ofDays(1), this::compare);
       }
       long startNanos = System.nanoTime();
-      advance(Phase.FENCING, edit -> edit.mode = request.getReversed() ? ShadowMode.CLOSED : edit.mode);
-      long revision = within(Duration.ofMillis(request.getMaxPauseMillis()), this::drain);
-      commit(revision, startNanos);
+      if (request.getPhase() == Phase.FENCING) {
+        // The pause began under another follower.
+        long earlier = Math.max(0, System.currentTimeMillis() - request.getSwitchedMillis());
+        startNanos -= TimeUnit.MILLISECONDS.toNanos(earlier);
+      } else {
+        advance(
+            Phase.FENCING,
+            edit -> {
+              edit.report.setSwitchedMillis(System.currentTimeMillis());
+              edit.mode = request.getReversed() ? ShadowMode.CLOSED : edit.mode;
+            });
+      }
+      var limit = Duration.ofMillis(request.getMaxPauseMillis());
+      commit(within(startNanos, limit, this::drain), startNanos);
     } catch (FollowerTerm.Ended ended) {
       liftOwnFence();
       throw ended;
@@ -76,19 +87,21 @@ final class ShadowSwitch {
   }
 
   /// Runs `step` until it ends, its time is over, or the operator has aborted the switch.
-  private long within(Duration limit, Callable<Long> step) throws InterruptedException {
-    long startNanos = System.nanoTime();
+  private long within(long startNanos, Duration limit, Callable<Long> step)
+      throws InterruptedException {
     var task = new FutureTask<>(step);
     Thread.ofPlatform().daemon().name("the switch").start(task);
     try {
       while (isWanted(term.known().getReport())) {
+        long leftNanos = limit.toNanos() - (System.nanoTime() - startNanos);
+        if (leftNanos <= 0) {
+          throw new ShadowObstacle(
+              "the pause has exceeded --max-pause=" + GoText.duration(limit.toNanos()));
+        }
         try {
-          return task.get(POLL.toMillis(), TimeUnit.MILLISECONDS);
+          return task.get(Math.min(leftNanos, POLL.toNanos()), TimeUnit.NANOSECONDS);
         } catch (TimeoutException running) {
-          if (System.nanoTime() - startNanos > limit.toNanos()) {
-            throw new ShadowObstacle(
-                "the pause has exceeded --max-pause=" + GoText.duration(limit.toNanos()));
-          }
+          // The loop checks the time and the phase again.
         }
       }
       throw new ShadowObstacle("it is no longer wanted");
@@ -170,7 +183,6 @@ final class ShadowSwitch {
         edit -> {
           edit.ifRevision = revision;
           edit.report
-              .setSwitchedMillis(System.currentTimeMillis())
               .setSwitchedRevision(revision)
               .setPauseMillis(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos))
               .setLagMillis(0)

@@ -55,6 +55,7 @@ final class StartShadowCommand extends FollowerCommand {
     var status = keyspace.status();
     if (status.getVersion() == 0) {
       long cluster = identify(etcd).getClusterId();
+      requireTwoStores(etcd, keyspace);
       boolean copiesUsers = copiesUsers(status, etcd, keyspace);
       status =
           keyspace.update(edit -> {

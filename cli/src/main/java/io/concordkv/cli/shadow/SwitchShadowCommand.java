@@ -144,6 +144,7 @@ final class SwitchShadowCommand extends ShadowCommands.Confirmed {
     while (status.getReport().getRunningMembersCount() > 0
         && status.getAgeMillis() <= ShadowCommands.SILENT_MILLIS
         && endNanos - System.nanoTime() > 0) {
+      Thread.sleep(Duration.ofMillis(200));
       status = next(keyspace);
     }
     var report = status.getReport();
@@ -158,7 +159,7 @@ final class SwitchShadowCommand extends ShadowCommands.Confirmed {
               .formatted(String.join(", ", report.getRunningMembersList())));
     } else if (report.getUncheckedMembersCount() > 0) {
       throw notReady(
-          "the follower could not reach the members %s of etcd. Make sure that they have stopped; the others have"
+          "the follower gets no response from %s, and no refusal either. Make sure that etcd has stopped there; the other members have"
               .formatted(String.join(", ", report.getUncheckedMembersList())));
     }
     say("No member of etcd answers any more. The switch is complete.");

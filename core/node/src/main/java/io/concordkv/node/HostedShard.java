@@ -88,7 +88,7 @@ public final class HostedShard implements EtcdStore {
     keyspace = parts.keyspace;
     leases = parts.leases.requests();
     shardedLeases = node.leases();
-    shadow = new ShadowRequests(context, parts.maintenance.quota(), levels, parts.sharded);
+    shadow = new ShadowRequests(context, parts.limits, parts.maintenance.quota(), levels, parts.sharded);
   }
 
   LocalReplica local() {

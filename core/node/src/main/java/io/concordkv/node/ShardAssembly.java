@@ -46,6 +46,7 @@ final class ShardAssembly {
   final AccessControl access;
   final RequestGuard guard;
   final UserAccounts accounts;
+  final RequestAdmission limits;
   final KeyspaceRequests keyspace;
   final WatchStreams watchStreams;
   final ShardLeases leases;
@@ -124,7 +125,7 @@ final class ShardAssembly {
     var queue =
         node.admission()
             .open(site.keyspace(), () -> replica.applyLag() > 0 || keyspaceReads.fillsWorkers());
-    var limits = new RequestAdmission(context, queue, quota, keyspaceReads.answers());
+    limits = new RequestAdmission(context, queue, quota, keyspaceReads.answers());
     keyspace =
         new KeyspaceRequests(
             dispatcher,

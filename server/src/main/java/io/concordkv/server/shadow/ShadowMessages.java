@@ -1,6 +1,7 @@
 package io.concordkv.server.shadow;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.concordkv.node.command.ShadowMode;
 import io.concordkv.node.shadow.ShadowState;
 import io.concordkv.proto.v1.ShadowLatency;
 import io.concordkv.proto.v1.ShadowReport;
@@ -17,6 +18,11 @@ final class ShadowMessages {
 
   static ShadowStatus status(ShadowState state, boolean closed) {
     var report = report(state);
+    if (state.mode() == ShadowMode.FOLLOWING && state.differsAt() == 0) {
+      // The report is up to a second old, and etcd has at least the revisions of its copy.
+      long revision = Math.max(report.getEtcdRevision(), state.revision());
+      report = report.toBuilder().setEtcdRevision(revision).build();
+    }
     boolean silent = state.version() != 0 && state.ageMillis() > SILENT_MILLIS && !isOver(report);
     return ShadowStatus.newBuilder()
         .setMode(state.mode().name())

@@ -122,6 +122,10 @@ public enum CommandKind {
     return feature;
   }
 
+  boolean changesShardMap() {
+    return name().endsWith("_SHARD_MAP");
+  }
+
   boolean isAboutMembers() {
     return (number >= PUBLISH.number && number <= UPDATE_MEMBER.number)
         || (number >= RECOVER.number && number <= RELEASE_MEMBERS.number)

@@ -158,12 +158,8 @@ public final class EnvelopeCodec {
   /// The change of the shard map in a command; null for other commands, which are not decoded.
   public static @Nullable ShardMapUpdate shardMapUpdate(Bytes encoded) {
     var kind = CommandKind.of(atKind(encoded).u8());
-    return (kind == CommandKind.UPDATE_SHARD_MAP
-                || kind == CommandKind.CLOSED_SHARD_MAP
-                || kind == CommandKind.SITE_SHARD_MAP
-                || kind == CommandKind.DECLARING_SHARD_MAP
-                || kind == CommandKind.RATE_LIMITED_SHARD_MAP
-                || kind == CommandKind.SERIES_SHARD_MAP)
+    return kind != null
+            && kind.changesShardMap()
             && decode(encoded).command() instanceof Command.UpdateShardMap(var update)
         ? update
         : null;

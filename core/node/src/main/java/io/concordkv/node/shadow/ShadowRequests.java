@@ -7,14 +7,17 @@ import io.concordkv.mvcc.ImportedVersion;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.lease.LeasePage;
+import io.concordkv.node.admission.CallCost;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.command.ShadowCommand;
 import io.concordkv.node.journal.CopyErrors;
 import io.concordkv.node.maintenance.StorageQuota;
 import io.concordkv.node.members.FeatureLevels;
 import io.concordkv.node.protocol.ClusterFeature;
+import io.concordkv.node.requests.RequestAdmission;
 import io.concordkv.node.requests.ShardContext;
 import io.concordkv.node.shard.ShardStateMachine;
+import io.concordkv.node.table.SpaceCost;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -22,16 +25,20 @@ import org.jspecify.annotations.Nullable;
 /// The requests of a follower and of operators for the shadow of one keyspace. The caller has
 /// checked their permission. Any thread may call it.
 public final class ShadowRequests {
+  private static final int ROW_BYTES = 1 << 10;
+
   private final ShardContext shard;
   private final ShardStateMachine state;
+  private final RequestAdmission limits;
   private final StorageQuota quota;
   private final FeatureLevels levels;
   private final boolean sharded;
 
   /// @param sharded whether the shard is a part of a keyspace
   public ShadowRequests(
-      ShardContext shard, StorageQuota quota, FeatureLevels levels, boolean sharded) {
+      ShardContext shard, RequestAdmission limits, StorageQuota quota, FeatureLevels levels, boolean sharded) {
     this.shard = shard;
+    this.limits = limits;
     this.quota = quota;
     this.levels = levels;
     this.sharded = sharded;
@@ -66,20 +73,23 @@ public final class ShadowRequests {
   /// Sends a command that [ShadowInput] has checked through the log. `reply` gets the state after
   /// it.
   public void apply(ShadowCommand command, Reply<ShadowState> reply) {
+    var added = additions(command);
+    long bytes = added.stream().mapToLong(SpaceCost::of).sum();
+    var cost = new CallCost(CallCost.Kind.WRITE, added.size() + bytes / ROW_BYTES, bytes);
     shard
         .dispatcher()
-        .start(
-            reply,
-            caller -> {
-              var refusal = refusal(command);
-              if (refusal != null) {
-                caller.failed(refusal);
-              } else if (state.tables().uses(ClusterFeature.SHADOWS)) {
-                submit(command, caller);
-              } else {
-                levels.await(ClusterFeature.SHADOWS, () -> submit(command, caller), caller::failed);
-              }
-            });
+        .start(reply, caller -> limits.inTurn(cost, caller, own -> start(command, added, own)));
+  }
+
+  private void start(ShadowCommand command, List<Mutation> added, Reply<ShadowState> reply) {
+    var refusal = refusal(command);
+    if (refusal != null) {
+      reply.failed(refusal);
+    } else if (state.tables().uses(ClusterFeature.SHADOWS)) {
+      submit(command, added, reply);
+    } else {
+      levels.await(ClusterFeature.SHADOWS, () -> submit(command, added, reply), reply::failed);
+    }
   }
 
   private @Nullable ConcordException refusal(ShadowCommand command) {
@@ -97,17 +107,26 @@ public final class ShadowRequests {
     return command instanceof ShadowCommand.Replay replay ? replay.changes() : List.of();
   }
 
-  private void submit(ShadowCommand command, Reply<ShadowState> reply) {
-    if (admits(command, reply)) {
+  private void submit(ShadowCommand command, List<Mutation> added, Reply<ShadowState> reply) {
+    if (admits(command, added, reply)) {
       var dated = command instanceof ShadowCommand.Update update ? update.at(nowMillis()) : command;
       shard.writes().submit(dated, reply, () -> reply.done(current()));
     }
   }
 
   /// The data of a shadow counts as that of a client, against the quota and the member's limits.
-  private boolean admits(ShadowCommand command, Reply<?> reply) {
-    List<Mutation> added =
-        switch (command) {
+  private boolean admits(ShadowCommand command, List<Mutation> added, Reply<?> reply) {
+    if (command instanceof ShadowCommand.SetUsers(_, var users)) {
+      var encoded = new ByteWriter();
+      users.encode(encoded);
+      return quota.admitsUsers(Math.max(1, encoded.size() - state.auth().bytes()), reply);
+    }
+    return quota.admitsAll(added, reply);
+  }
+
+  /// The changes of a client that would cost as much as `command`.
+  private static List<Mutation> additions(ShadowCommand command) {
+    return         switch (command) {
           case ShadowCommand.Update _, ShadowCommand.Clear _, ShadowCommand.SetUsers _ -> List.of();
           case ShadowCommand.Replay replay -> replay.changes();
           case ShadowCommand.Load load ->
@@ -121,11 +140,5 @@ public final class ShadowRequests {
                   .<Mutation>map(lease -> new Mutation.GrantLease(lease.id(), lease.ttlSeconds()))
                   .toList();
         };
-    if (command instanceof ShadowCommand.SetUsers(_, var users)) {
-      var encoded = new ByteWriter();
-      users.encode(encoded);
-      return quota.admitsUsers(Math.max(1, encoded.size() - state.auth().bytes()), reply);
-    }
-    return quota.admitsAll(added, reply);
   }
 }

@@ -230,6 +230,15 @@ class EnvelopeCodecTest {
   }
 
   @Test
+  void the_leader_sees_the_change_of_the_map_in_the_binding_of_a_certificate() {
+    var map = ShardMap.EMPTY.with(ShardMap.EMPTY.create("a", KeyspaceSettings.DEFAULT, List.of(1L)));
+    var update = map.bindings().bind("name", "a", "root", 1);
+    var command = new Command.UpdateShardMap(update);
+    var encoded = EnvelopeCodec.encode(CommandEnvelope.of(1, new RequestId(1, 1, 1), 0, command));
+    assertThat(EnvelopeCodec.shardMapUpdate(encoded)).isEqualTo(update);
+  }
+
+  @Test
   void a_ranked_keyspace_has_that_kind_too() {
     var update = ShardMap.ranked(ShardMap.EMPTY.create("a", KeyspaceSettings.DEFAULT, List.of(1L)));
     var encoded =

@@ -84,6 +84,11 @@ final class EtcdProcesses implements AutoCloseable {
     }
   }
 
+  void freeze(int member) {
+    var pid = Long.toString(members[member].pid());
+    var _ = Ran.program(Map.of(), "", List.of("sh", "-c", "kill -STOP " + pid)).succeeded();
+  }
+
   void killAll() {
     IntStream.range(0, members.length).forEach(this::kill);
   }

@@ -107,14 +107,19 @@ final class EtcdShadowIT {
     Stores.compact(from, revision);
     var _ = Stores.awaitShadow(into, now -> now.getCompactRevision() == revision);
 
-    assertThat(target.refused("shadow switch --yes --max-pause=1ms")).contains("--max-pause");
+    assertThat(target.refused("shadow switch --yes --max-pause=1ms --wait=0s")).contains("--max-pause");
     writer.proceeds();
     long unused = from.lease().grant(700).getID();
     var switching = open(new RunningCommand(target, "shadow switch --yes")).says("The keyspace is open");
     writer.isCompleteIn(into);
     assertThat(Stores.leases(into)).isEqualTo(Map.of(lease, 900L, unused, 700L));
     assertThat(into.shadow().status().getReport().getBases()).isEqualTo(1);
-    etcd.killAll();
+    etcd.kill(0);
+    etcd.kill(1);
+    etcd.freeze(2);
+    var frozen = Stores.awaitShadow(into, now -> now.getReport().getRunningMembersCount() <= 1);
+    assertThat(frozen.getReport().getRunningMembersList()).singleElement().asString().isSubstringOf(etcd.url(2));
+    etcd.kill(2);
     switching.endsWith(0, "The switch is complete");
     spare.endsWith(0, "no longer answers");
 

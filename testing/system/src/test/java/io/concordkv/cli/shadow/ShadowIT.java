@@ -76,6 +76,7 @@ final class ShadowIT {
 
   @Test
   void a_shadow_never_replaces_keys_or_users_unasked() {
+    assertThat(target.refused("shadow start --etcd=" + target.endpoints())).contains("same store");
     target.ok("put mine 1");
     follower("").endsWith(1, "without keys and leases");
     target.ok("del mine");
