@@ -23,7 +23,6 @@ import io.concordkv.server.tenant.KnownBindings;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Attributes;
 import io.grpc.Context;
-import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
@@ -172,17 +171,7 @@ final class CertificateRoutes {
 
   private static <Q, A> ServerMethodDefinition<Q, A> asUser(
       ServerMethodDefinition<Q, A> method, BoundCertificate user) {
-    return method.withServerCallHandler((call, headers) -> {
-      var attributes = ClientCertificate.bound(call.getAttributes(), user);
-      var bound =
-          new SimpleForwardingServerCall<>(call) {
-            @Override
-            public Attributes getAttributes() {
-              return attributes;
-            }
-          };
-      return method.getServerCallHandler().startCall(bound, headers);
-    });
+    return method.withServerCallHandler((call, headers) -> method.getServerCallHandler().startCall(ClientCertificate.bound(call, user), headers));
   }
 
   /// Adds the checks that gRPC and the JSON gateway share.

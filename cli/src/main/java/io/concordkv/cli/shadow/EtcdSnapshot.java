@@ -1,6 +1,9 @@
 package io.concordkv.cli.shadow;
 
+import io.concordkv.base.CorruptionError;
+import io.concordkv.node.auth.AuthCopy;
 import io.concordkv.node.etcdfile.EtcdSnapshotFile;
+import java.nio.file.Path;
 import java.util.function.BiConsumer;
 
 /// A checked snapshot of a running etcd, in an [UnnamedFile].
@@ -12,8 +15,22 @@ final class EtcdSnapshot {
   /// @param progress gets the received and the total bytes
   static EtcdSnapshotFile download(ShadowParts parts, BiConsumer<Long, Long> progress)
       throws InterruptedException {
-    var member = parts.etcd().currentMember();
-    var file = UnnamedFile.in(parts.workDirectory());
+    return download(parts.etcd().currentMember(), parts.workDirectory(), progress);
+  }
+
+  /// The users with the hashes of their passwords, which no other call shows.
+  static AuthCopy users(EtcdCluster store, Path workDirectory) throws InterruptedException {
+    try (var snapshot = download(store.currentMember(), workDirectory, (_, _) -> {})) {
+      return snapshot.auth();
+    } catch (CorruptionError damaged) {
+      throw new ShadowObstacle("a snapshot is damaged: " + damaged.getMessage());
+    }
+  }
+
+  private static EtcdSnapshotFile download(
+      EtcdCluster.Member member, Path workDirectory, BiConsumer<Long, Long> progress)
+      throws InterruptedException {
+    var file = UnnamedFile.in(workDirectory);
     boolean complete = false;
     try (var stream = member.client().maintenance().snapshot(member.endpoint())) {
       long size = 0;

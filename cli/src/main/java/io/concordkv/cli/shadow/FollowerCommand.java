@@ -10,26 +10,33 @@ import io.concordkv.client.ClientException;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import io.concordkv.proto.v1.ShadowReport;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.concurrent.CancellationException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /// The commands that run a [ShadowFollower] until its shadow ends, or until a signal.
 abstract class FollowerCommand extends ClientCommand {
   @Mixin private final EtcdOptions etcdOptions = new EtcdOptions();
 
+  @Option(
+      names = "--work-dir",
+      paramLabel = "directory",
+      description = "holds a snapshot while it is read (default: that for temporary files)")
+  private Path workDirectory = Path.of(System.getProperty("java.io.tmpdir"));
+
   /// Checks both stores, and begins the shadow unless it exists. Returns its report.
   abstract ShadowReport begin(EtcdCluster etcd, ShadowKeyspace keyspace, MigrationLog log)
       throws InterruptedException, IOException;
 
-  Path workDirectory() {
-    return Path.of(System.getProperty("java.io.tmpdir"));
-  }
-
   @Override
   public void run() throws IOException {
+    if (!Files.isDirectory(workDirectory) || !Files.isWritable(workDirectory)) {
+      throw badArguments("--work-dir must be a writable directory: " + workDirectory);
+    }
     var log = new MigrationLog(session().err());
     try (var end = SignalledEnd.begin();
         var etcd = new EtcdCluster(etcdOptions.client(session()));
@@ -37,7 +44,7 @@ abstract class FollowerCommand extends ClientCommand {
       end.exitWith(ExitCode.INTERRUPTED.number());
       var begun = begin(etcd, keyspace, log);
       end.exitWith(ExitCode.OK.number());
-      new ShadowFollower(etcd, keyspace, workDirectory(), log).run(begun);
+      new ShadowFollower(etcd, keyspace, workDirectory, log).run(begun);
     } catch (ShadowObstacle obstacle) {
       throw refusal("%s", obstacle.getMessage());
     } catch (InterruptedException | CancellationException signal) {

@@ -126,6 +126,7 @@ final class FollowerTerm {
         .setPhase(decided.getPhase())
         .setAttempt(decided.getAttempt())
         .setMaxPauseMillis(decided.getMaxPauseMillis())
+        .setPasswordsAreSet(decided.getPasswordsAreSet())
         .setAbortReason(decided.getAbortReason())
         .setSwitchedMillis(decided.getSwitchedMillis())
         .setSwitchedRevision(decided.getSwitchedRevision())

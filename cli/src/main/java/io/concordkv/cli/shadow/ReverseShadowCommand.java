@@ -57,8 +57,7 @@ final class ReverseShadowCommand extends FollowerCommand {
         .setPhase(Phase.FOLLOWING)
         .setBases(1)
         .setFollowingSinceMillis(System.currentTimeMillis())
-        .setEtcdRevision(header.getRevision())
-        .setCopiedAuthRevision(status.getAuthRevision());
+        .setEtcdRevision(header.getRevision());
     var begun =
         keyspace.update(edit -> {
           edit.owner = 0;

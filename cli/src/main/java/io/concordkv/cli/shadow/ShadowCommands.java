@@ -176,7 +176,7 @@ public final class ShadowCommands {
       requireIdle(report.getPhase());
       confirm(
           discards
-              ? "This deletes all %d keys of the keyspace. etcd is not changed.".formatted(first.getKeys())
+              ? "This deletes all %d keys of the keyspace, which then accepts clients again. etcd is not changed.".formatted(first.getKeys())
               : "This ends the report and the way back. The keyspace and etcd are not changed.");
       long owner = FollowerTerm.newOwner();
       var _ =

@@ -36,6 +36,9 @@ final class ShadowFollower {
   private final MigrationLog log;
   private final Path workDirectory;
 
+  /// The latest attempt of the present term.
+  private volatile @Nullable ShadowSwitch lastSwitch;
+
   ShadowFollower(EtcdCluster etcd, ShadowKeyspace keyspace, Path workDirectory, MigrationLog log) {
     this.etcd = etcd;
     this.keyspace = keyspace;
@@ -179,6 +182,7 @@ final class ShadowFollower {
   /// Returns after a switch.
   private void follow(ShadowParts parts) throws InterruptedException {
     var term = parts.term();
+    lastSwitch = null;
     var direction = term.known().getReport().getReversed() ? new ToEtcd(parts) : new FromEtcd(parts);
     var comparison = new ResponseComparison(etcd, keyspace, term::difference);
     try (var jobs = new FollowerJobs(term)) {
@@ -225,12 +229,17 @@ final class ShadowFollower {
     }
   }
 
-  private static void execute(
+  private void execute(
       ShadowParts parts, ShadowDirection direction, ResponseComparison comparison)
       throws InterruptedException {
     var term = parts.term();
     if (isSwitching(term.phase())) {
-      new ShadowSwitch(parts, direction, comparison).run();
+      var attempt = lastSwitch;
+      if (attempt == null || !attempt.isOf(term.known().getReport())) {
+        attempt = new ShadowSwitch(parts, direction, comparison);
+        lastSwitch = attempt;
+      }
+      attempt.run();
       if (term.phase() != Phase.SWITCHED) {
         term.event("aborted the switch: " + term.known().getReport().getAbortReason());
       }

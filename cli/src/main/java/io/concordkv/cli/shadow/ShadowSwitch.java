@@ -14,6 +14,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /// One attempt to move the clients from the source to its copy, in either direction.
 ///
@@ -43,6 +44,7 @@ final class ShadowSwitch {
   private volatile boolean fenced;
 
   private boolean committing;
+  private @Nullable String abortReason;
 
   ShadowSwitch(ShadowParts parts, ShadowDirection direction, ResponseComparison comparison) {
     this.parts = parts;
@@ -53,8 +55,13 @@ final class ShadowSwitch {
     fence = EtcdFence.create(parts.etcd(), request.getId());
   }
 
-  /// Returns when the attempt has succeeded or is aborted.
+  /// Returns when the attempt has succeeded or is aborted. If the keyspace could not store an abort,
+  /// the next call repeats only that: nobody waits for the switch any more.
   void run() throws InterruptedException {
+    if (abortReason != null) {
+      abort(abortReason);
+      return;
+    }
     try {
       if (request.getPhase() == Phase.COMPARING) {
         var _ = within(System.nanoTime(), Duration.ofDays(1), this::compare);
@@ -90,7 +97,9 @@ final class ShadowSwitch {
   private long within(long startNanos, Duration limit, Callable<Long> step)
       throws InterruptedException {
     var task = new FutureTask<>(step);
-    Thread.ofPlatform().daemon().name("the switch").start(task);
+    if (System.nanoTime() - startNanos < limit.toNanos()) {
+      Thread.ofPlatform().daemon().name("the switch").start(task);
+    }
     try {
       while (isWanted(term.known().getReport())) {
         long leftNanos = limit.toNanos() - (System.nanoTime() - startNanos);
@@ -210,8 +219,14 @@ final class ShadowSwitch {
 
   /// Has no effect if an update of step 3 with an unknown outcome has succeeded.
   private void abort(String reason) throws InterruptedException {
+    abortReason = reason;
     liftOwnFence();
     var _ = term.update(edit -> isWanted(edit.report) && abort(edit, reason));
+  }
+
+  /// Whether this is the attempt that `report` requests.
+  boolean isOf(ShadowReport report) {
+    return report.getAttempt() == request.getAttempt();
   }
 
   /// Ends the switch in `edit`, which has the phase `COMPARING` or `FENCING`. Returns true.

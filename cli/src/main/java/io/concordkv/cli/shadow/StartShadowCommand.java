@@ -8,11 +8,8 @@ import io.concordkv.node.command.ShadowMode;
 import io.concordkv.proto.v1.ShadowReport;
 import io.concordkv.proto.v1.ShadowReport.Phase;
 import io.concordkv.proto.v1.ShadowStatus;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -29,24 +26,11 @@ final class StartShadowCommand extends FollowerCommand {
       description = "whose users the keyspace has; needed if it has users already (default: etcd)")
   private String users = "";
 
-  @Option(
-      names = "--work-dir",
-      paramLabel = "directory",
-      description = "holds a snapshot of etcd while it is loaded (default: that for temporary files)")
-  private @Nullable Path workDirectory;
-
-  @Override
-  Path workDirectory() {
-    return workDirectory == null ? super.workDirectory() : workDirectory;
-  }
-
   @Override
   ShadowReport begin(EtcdCluster etcd, ShadowKeyspace keyspace, MigrationLog log)
       throws InterruptedException {
     if (!List.of("", "etcd", "keyspace").contains(users)) {
       throw badArguments("--users is etcd or keyspace");
-    } else if (!Files.isDirectory(workDirectory()) || !Files.isWritable(workDirectory())) {
-      throw badArguments("--work-dir must be a writable directory: " + workDirectory());
     }
     if (etcd.options().credentials() instanceof Credentials.Password login
         && !users.equals("keyspace")) {
@@ -96,7 +80,9 @@ final class StartShadowCommand extends FollowerCommand {
   private void requireSame(ShadowStatus status, EtcdCluster etcd) throws InterruptedException {
     var report = status.getReport();
     var known = String.join(",", report.getEtcdEndpointsList());
-    if (report.getReversed()) {
+    if (report.getReversed() && report.getPhase() == Phase.SWITCHED) {
+      throw refusal("the clients have returned to etcd. A new shadow needs `concord shadow stop` first");
+    } else if (report.getReversed()) {
       throw refusal("the etcd at %s is a copy of this keyspace: see `concord shadow status`", known);
     } else if (report.getPhase() == Phase.STOPPING) {
       throw refusal("`concord shadow stop` has not ended: repeat it first");

@@ -5,6 +5,7 @@ import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.ShownText;
 import io.concordkv.cli.source.UserListing;
+import io.concordkv.client.ClientException;
 import io.concordkv.proto.v1.ShadowReport;
 import io.concordkv.proto.v1.ShadowReport.Phase;
 import io.concordkv.proto.v1.ShadowStatus;
@@ -33,6 +34,11 @@ final class SwitchShadowCommand extends ShadowCommands.Confirmed {
       description = "how long to wait for the old etcd to stop (default: 10m)")
   private String wait = "10m";
 
+  @Option(
+      names = "--passwords-are-set",
+      description = "for a return: you have repeated all changes of passwords in etcd")
+  private boolean passwordsAreSet;
+
   @Override
   void run(ShadowKeyspace keyspace, ShadowStatus first) throws IOException, InterruptedException {
     var pause = GlobalOptions.duration("--max-pause", maxPause);
@@ -47,7 +53,15 @@ final class SwitchShadowCommand extends ShadowCommands.Confirmed {
       confirm(effect(first.getReport()));
       status = keyspace.update(edit -> request(edit, first.getReport(), pause));
     }
-    status = follow(keyspace, status);
+    try {
+      status = follow(keyspace, status);
+    } catch (ClientException silent) {
+      throw new CommandFailure(
+          ExitCode.INTERRUPTED,
+          ShownText.of(
+              "the result of the switch is unknown, and writes may be stopped: %s. Run `concord shadow status` when ConcordKV answers again. The follower logs its steps"
+                  .formatted(silent.getMessage())));
+    }
     var report = status.getReport();
     say(
         "%s at revision %d. Writes were stopped for %d ms."
@@ -56,7 +70,7 @@ final class SwitchShadowCommand extends ShadowCommands.Confirmed {
                 report.getSwitchedRevision(),
                 report.getPauseMillis()));
     if (report.getReversed()) {
-      endReturn(status);
+      say("Point the clients to etcd now, and close their connections to the keyspace.");
     } else {
       awaitStop(keyspace, status, patience);
     }
@@ -92,7 +106,7 @@ final class SwitchShadowCommand extends ShadowCommands.Confirmed {
   }
 
   /// The consent is for the shadow in `confirmed`.
-  private static boolean request(ShadowKeyspace.Edit edit, ShadowReport confirmed, Duration pause) {
+  private boolean request(ShadowKeyspace.Edit edit, ShadowReport confirmed, Duration pause) {
     if (edit.report.getStartedMillis() != confirmed.getStartedMillis()
         || (edit.phase() != Phase.FOLLOWING && edit.report.getAttempt() == confirmed.getAttempt())) {
       throw new CommandFailure(ExitCode.ERROR, "nothing was changed: the shadow has changed meanwhile");
@@ -102,6 +116,7 @@ final class SwitchShadowCommand extends ShadowCommands.Confirmed {
         .setPhase(Phase.COMPARING)
         .setAttempt(edit.report.getAttempt() + 1)
         .setMaxPauseMillis(pause.toMillis())
+        .setPasswordsAreSet(passwordsAreSet)
         .clearAbortReason();
     return idle;
   }
@@ -163,13 +178,5 @@ final class SwitchShadowCommand extends ShadowCommands.Confirmed {
               .formatted(String.join(", ", report.getUncheckedMembersList())));
     }
     say("No member of etcd answers any more. The switch is complete.");
-  }
-
-  private void endReturn(ShadowStatus status) {
-    say("Point the clients to etcd now, and close their connections to the keyspace.");
-    if (status.getAuthRevision() != status.getReport().getCopiedAuthRevision()) {
-      throw notReady(
-          "users have changed since the way back began, and passwords are not copied. Set each changed password in etcd");
-    }
   }
 }

@@ -2,7 +2,6 @@ package io.concordkv.cli.shadow;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.print.GoText;
-import io.concordkv.cli.source.UserListing;
 import io.concordkv.client.ClientException;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.proto.etcdserverpb.CompactionRequest;
@@ -32,7 +31,6 @@ final class ToEtcd implements ShadowDirection {
   private static final int MAX_FLIGHT_BYTES = 1 << 20;
   private static final Duration POLL = Duration.ofMillis(500);
   private static final Duration PATIENCE = Duration.ofSeconds(10);
-  private static final Duration USERS_PERIOD = Duration.ofMinutes(1);
 
   private final ShadowParts parts;
   private final EtcdCluster etcd;
@@ -41,8 +39,8 @@ final class ToEtcd implements ShadowDirection {
   private final ReentrantLock writing = new ReentrantLock(true);
   private final LeaseRenewal renewal;
   private final EtcdLeases leases;
+  private final EtcdUsers users;
   private int window = 1;
-  private volatile long usersNanos = System.nanoTime() - USERS_PERIOD.toNanos();
   private volatile long compacted;
 
   ToEtcd(ShadowParts parts) {
@@ -50,6 +48,7 @@ final class ToEtcd implements ShadowDirection {
     etcd = parts.etcd();
     term = parts.term();
     progress = parts.progress();
+    users = new EtcdUsers(parts);
     renewal = new LeaseRenewal(etcd);
     leases = new EtcdLeases(parts, renewal, writing);
     progress.reach(term.figures().getEtcdRevision());
@@ -256,10 +255,7 @@ final class ToEtcd implements ShadowDirection {
     if (care == Care.USUAL) {
       compact();
     }
-    if (care != Care.USUAL || System.nanoTime() - usersNanos >= USERS_PERIOD.toNanos()) {
-      compareUsers();
-      usersNanos = System.nanoTime();
-    }
+    users.compare(care);
   }
 
   /// Only revisions that the stored report confirms: the next follower checks the later ones.
@@ -277,17 +273,6 @@ final class ToEtcd implements ShadowDirection {
         }
       }
       compacted = revision;
-    }
-  }
-
-  /// The API of etcd cannot set the hash of a password, so users are only compared.
-  private void compareUsers() {
-    boolean login = UserListing.requiresLogin(etcd.options());
-    term.edit(report -> report.setEtcdRequiresLogin(login));
-    var different = parts.keyspace().call(UserListing::of).differences(UserListing.of(etcd.client()));
-    if (!different.isEmpty()) {
-      throw new ShadowObstacle(
-          "repeat your changes of users in etcd. These differ: " + String.join(", ", different));
     }
   }
 }

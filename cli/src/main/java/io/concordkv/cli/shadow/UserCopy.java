@@ -1,6 +1,5 @@
 package io.concordkv.cli.shadow;
 
-import io.concordkv.base.CorruptionError;
 import io.concordkv.cli.source.UserListing;
 import io.concordkv.client.ClientException;
 import io.concordkv.node.auth.AuthCopy;
@@ -77,15 +76,11 @@ final class UserCopy {
       if (!term.known().getCopiesUsers()) {
         note(stamp, 0);
       } else if (blind || !isStored(stamp)) {
-        try (var snapshot = EtcdSnapshot.download(parts, (_, _) -> {})) {
-          store(owner, snapshot.auth(), stamp);
-        }
+        store(owner, EtcdSnapshot.users(parts.etcd(), parts.workDirectory()), stamp);
       }
       if (care == ShadowDirection.Care.FINAL && !stamp().equals(stamp)) {
         throw new ShadowObstacle("somebody changes the users of etcd");
       }
-    } catch (CorruptionError damaged) {
-      throw new ShadowObstacle("the snapshot of etcd is damaged: " + damaged.getMessage());
     } finally {
       aligning.unlock();
     }

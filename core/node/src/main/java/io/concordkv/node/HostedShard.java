@@ -12,6 +12,7 @@ import io.concordkv.mvcc.store.MvccStore.KeyspaceHash;
 import io.concordkv.mvcc.watch.WatchSink;
 import io.concordkv.node.access.AccessControl;
 import io.concordkv.node.access.UserAccounts;
+import io.concordkv.node.admission.CallCost;
 import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.Header;
@@ -268,17 +269,26 @@ public final class HostedShard implements EtcdStore {
 
   @Override
   public void hash(Reply<Answer<Integer>> reply) {
-    loop.post(() -> parts.maintenance.diagnostics().hash(reply));
+    maintain(reply, parts.maintenance.diagnostics()::hash);
   }
 
   @Override
   public void hashKeyspace(long revision, Reply<Answer<KeyspaceHash>> reply) {
-    loop.post(() -> parts.maintenance.diagnostics().hashKeyspace(revision, reply));
+    maintain(reply, own -> parts.maintenance.diagnostics().hashKeyspace(revision, own));
   }
 
   @Override
   public void defragment(Reply<Boolean> reply) {
-    loop.post(() -> parts.maintenance.space().defragment(reply));
+    maintain(reply, parts.maintenance.space()::defragment);
+  }
+
+  /// Only the root of the default keyspace is the operator. A tenant's scans count as its calls.
+  private <T> void maintain(Reply<T> reply, Consumer<Reply<T>> request) {
+    if (id() == ShardMap.DEFAULT_SHARD) {
+      loop.post(() -> request.accept(reply));
+    } else {
+      context.dispatcher().start(reply, caller -> parts.limits.inTurn(CallCost.GET, caller, request));
+    }
   }
 
   @Override

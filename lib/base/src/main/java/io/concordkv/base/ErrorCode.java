@@ -300,7 +300,7 @@ public enum ErrorCode {
       "concordkv: permission denied: the client certificate was unbound, or its keyspace was"
           + " dropped. The cluster's root can bind it with `concord tenant bind`"),
   /// The message names the cause and the next step.
-  BINDING_REFUSED(Kind.FAILED_PRECONDITION, "concordkv: the binding of the certificate is refused"),
+  BINDING_REFUSED(Kind.FAILED_PRECONDITION, "concordkv: the change of the certificate is refused"),
   TENANT_NEEDS_CLUSTER_ROOT(
       Kind.FAILED_PRECONDITION,
       "concordkv: only the cluster's root may copy or replace this keyspace"),

@@ -30,6 +30,7 @@ import io.concordkv.proto.etcdserverpb.StatusResponse;
 import io.concordkv.server.call.OpenStreams;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.secure.ClientCertificate;
 import io.concordkv.server.spec.EtcdMethods;
 import io.concordkv.server.wire.AnswerHeaders;
 import io.concordkv.server.wire.ApiLevel;
@@ -47,6 +48,11 @@ final class MaintenanceService {
 
   private static final Status UNKNOWN_ACTION =
       Status.INVALID_ARGUMENT.withDescription("concordkv: the alarm request has an unknown action");
+  /// It would make the cluster's operator replace a healthy member.
+  private static final Status TENANT_ALARM =
+      Status.PERMISSION_DENIED.withDescription(
+          "concordkv: permission denied: a bound certificate cannot raise an alarm");
+
   private static final Status UNKNOWN_METHOD =
       Status.UNKNOWN.withDescription("etcdserver: unknown method");
   private static final Status NO_TARGET =
@@ -154,7 +160,9 @@ final class MaintenanceService {
     switch (request.getAction()) {
       case GET -> list(alarm.type(), call);
       case ACTIVATE -> {
-        if (typed) {
+        if (typed && ClientCertificate.binding(call.serverCall()) != null) {
+          call.fail(TENANT_ALARM);
+        } else if (typed) {
           store.alarms().raise(alarm, call.reply(MaintenanceService::alarms));
         } else {
           confirmed.answer(call, MaintenanceService::noAlarms);

@@ -156,7 +156,18 @@ public record TenantService(Node node, HostedKeyspaces keyspaces, @Nullable Serv
 
   private void unbind(UnbindCertificateRequest request, UnaryCall<BindingResponse> call) {
     var certificate = request.getCertificateName();
-    change(certificate, call, map -> map.bindings().unbind(certificate, request.getForget()));
+    change(
+        certificate,
+        call,
+        map -> {
+          if (request.getForget()
+              && map.bindings().find(certificate) != null
+              && node.defaultShard().stateMachine().auth().user(certificate) != null) {
+            throw refusal(
+                "default has a user with this name, which the certificate would then prove. Delete that user first, or omit --forget");
+          }
+          return map.bindings().unbind(certificate, request.getForget());
+        });
   }
 
   /// Answers as soon as the change is in effect on this member.

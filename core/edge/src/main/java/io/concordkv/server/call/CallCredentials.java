@@ -68,6 +68,14 @@ public final class CallCredentials {
     return headers.containsKey(TOKEN) || headers.containsKey(AUTHORIZATION);
   }
 
+  static Metadata withoutToken(Metadata headers) {
+    var copy = new Metadata();
+    copy.merge(headers);
+    copy.discardAll(TOKEN);
+    copy.discardAll(AUTHORIZATION);
+    return copy;
+  }
+
   /// Returns a copy of `headers` with which the certificate of the connection proves no user.
   static Metadata withoutCertificate(Metadata headers) {
     var copy = new Metadata();

@@ -4,10 +4,13 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.access.AccessControl;
 import io.concordkv.node.api.Caller;
+import io.concordkv.node.api.CallerCredentials;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.auth.AuthUser;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;
 import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
 import io.concordkv.proto.health.HealthGrpc;
+import io.concordkv.proto.v1.InspectionGrpc;
 import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.secure.ClientCertificate;
 import io.concordkv.server.wire.ErrorStatuses;
@@ -19,12 +22,13 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /// The rights of the cluster's root in a keyspace with users of its own. The cluster's root is each
 /// user of the default keyspace with the role `root`.
 ///
-/// - It may save the keyspace.
+/// - It may save the keyspace, sum its folders, and list and disarm its alarms.
 /// - A closed keyspace without authentication admits nobody else. Its logins are those of the
 ///   default keyspace.
 /// - A closed keyspace cannot disable authentication. So a replica that has seen it enabled needs
@@ -33,6 +37,11 @@ public final class TenantAccess {
   private static final String LOGIN = AuthGrpc.getAuthenticateMethod().getFullMethodName();
   private static final String DISABLE = AuthGrpc.getAuthDisableMethod().getFullMethodName();
   private static final String SAVE = MaintenanceGrpc.getSnapshotMethod().getFullMethodName();
+
+  private static final Set<String> OF_OPERATORS =
+      Set.of(
+          MaintenanceGrpc.getAlarmMethod().getFullMethodName(),
+          InspectionGrpc.getScanUsageMethod().getFullMethodName());
 
   private final AccessControl own;
   private final AccessControl cluster;
@@ -76,7 +85,18 @@ public final class TenantAccess {
     var name = method.getMethodDescriptor().getFullMethodName();
     var handler =
         closed ? closed(name, method.getServerCallHandler()) : method.getServerCallHandler();
-    return method.withServerCallHandler(name.equals(SAVE) ? saving(handler, same(save)) : handler);
+    if (OF_OPERATORS.contains(name)) {
+      var either = orClusterRoot(handler, asOwnRoot(handler));
+      return method.withServerCallHandler((call, headers) -> (enforced ? either : handler).startCall(call, headers));
+    }
+    return method.withServerCallHandler(name.equals(SAVE) ? orClusterRoot(handler, same(save)) : handler);
+  }
+
+  /// A keyspace with authentication always has the user `root`.
+  private <Q, A> ServerCallHandler<Q, A> asOwnRoot(ServerCallHandler<Q, A> usual) {
+    var root = new CallerCredentials.BoundCertificate(own.keyspace(), AuthUser.ROOT);
+    return (call, headers) ->
+        usual.startCall(ClientCertificate.bound(call, root), CallCredentials.withoutToken(headers));
   }
 
   @SuppressWarnings("unchecked") // All handlers of a method have the same messages.
@@ -131,7 +151,7 @@ public final class TenantAccess {
   }
 
   /// The keyspace decides first, so that its own root does not depend on the default keyspace.
-  private <Q, A> ServerCallHandler<Q, A> saving(
+  private <Q, A> ServerCallHandler<Q, A> orClusterRoot(
       ServerCallHandler<Q, A> usual, ServerCallHandler<Q, A> unchecked) {
     return (call, headers) -> {
       var late = new LateStart<>(call, headers);

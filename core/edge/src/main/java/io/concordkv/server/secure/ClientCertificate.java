@@ -2,6 +2,7 @@ package io.concordkv.server.secure;
 
 import io.concordkv.node.api.CallerCredentials.BoundCertificate;
 import io.grpc.Attributes;
+import io.grpc.ForwardingServerCall;
 import io.grpc.ServerCall;
 import io.netty.channel.Channel;
 import io.netty.util.AttributeKey;
@@ -48,9 +49,15 @@ public final class ClientCertificate {
     return call.getAttributes().get(BOUND);
   }
 
-  /// Returns the attributes of a call, with the binding of its certificate.
-  public static Attributes bound(Attributes call, BoundCertificate binding) {
-    return call.toBuilder().set(BOUND, binding).build();
+  /// Returns `call` with the binding of its certificate.
+  public static <Q, A> ServerCall<Q, A> bound(ServerCall<Q, A> call, BoundCertificate binding) {
+    var attributes = call.getAttributes().toBuilder().set(BOUND, binding).build();
+    return new ForwardingServerCall.SimpleForwardingServerCall<>(call) {
+      @Override
+      public Attributes getAttributes() {
+        return attributes;
+      }
+    };
   }
 
   /// Returns the attributes of a connection, with the common name of its client.

@@ -337,4 +337,9 @@ public final class AccessControl {
         ? login
         : new Principal(login.name(), auth.revision());
   }
+
+  /// The id of the keyspace whose users this checks.
+  public int keyspace() {
+    return keyspace;
+  }
 }

@@ -156,7 +156,7 @@ public final class AdmissionQueue {
   private void enqueue(Call<?> call, ClientTurns.Client<Call<?>> client) {
     if (waiting.size() >= node.maxWaiting) {
       call.counts.add(Count.REFUSED, 1);
-      call.reply.failed(refusal());
+      call.reply.failed(refusal(call));
       return;
     }
     call.arrivalNanos = clock.nanos();
@@ -167,10 +167,10 @@ public final class AdmissionQueue {
     call.reply.whenCancelled(() -> fail(call, new ConcordException(ErrorCode.CANCELED)));
   }
 
-  private ConcordException refusal() {
+  private ConcordException refusal(Call<?> call) {
     return new ConcordException(
         ErrorCode.TOO_MANY_REQUESTS,
-        keyspace.permits(clock)
+        !call.exceeded && keyspace.permits(clock)
             ? "concordkv: the keyspace sends more calls than the member can serve. Reduce the load"
             : "concordkv: the keyspace exceeds its rate limit of %d calls a second. Reduce the load, or ask for a higher limit"
                 .formatted(keyspace.limit().callsPerSecond()));
@@ -184,6 +184,10 @@ public final class AdmissionQueue {
     turns.remove(Objects.requireNonNull(call.client), call);
     long nanos = clock.nanos() - call.arrivalNanos;
     longestWaitNanos = Math.max(longestWaitNanos, nanos);
+    if (call.exceeded) {
+      // The limit has caused this wait, even if it has room at the end of the period.
+      keyspace.exceeded(clock.nanos());
+    }
     call.counts.add(Count.WAITING, -1);
     call.counts.add(Count.WAIT_NANOS, nanos);
     call.reply.caller().delayed(RequestDelay.ADMISSION, nanos);
@@ -280,7 +284,7 @@ public final class AdmissionQueue {
     resume();
     while (!waiting.isEmpty() && nowNanos - waiting.getFirst().arrivalNanos >= node.maxWaitNanos) {
       waiting.getFirst().counts.add(Count.REFUSED, 1);
-      fail(waiting.getFirst(), refusal());
+      fail(waiting.getFirst(), refusal(waiting.getFirst()));
     }
     if (nowNanos - periodNanos < PERIOD_NANOS) {
       return true;

@@ -83,6 +83,9 @@ public record CertificateBindings(ShardMap map) {
   public ShardMapUpdate bind(String certificate, String keyspaceName, String user, long id) {
     checkName("certificate name", certificate);
     checkName("user name", user);
+    if (certificate.matches("(?i)(subject=|/)?\\s*CN\\s*=.*") || !certificate.equals(certificate.strip())) {
+      throw refusal("give the common name alone, without CN= and without surrounding spaces");
+    }
     var keyspace = map.keyspace(keyspaceName);
     if (keyspace == null || keyspace.isHidden()) {
       throw new ConcordException(ErrorCode.KEYSPACE_NOT_FOUND);

@@ -356,6 +356,19 @@ final class FairAdmissionTest {
   }
 
   @Test
+  void the_last_wait_for_a_rate_limit_is_no_overload_of_the_member() {
+    admission.limit(2, new RateLimit(2, false));
+    send(8, 1, CallCost.GRANT);
+
+    runFor(4000);
+
+    assertThat(started).hasSize(8);
+    assertThat(admission.overloads())
+        .singleElement()
+        .satisfies(each -> assertThat(each.exceeded()).isEqualTo(new RateLimit(2, false)));
+  }
+
+  @Test
   void a_limit_that_only_reports_delays_nothing() {
     admission.limit(2, new RateLimit(10, true));
 

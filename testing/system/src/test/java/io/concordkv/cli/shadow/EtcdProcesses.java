@@ -84,9 +84,9 @@ final class EtcdProcesses implements AutoCloseable {
     }
   }
 
-  void freeze(int member) {
+  void signal(int member, String name) {
     var pid = Long.toString(members[member].pid());
-    var _ = Ran.program(Map.of(), "", List.of("sh", "-c", "kill -STOP " + pid)).succeeded();
+    var _ = Ran.program(Map.of(), "", List.of("sh", "-c", "kill -" + name + " " + pid)).succeeded();
   }
 
   void killAll() {

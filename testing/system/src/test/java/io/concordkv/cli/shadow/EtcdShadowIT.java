@@ -11,6 +11,7 @@ import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Endpoint;
 import io.concordkv.proto.authpb.Permission;
+import io.concordkv.proto.v1.ShadowReport.Phase;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -116,7 +117,7 @@ final class EtcdShadowIT {
     assertThat(into.shadow().status().getReport().getBases()).isEqualTo(1);
     etcd.kill(0);
     etcd.kill(1);
-    etcd.freeze(2);
+    etcd.signal(2, "STOP");
     var frozen = Stores.awaitShadow(into, now -> now.getReport().getRunningMembersCount() <= 1);
     assertThat(frozen.getReport().getRunningMembersList()).singleElement().asString().isSubstringOf(etcd.url(2));
     etcd.kill(2);
@@ -167,7 +168,7 @@ final class EtcdShadowIT {
     var _ = from.kv().put(ByteString.copyFromUtf8("large"), ByteString.copyFrom(new byte[1_572_000]));
     var follower = follower(target, etcd, "").says("loaded a snapshot");
     var _ = from.kv().put(ByteString.copyFromUtf8("larger"), ByteString.copyFrom(new byte[1_572_700]));
-    Stores.fill(from, "a key with a lease, or without one ", 30_000, number -> number % 2 * lease);
+    Stores.fill(from, "a key with a lease, or without one ", 26_000, number -> number % 2 * lease);
     Stores.fill(from, "range/", 100_000, _ -> 0);
     var _ = from.lease().revoke(lease);
     var _ = from.kv().deletePrefix("range/");
@@ -221,6 +222,46 @@ final class EtcdShadowIT {
     assertThat(target.ok("get a --user=ann:new")).contains("1");
     assertThat(target.refused("get a --user=ann:old")).contains("authentication failed");
     assertThat(target.refused("put a 2 --user=ann:new")).contains("permission denied");
+
+    var _ = into.auth().changePassword("ann", "newer");
+    var logins = " --yes --user=root:first --etcd-user=root:first --etcd=" + etcd.endpoints();
+    open(new RunningCommand(target, "shadow reverse " + tls + logins)).says("follower is active");
+    assertThat(target.refused("shadow switch --yes --user=root:first")).contains("may differ: ann");
+    var _ = from.auth().changePassword("ann", "newer");
+    target.ok("shadow switch --yes --user=root:first --passwords-are-set");
+    var _ = from.kv().put("a", "2");
+  }
+
+  @Test
+  void a_switch_during_which_the_keyspace_fails_lifts_its_fence_and_stays_aborted() {
+    var etcd = open(new EtcdProcesses(program, 1)).start();
+    var target = open(TestCluster.inProcess("etcd-shadow", 1));
+    var from = client(etcd.options());
+    var into = target.client(TestCluster.READY);
+    var follower = follower(target, etcd, "");
+    Stores.awaitEqual(from, into);
+    // The switch waits for the frozen etcd while the keyspace stops.
+    etcd.signal(0, "STOP");
+    try (var keyspace = new ShadowKeyspace(target.options(0))) {
+      var _ =
+          keyspace.update(edit -> {
+            edit.report.setPhase(Phase.FENCING).setAttempt(1).setMaxPauseMillis(60_000);
+            edit.report.setSwitchedMillis(System.currentTimeMillis());
+            return true;
+          });
+    }
+    long seen = into.shadow().status().getVersion();
+    var _ = Stores.awaitShadow(into, now -> now.getVersion() > seen + 1);
+    target.member(0).stop();
+    etcd.signal(0, "CONT");
+    follower.says("the switch fails");
+    var _ = from.kv().put("a", "1");
+
+    target.restart(0);
+
+    follower.says("aborted the switch");
+    var _ = from.kv().put("a", "2");
+    Stores.awaitEqual(from, into);
   }
 
   @Test

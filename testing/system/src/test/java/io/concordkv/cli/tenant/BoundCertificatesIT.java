@@ -7,6 +7,8 @@ import com.google.protobuf.ByteString;
 import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ClientOptions;
+import io.concordkv.proto.etcdserverpb.AlarmMember;
+import io.concordkv.proto.etcdserverpb.AlarmType;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
@@ -96,6 +98,37 @@ final class BoundCertificatesIT {
       assertThatThrownBy(() -> client.store().commit(commit(other, member)))
           .hasMessageContaining(CONFINED);
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void the_root_of_the_cluster_sees_its_usage_and_alarms_but_not_its_values(int member) {
+    assertThat(NODES.runAt(member, "--keyspace=a du").succeeded()).contains("total");
+    assertThat(client(member, "root").ok("--keyspace=a du")).contains("total");
+    NODES.runAt(member, "--keyspace=a alarm disarm").succeeded();
+    assertThat(NODES.runAt(member, "--keyspace=a get owner").exit()).isEqualTo(1);
+    for (var line : List.of("du", "alarm list")) {
+      assertThat(client(member, "stranger").run("--keyspace=a " + line).exit()).isEqualTo(1);
+      assertThat(client(member, "api-b").run("--keyspace=a " + line).err()).contains(CONFINED);
+    }
+    assertThat(client(member, "api-a").ok("du")).contains("total");
+    var options = ClientOptions.of(NODES.url(member)).withCallTimeout(TestCluster.READY);
+    var own = NODES.client(options.withTls(NODES.certificates().settingsOf("api-a")));
+    var alarm = AlarmMember.newBuilder().setAlarm(AlarmType.CORRUPT).setMemberID(1).build();
+    assertThatThrownBy(() -> own.maintenance().raise(alarm)).hasMessageContaining("cannot raise");
+  }
+
+  @Test
+  void a_mistyped_or_shared_name_is_refused() {
+    for (var name : List.of("CN=c", "/CN=c", "subject=CN = c", "c ")) {
+      assertThat(NODES.refused("tenant create c", "--certificate-name=" + name)).contains("alone");
+    }
+    NODES.ok("tenant bind b --certificate-name=shared");
+    NODES.ok("user add shared:secret");
+    assertThat(NODES.refused("tenant unbind --certificate-name=shared --forget"))
+        .contains("default has a user with this name");
+    NODES.ok("user delete shared");
+    NODES.ok("tenant unbind --certificate-name=shared --forget");
   }
 
   private static CommitRequest commit(String keyspace, int number) {
