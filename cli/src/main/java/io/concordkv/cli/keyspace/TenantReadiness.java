@@ -6,6 +6,7 @@ import io.concordkv.cli.config.ServerSettings;
 import io.concordkv.cli.print.JsonText;
 import io.concordkv.cli.print.ShownText;
 import io.concordkv.client.ConcordClient;
+import io.concordkv.node.command.ShadowMode;
 import io.concordkv.proto.v1.CertificateBinding;
 import io.concordkv.proto.v1.CheckBindingResponse;
 import io.concordkv.proto.v1.DescribeRequest;
@@ -14,6 +15,7 @@ import io.concordkv.proto.v1.MemberSetting;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -25,7 +27,8 @@ record TenantReadiness(CertificateBinding binding, List<String> endpoints, List<
   /// Asks the keyspace and each member with data.
   ///
   /// @param apiServer whether the user must be able to compact the history
-  static TenantReadiness of(ConcordClient cluster, String certificate, boolean apiServer) {
+  /// @param keyspaces opens a client of the cluster's root for a keyspace
+  static TenantReadiness of(ConcordClient cluster, Function<String, ConcordClient> keyspaces, String certificate, boolean apiServer) {
     var checked = cluster.keyspaces().checkBinding(certificate);
     var gaps = new ArrayList<>(ofUser(checked, apiServer));
     var endpoints = new ArrayList<String>();
@@ -47,7 +50,22 @@ record TenantReadiness(CertificateBinding binding, List<String> endpoints, List<
                   .orElse(member);
       gaps.addAll(ofMember(reported, !secure.isEmpty(), certificate));
     }
+    if (gaps.isEmpty()) {
+      var name = checked.getBinding().getKeyspace();
+      gaps.addAll(ofData(keyspaces.apply(name), name));
+    }
     return new TenantReadiness(checked.getBinding(), endpoints, gaps);
+  }
+
+  private static List<String> ofData(ConcordClient keyspace, String name) {
+    if (!keyspace.shadow().status().getMode().equals(ShadowMode.OPEN.name())) {
+      return List.of(
+          "The keyspace is a shadow of etcd, and refuses writes. See  concord --keyspace=%s shadow status"
+              .formatted(name));
+    }
+    return keyspace.maintenance().alarms().getAlarmsCount() == 0
+        ? List.of()
+        : List.of("The keyspace has an alarm. See  concord --keyspace=%s alarm list".formatted(name));
   }
 
   private static List<MemberDescription> members(ConcordClient cluster, long settingsOf) {
@@ -60,7 +78,7 @@ record TenantReadiness(CertificateBinding binding, List<String> endpoints, List<
     var user = ShownText.of(checked.getBinding().getUser());
     if (!checked.getAuthentication()) {
       return List.of(
-          "The keyspace has no authentication, so it checks no user. Run  concord keyspace alter %s --root-password"
+          "The keyspace has no authentication. Unless it is closed, any client can read and write it. Run  concord keyspace alter %s --root-password"
               .formatted(keyspace));
     } else if (!checked.getUserExists()) {
       return List.of(

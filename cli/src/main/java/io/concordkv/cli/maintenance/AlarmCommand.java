@@ -3,6 +3,7 @@ package io.concordkv.cli.maintenance;
 import io.concordkv.cli.command.ClientCommand;
 import io.concordkv.cli.print.AnswerPrinter;
 import io.concordkv.cli.print.OutputFormat;
+import io.concordkv.client.MaintenanceClient;
 import io.concordkv.proto.etcdserverpb.AlarmResponse;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -17,6 +18,10 @@ public final class AlarmCommand {
   abstract static class AlarmAction extends ClientCommand {
     @Parameters(arity = "0..*", hidden = true)
     private List<String> arguments = List.of();
+
+    MaintenanceClient maintenance() {
+      return session().client(ClusterRootLogin.ifNeeded(options().client(session()))).maintenance();
+    }
 
     void checkArguments(String otherwise) {
       refuse(OutputFormat.TABLE);
@@ -53,7 +58,7 @@ public final class AlarmCommand {
     @Override
     public void run() {
       checkArguments("alarm list command accepts no arguments");
-      print(client().maintenance().alarms());
+      print(maintenance().alarms());
     }
   }
 
@@ -64,7 +69,7 @@ public final class AlarmCommand {
     @Override
     public void run() {
       checkArguments("alarm disarm command accepts no arguments");
-      var maintenance = client().maintenance();
+      var maintenance = maintenance();
       var active = maintenance.alarms();
       var disarmed = AlarmResponse.newBuilder().setHeader(active.getHeader());
       for (var alarm : active.getAlarmsList()) {

@@ -6,16 +6,16 @@ import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Credentials;
 import org.jspecify.annotations.Nullable;
 
-/// Lets the root of the cluster save a keyspace that has users of its own. `--user` may name a user
-/// of either kind.
-final class ClusterRootLogin {
+/// Lets the root of the cluster save or inspect a keyspace that has users of its own. `--user` may
+/// name a user of either kind.
+public final class ClusterRootLogin {
   private static final String DEFAULT = "default";
 
   private ClusterRootLogin() {}
 
   /// Returns `options` with a token of the default keyspace, if their user cannot log in to the
   /// selected keyspace, but to that one. Otherwise returns them unchanged.
-  static ClientOptions ifNeeded(ClientOptions options) {
+  public static ClientOptions ifNeeded(ClientOptions options) {
     if (options.keyspace().isEmpty()
         || options.keyspace().equals(DEFAULT)
         || !(options.credentials() instanceof Credentials.Password user)) {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.concordkv.cli.migrate.MigrationState.Phase;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.cli.print.GoText;
 import io.concordkv.cli.source.KeySpan;
 import io.concordkv.cli.source.MigrationLog;
 import io.concordkv.cli.text.ByteText;
@@ -215,8 +216,9 @@ final class EtcdMigration implements AutoCloseable {
   }
 
   private void apply(ChangeStream.Batch batch) throws InterruptedException {
-    if (quiet != null) {
-      var _ = quiet.observe(batch.changes());
+    if (quiet != null && quiet.observe(batch.changes()) && quiet.isReminderDue()) {
+      var key = GoText.quoted(quiet.lastKey());
+      log.line("etcd still gets writes, last to the key " + key + ". Stop its clients");
     }
     var writes = new ArrayList<KeyChange>(batch.changes().size());
     for (var pair : batch.changes()) {

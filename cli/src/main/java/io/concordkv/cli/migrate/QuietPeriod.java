@@ -9,9 +9,12 @@ import java.util.List;
 ///
 /// The deletion of a key with a lease does not count, since the leases of stopped clients expire.
 final class QuietPeriod {
+  private static final Duration REMINDER_PERIOD = Duration.ofSeconds(10);
+
   private final Duration required;
   private final PatientClient target;
   private long sinceNanos = System.nanoTime();
+  private long reminderNanos = sinceNanos;
   private ByteString lastKey = ByteString.EMPTY;
 
   QuietPeriod(Duration required, PatientClient target) {
@@ -37,6 +40,13 @@ final class QuietPeriod {
 
   private boolean hasLease(ByteString key) throws InterruptedException {
     return target.call(client -> client.kv().get(key)).filter(it -> it.getLease() != 0).isPresent();
+  }
+
+  /// True at most once in 10 s.
+  boolean isReminderDue() {
+    boolean due = System.nanoTime() - reminderNanos >= 0;
+    reminderNanos = due ? System.nanoTime() + REMINDER_PERIOD.toNanos() : reminderNanos;
+    return due;
   }
 
   void restart() {

@@ -103,7 +103,9 @@ final class FromEtcd implements ShadowDirection {
         next = queue.poll(Duration.ZERO);
       }
       status = replay(owner, status, batch, bytes);
-      term.problem(FollowerJobs.COPY, "");
+      if (!batch.isEmpty() || progress.source() <= status.getRevision()) {
+        term.problem(FollowerJobs.COPY, "");
+      }
       if (fragments && batch.isEmpty() && progress.source() <= status.getRevision()) {
         fragments = false;
         return;
@@ -210,7 +212,7 @@ final class FromEtcd implements ShadowDirection {
 
   @Override
   public void align(Care care) throws InterruptedException {
-    if (care == Care.USUAL) {
+    if (care == Care.USUAL && term.phase() != Phase.ABORTING) {
       liftFences(parts);
     }
     if (progress.position() == 0 || (care == Care.USUAL && term.phase() != Phase.FOLLOWING)) {

@@ -1,11 +1,13 @@
 package io.concordkv.cli.shadow;
 
 import io.concordkv.cli.command.ClientCommand;
+import io.concordkv.cli.maintenance.ClusterRootLogin;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.cli.print.ShownText;
 import io.concordkv.client.ClientException;
+import io.concordkv.client.ClientOptions;
 import io.concordkv.node.command.ShadowCommand;
 import io.concordkv.node.command.ShadowMode;
 import io.concordkv.proto.v1.ShadowReport;
@@ -46,14 +48,32 @@ public final class ShadowCommands {
     @Override
     public void run() throws IOException, InterruptedException {
       refuse(OutputFormat.FIELDS);
-      try (var keyspace = new ShadowKeyspace(options().client(session()))) {
-        var status = keyspace.status();
+      try (var keyspace = new ShadowKeyspace(login(options().client(session())))) {
+        var status = first(keyspace);
         if (status.getVersion() == 0) {
           throw new CommandFailure(
               ExitCode.ERROR,
               "the keyspace has no shadow. Select one with --keyspace, or run `concord shadow start`");
         }
         run(keyspace, status);
+      }
+    }
+
+    ClientOptions login(ClientOptions given) {
+      return given;
+    }
+
+    private static ShadowStatus first(ShadowKeyspace keyspace) {
+      try {
+        return keyspace.status();
+      } catch (ClientException.Rejected rejected) {
+        if (!ShadowKeyspace.isAboutLogin(rejected)) {
+          throw rejected;
+        }
+        throw new CommandFailure(
+            ExitCode.ERROR,
+            rejected.getMessage()
+                + ". This needs the root of the keyspace. If the shadow has the users of etcd, give --user=root:PASSWORD of etcd");
       }
     }
 
@@ -85,14 +105,16 @@ public final class ShadowCommands {
           status.getReport().getPhase() == Phase.ABORTING;
           status = next(keyspace)) {
         if (endNanos - System.nanoTime() < 0) {
-          throw notReady("the switch is aborted, but " + stillFenced(status.getReport()));
+          throw stillFenced(status.getReport());
         }
       }
     }
 
-    static String stillFenced(ShadowReport report) {
-      return "etcd may still be fenced: no follower has lifted the fence. Run `etcdctl alarm disarm` at "
-          + String.join(",", report.getEtcdEndpointsList());
+    static CommandFailure stillFenced(ShadowReport report) {
+      return new CommandFailure(
+          ExitCode.INTERRUPTED,
+          "the switch is aborted, but no follower has lifted its fence. Run `etcdctl alarm disarm` at "
+              + ShownText.of(String.join(",", report.getEtcdEndpointsList())));
     }
 
     static CommandFailure notReady(String text) {
@@ -118,6 +140,11 @@ public final class ShadowCommands {
   @Command(name = "status", description = "Print the report; exit with 1 if there is a problem")
   static final class Show extends OfShadow {
     @Override
+    ClientOptions login(ClientOptions given) {
+      return ClusterRootLogin.ifNeeded(given);
+    }
+
+    @Override
     void run(ShadowKeyspace keyspace, ShadowStatus status) {
       new ShadowPrinter(out(), format()).print(status);
       out().flush();
@@ -139,7 +166,7 @@ public final class ShadowCommands {
       if (report.getPhase() == Phase.SWITCHED) {
         throw refusal(
             "the switch is complete, and clients may have written since."
-                + (report.getReversed() ? "" : " `concord shadow reverse` is the way back"));
+                + (report.getReversed() ? " If etcd is lost, restore a `concord snapshot save` of the keyspace" : " `concord shadow reverse` is the way back"));
       }
       requireLifted(keyspace, status);
       say("No switch is in progress. The clients stay with " + (report.getReversed() ? "the keyspace." : "etcd."));
@@ -203,7 +230,7 @@ public final class ShadowCommands {
       }
       say("The shadow has ended." + (discards ? " The keyspace has no keys; its users stay." : ""));
       if (report.getPhase() == Phase.ABORTING) {
-        throw notReady(stillFenced(report));
+        throw stillFenced(report);
       }
     }
 

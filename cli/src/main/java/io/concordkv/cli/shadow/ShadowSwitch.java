@@ -136,6 +136,7 @@ final class ShadowSwitch {
     comparison.compareAll(parts.progress()::position);
     requireNoDifference();
     direction.align(Care.FULL);
+    requireEqualLogins();
     if (!request.getReversed()) {
       OldMembers.survey(parts);
     }
@@ -148,7 +149,8 @@ final class ShadowSwitch {
     while (!parts.progress().await(direction.sourceRevision(), MAX_LAG)) {
       requireNoDifference();
       if (System.nanoTime() - startNanos > CATCH_UP.toNanos()) {
-        throw new ShadowObstacle("the copy lags by more than 1 s. See `concord shadow status`");
+        throw new ShadowObstacle(
+            "the copy lags by more than 1 s. " + term.known().getReport().getProblem());
       }
     }
   }
@@ -156,6 +158,23 @@ final class ShadowSwitch {
   private void requireNoDifference() {
     if (term.figures().getOpenDifferences() > 0) {
       throw new ShadowObstacle("the keyspace and etcd differ. See `concord shadow status`");
+    }
+  }
+
+  /// The store that the clients move to must not admit everybody, or lock them out.
+  private void requireEqualLogins() {
+    var keyspace = parts.keyspace().status();
+    boolean etcd = term.figures().getEtcdRequiresLogin();
+    boolean here = keyspace.getAuthEnabled();
+    if (request.getReversed() && here && !etcd) {
+      throw new ShadowObstacle(
+          "the keyspace requires a login, and etcd would admit everybody. Run `etcdctl auth enable`");
+    } else if (!request.getReversed() && etcd && !here) {
+      throw new ShadowObstacle(
+          "etcd requires a login, and the keyspace would admit everybody. Give it users, and run `concord auth enable`");
+    } else if (here && !etcd && keyspace.getCopiesUsers()) {
+      throw new ShadowObstacle(
+          "etcd no longer requires a login, but the keyspace does. If that is intended, run `concord auth disable`");
     }
   }
 
@@ -172,10 +191,7 @@ final class ShadowSwitch {
     comparison.compareCounts(revision);
     direction.align(Care.FINAL);
     requireNoDifference();
-    var obstacle = SwitchChecks.loginObstacle(parts.keyspace().status(), term.figures());
-    if (obstacle != null) {
-      throw new ShadowObstacle(obstacle);
-    }
+    requireEqualLogins();
     var last = parts.etcd().header();
     if (last.getRevision() != revision || last.getClusterId() != request.getEtcdCluster()) {
       throw new ShadowObstacle("etcd has changed after the revision " + revision);

@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
     name = "switch",
     description = {
       "Stop the writes of the store that the clients use, and open its copy",
-      "Exits with 0 when the old etcd no longer answers, and with 7 while it does."
+      "Exits with 0 when the old etcd has stopped, and with 7 while it may run."
     })
 final class SwitchShadowCommand extends ShadowCommands.Confirmed {
   @Option(
@@ -86,15 +86,14 @@ final class SwitchShadowCommand extends ShadowCommands.Confirmed {
 
   private static void requireReady(ShadowKeyspace keyspace, ShadowStatus status) {
     var report = status.getReport();
-    var obstacle = SwitchChecks.loginObstacle(status, report);
+    String obstacle = null;
     if (status.getAgeMillis() > ShadowCommands.SILENT_MILLIS || status.getOwner() == 0) {
       obstacle = "no follower runs. Start `concord shadow %s`".formatted(report.getReversed() ? "reverse" : "start");
     } else if (report.getOpenDifferences() > 0 || status.getDiffersAt() != 0) {
       obstacle = "the keyspace and etcd differ. See `concord shadow status`";
     } else if (report.getPhase() != Phase.FOLLOWING) {
       obstacle = "the shadow is " + ShadowPrinter.phase(report);
-    } else if (obstacle == null
-        && !report.getReversed()
+    } else if (!report.getReversed()
         && status.getClosed()
         && !status.getAuthEnabled()
         && UserListing.requiresLogin(keyspace.options())) {
@@ -166,11 +165,10 @@ final class SwitchShadowCommand extends ShadowCommands.Confirmed {
     if (report.getStartedMillis() != first.getReport().getStartedMillis()) {
       throw notReady("another command has ended the check of etcd. Make sure that it has stopped");
     } else if (report.getOpenDifferences() > 0) {
-      throw new CommandFailure(
-          ExitCode.ERROR, ShownText.of(report.getDifferenceNotesList().getLast().getText()));
+      throw notReady(report.getDifferenceNotesList().getLast().getText());
     } else if (report.getRunningMembersCount() > 0) {
       throw notReady(
-          "etcd was last seen at %s. It still serves stale reads, and renews leases. Stop it, and repeat this command while the follower runs"
+          "the keyspace is open, but etcd may still run at %s. It then serves stale reads, and renews leases. Stop it, and repeat this command while the follower runs"
               .formatted(String.join(", ", report.getRunningMembersList())));
     } else if (report.getUncheckedMembersCount() > 0) {
       throw notReady(

@@ -65,10 +65,12 @@ final class ToEtcd implements ShadowDirection {
     try (var queue = parts.keyspace().call(client -> new RevisionQueue(client, progress.position() + 1, true))) {
       while (term.phase() != ShadowReport.Phase.SWITCHED) {
         fill(waiting, queue);
-        if (waiting.isEmpty() ? etcd.header().getRevision() != progress.position() : !write(waiting)) {
+        boolean idle = waiting.isEmpty();
+        if (idle ? etcd.header().getRevision() != progress.position() : !write(waiting)) {
           return;
+        } else if (!idle || progress.source() <= progress.position()) {
+          term.problem(FollowerJobs.COPY, "");
         }
-        term.problem(FollowerJobs.COPY, "");
       }
     } catch (ClientException.Compacted missed) {
       term.difference("the keyspace no longer has the revision " + (progress.position() + 1));

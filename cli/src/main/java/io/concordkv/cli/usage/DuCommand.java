@@ -2,6 +2,7 @@ package io.concordkv.cli.usage;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.command.ClientCommand;
+import io.concordkv.cli.maintenance.ClusterRootLogin;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.GoText;
@@ -11,6 +12,7 @@ import io.concordkv.cli.print.ShownText;
 import io.concordkv.cli.print.TextTable;
 import io.concordkv.cli.text.ByteText;
 import io.concordkv.client.ClientException;
+import io.concordkv.client.inspection.InspectionClient;
 import io.concordkv.proto.v1.FolderUsage;
 import io.concordkv.proto.v1.ScanUsageRequest;
 import io.concordkv.proto.v1.ScanUsageResponse;
@@ -74,10 +76,11 @@ public final class DuCommand extends ClientCommand {
     var request = request();
     var largest = new TreeSet<>(LARGEST_FIRST);
     folders = 0;
+    var inspection = session().client(ClusterRootLogin.ifNeeded(options().client(session()))).inspection();
     var summary =
         new UsageScan()
             .run(
-                this::page,
+                next -> page(inspection, next),
                 request,
                 folder -> {
                   if (!kubernetes || isResourceType(folder, request.getPrefix())) {
@@ -136,8 +139,7 @@ public final class DuCommand extends ClientCommand {
   }
 
   /// Pauses for as long as the previous page took, so the scan slows down on a busy member.
-  private ScanUsageResponse page(ScanUsageRequest request) throws InterruptedException {
-    var inspection = client().inspection();
+  private ScanUsageResponse page(InspectionClient inspection, ScanUsageRequest request) throws InterruptedException {
     Thread.sleep(pause);
     long startNanos = System.nanoTime();
     try {

@@ -301,6 +301,10 @@ public enum ErrorCode {
           + " dropped. The cluster's root can bind it with `concord tenant bind`"),
   /// The message names the cause and the next step.
   BINDING_REFUSED(Kind.FAILED_PRECONDITION, "concordkv: the change of the certificate is refused"),
+  TENANTS_NEED_AUTH(
+      Kind.FAILED_PRECONDITION,
+      "concordkv: without authentication in default, any client could drop the keyspaces of"
+          + " tenants. Unbind their certificates first: `concord tenant list` shows them"),
   TENANT_NEEDS_CLUSTER_ROOT(
       Kind.FAILED_PRECONDITION,
       "concordkv: only the cluster's root may copy or replace this keyspace"),

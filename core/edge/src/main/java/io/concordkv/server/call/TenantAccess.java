@@ -11,6 +11,7 @@ import io.concordkv.proto.etcdserverpb.AuthGrpc;
 import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
 import io.concordkv.proto.health.HealthGrpc;
 import io.concordkv.proto.v1.InspectionGrpc;
+import io.concordkv.proto.v1.ShadowsGrpc;
 import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.secure.ClientCertificate;
 import io.concordkv.server.wire.ErrorStatuses;
@@ -28,7 +29,8 @@ import java.util.function.Consumer;
 /// The rights of the cluster's root in a keyspace with users of its own. The cluster's root is each
 /// user of the default keyspace with the role `root`.
 ///
-/// - It may save the keyspace, sum its folders, and list and disarm its alarms.
+/// - It may save the keyspace, sum its folders, read the report of its shadow, and list and disarm
+///   its alarms.
 /// - A closed keyspace without authentication admits nobody else. Its logins are those of the
 ///   default keyspace.
 /// - A closed keyspace cannot disable authentication. So a replica that has seen it enabled needs
@@ -41,6 +43,7 @@ public final class TenantAccess {
   private static final Set<String> OF_OPERATORS =
       Set.of(
           MaintenanceGrpc.getAlarmMethod().getFullMethodName(),
+          ShadowsGrpc.getStatusMethod().getFullMethodName(),
           InspectionGrpc.getScanUsageMethod().getFullMethodName());
 
   private final AccessControl own;

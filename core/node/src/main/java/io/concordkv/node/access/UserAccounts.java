@@ -113,6 +113,12 @@ public final class UserAccounts {
 
   /// The change of a caller without the permission costs nothing: each replica refuses it.
   private void submit(AuthChange change, Reply<Header> caller) {
+    if (change instanceof AuthChange.Disable
+        && auth.rootRefusal(caller.caller().principal()) == null
+        && shard.shardMap().bindings().all().values().stream().anyMatch(each -> !each.isBlocked())) {
+      caller.failed(new ConcordException(ErrorCode.TENANTS_NEED_AUTH));
+      return;
+    }
     long cost = auth.rootRefusal(caller.caller().principal()) == null ? AuthSizes.cost(change) : 0;
     if (cost > 0 && !quota.admitsUsers(pendingBytes + cost, caller)) {
       return;

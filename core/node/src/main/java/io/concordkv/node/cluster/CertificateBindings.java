@@ -93,7 +93,7 @@ public record CertificateBindings(ShardMap map) {
       throw new ConcordException(ErrorCode.KEYSPACE_CLOSING);
     } else if (!keyspace.isTenant()) {
       throw refusal(
-          "default and sharded keyspaces have the users of the cluster. Add the certificate name as a user of default instead");
+          "default and sharded keyspaces have the users of the cluster. For default, add the certificate name as a user. A sharded keyspace needs a password");
     }
     var all = all();
     var known = all.get(certificate);

@@ -94,15 +94,14 @@ public final class ShadowTable implements ReplicatedTable<ShadowCommand> {
   }
 
   /// The error for a command of a client; null: the shadow allows it. Root can still turn
-  /// authentication off, which the follower never does, and the cluster's root can reset it.
+  /// authentication off, which the follower never does.
   public @Nullable ErrorCode refusal(Command command) {
     boolean refused =
         command instanceof Command.Change
             || (copiesUsers
                 && command instanceof Command.Auth(var change)
                 && !(change instanceof AuthChange.Login)
-                && !(change instanceof AuthChange.Disable)
-                && !(change instanceof AuthChange.ResetRoot));
+                && !(change instanceof AuthChange.Disable));
     return refused ? refusal() : null;
   }
 

@@ -46,7 +46,10 @@ final class EtcdProcesses implements AutoCloseable {
 
   /// Gives the only member the data of a snapshot.
   void restore(Path snapshot) {
-    var command = new ArrayList<>(List.of("etcdctl", "snapshot", "restore", snapshot.toString()));
+    // Since 3.6, etcd does not start from a directory that the etcdctl of 3.4 has restored.
+    var utility = Path.of(program).resolveSibling("etcdutl");
+    var tool = Files.exists(utility) ? utility.toString() : "etcdctl";
+    var command = new ArrayList<>(List.of(tool, "snapshot", "restore", snapshot.toString()));
     command.addAll(identity(0));
     var _ = Ran.program(Map.of("ETCDCTL_API", "3"), "", command).succeeded();
   }

@@ -160,7 +160,8 @@ final class EtcdShadowIT {
 
   @Test
   void large_revisions_and_values_arrive_and_a_missed_compaction_loads_a_new_snapshot() {
-    var etcd = open(new EtcdProcesses(program, 1, "--unsafe-no-fsync")).start();
+    // The timeout of requests follows that of elections.
+    var etcd = open(new EtcdProcesses(program, 1, "--unsafe-no-fsync", "--election-timeout=20000")).start();
     var target = open(TestCluster.inProcess("etcd-shadow", 1));
     var from = client(etcd.options());
     var into = target.client(TestCluster.READY);

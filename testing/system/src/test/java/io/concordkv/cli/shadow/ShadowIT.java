@@ -68,7 +68,9 @@ final class ShadowIT {
       follower.says("etcd has accepted changes after the switch");
       etcd.close();
       follower.endsWith(0, "etcd no longer answers");
-      assertThat(target.refused("shadow switch")).contains("accepted changes after the switch");
+      var repeated = target.run("shadow switch");
+      assertThat(repeated.err()).contains("accepted changes after the switch");
+      assertThat(repeated.exit()).isEqualTo(7);
       assertThat(target.ok("shadow stop --yes")).doesNotContain("no keys");
       assertThat(target.ok("get next")).contains("next");
     }
@@ -129,6 +131,24 @@ final class ShadowIT {
       target.ok("shadow reload");
       Stores.awaitEqual(from, into);
       assertThat(target.ok("shadow status")).contains("0, and 1 before the last snapshot");
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void a_full_keyspace_names_its_remedy_and_continues_after_it() {
+    target.ok("keyspace create small --quota-bytes=100000");
+    var small = target.client(target.options(0).withKeyspace("small"));
+    try (var follower = follower("--keyspace=small")) {
+      Stores.awaitEqual(from, small);
+      var _ = from.kv().put("large", "x".repeat(200_000));
+      follower.says("raise its quota");
+      long seen = small.shadow().status().getVersion();
+      var _ = Stores.awaitShadow(small, now -> now.getVersion() > seen + 4);
+      assertThat(follower.text()).doesNotContain("the copy works again");
+      target.ok("keyspace alter small --quota-bytes=10000000");
+      target.ok("--keyspace=small alarm disarm");
+      Stores.awaitEqual(from, small);
     }
   }
 

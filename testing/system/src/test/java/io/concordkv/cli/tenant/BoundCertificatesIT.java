@@ -128,6 +128,7 @@ final class BoundCertificatesIT {
     assertThat(NODES.refused("tenant unbind --certificate-name=shared --forget"))
         .contains("default has a user with this name");
     NODES.ok("user delete shared");
+    assertThat(NODES.refused("auth disable")).contains("Unbind their certificates");
     NODES.ok("tenant unbind --certificate-name=shared --forget");
   }
 
