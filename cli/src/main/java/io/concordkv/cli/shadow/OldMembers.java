@@ -25,7 +25,11 @@ final class OldMembers {
   private boolean reportedWrite;
   private boolean reportedUsers;
 
-  OldMembers(ShadowParts parts) {
+  /// Whether etcd may have changed while no follower ran.
+  private boolean unwatched;
+
+  OldMembers(ShadowParts parts, boolean unwatched) {
+    this.unwatched = unwatched;
     this.parts = parts;
     switched = parts.term().known().getReport();
   }
@@ -102,7 +106,9 @@ final class OldMembers {
     }
     if (System.nanoTime() - answeredNanos < SILENCE.toNanos()) {
       running.addAll(silent);
-    } else {
+    }
+    if (running.isEmpty()) {
+      silent.addAll(unwatched ? switched.getMemberAddressesList() : List.of());
       silent.removeAll(parts.term().figures().getUncheckedMembersList());
       parts.term().edit(report -> report.addAllUncheckedMembers(silent));
     }
@@ -131,6 +137,7 @@ final class OldMembers {
                 "etcd has accepted changes after the switch, from revision %d on. Its fence was lifted, and the keyspace lacks them"
                     .formatted(switched.getSwitchedRevision() + 1));
       }
+      unwatched = false;
       if (!reportedUsers
           && parts.term().known().getCopiesUsers()
           && !new UserCopy(parts).stamp().text().equals(switched.getEtcdUsers())) {

@@ -104,7 +104,7 @@ public final class ShadowCommands {
       for (var status = first;
           status.getReport().getPhase() == Phase.ABORTING;
           status = next(keyspace)) {
-        if (endNanos - System.nanoTime() < 0) {
+        if (endNanos - System.nanoTime() < 0 || status.getOwner() == 0) {
           throw stillFenced(status.getReport());
         }
       }
@@ -168,8 +168,12 @@ public final class ShadowCommands {
             "the switch is complete, and clients may have written since."
                 + (report.getReversed() ? " If etcd is lost, restore a `concord snapshot save` of the keyspace" : " `concord shadow reverse` is the way back"));
       }
+      if (report.getPhase() == Phase.ABORTING && first.getAgeMillis() > SILENT_MILLIS) {
+        throw stillFenced(report);
+      }
       requireLifted(keyspace, status);
-      say("No switch is in progress. The clients stay with " + (report.getReversed() ? "the keyspace." : "etcd."));
+      boolean idle = first.getReport().getPhase() == report.getPhase();
+      say((idle ? "No switch is in progress." : "The switch is aborted.") + " The clients stay with " + (report.getReversed() ? "the keyspace." : "etcd."));
     }
   }
 

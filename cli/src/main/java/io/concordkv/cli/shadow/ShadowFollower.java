@@ -156,7 +156,8 @@ final class ShadowFollower {
 
   private void serve(FollowerTerm term) throws InterruptedException {
     var parts = new ShadowParts(etcd, keyspace, term, new CopyProgress(), workDirectory);
-    if (term.phase() != Phase.SWITCHED) {
+    boolean late = term.phase() == Phase.SWITCHED;
+    if (!late) {
       follow(parts);
       var report = term.known().getReport();
       term.event(
@@ -168,7 +169,7 @@ final class ShadowFollower {
     }
     term.edit(report -> report.setLagMillis(0));
     term.forgetProblems();
-    var members = new OldMembers(parts);
+    var members = new OldMembers(parts, late);
     try (var jobs = new FollowerJobs(term)) {
       var stopped = new AtomicBoolean();
       while (!stopped.get()) {

@@ -172,7 +172,7 @@ final class SwitchShadowCommand extends ShadowCommands.Confirmed {
               .formatted(String.join(", ", report.getRunningMembersList())));
     } else if (report.getUncheckedMembersCount() > 0) {
       throw notReady(
-          "the follower gets no response from %s, and no refusal either. Make sure that etcd has stopped there; the other members have"
+          "the keyspace is open, but no follower has seen %s stop. Make sure that etcd has stopped there, and that nobody has disarmed its alarm"
               .formatted(String.join(", ", report.getUncheckedMembersList())));
     }
     say("No member of etcd answers any more. The switch is complete.");
