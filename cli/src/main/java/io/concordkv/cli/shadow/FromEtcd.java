@@ -127,7 +127,7 @@ final class FromEtcd implements ShadowDirection {
     for (var change : batch) {
       changes.add(
           bytes > BATCH_BYTES
-              ? RevisionWrites.compact(change, parts.keyspace(), ShadowInput.MAX_LARGE_CHANGES)
+              ? RevisionWrites.compact(change, parts.keyspace(), ShadowInput.MAX_LARGE_CHANGES, lease -> parts.keyspace().leaseKeys(lease) == change.events().size())
               : RevisionWrites.plain(change));
     }
     long compaction = etcdCompactRevision;

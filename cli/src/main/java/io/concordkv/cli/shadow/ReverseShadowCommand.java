@@ -9,6 +9,7 @@ import io.concordkv.proto.v1.ShadowReport;
 import io.concordkv.proto.v1.ShadowReport.Phase;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collections;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -49,6 +50,11 @@ final class ReverseShadowCommand extends FollowerCommand {
       throw refusal(
           "the etcd at %s is the copy of this keyspace: `concord shadow stop` ends that",
           String.join(",", known.getEtcdEndpointsList()));
+    }
+    if (!known.getReversed() && !Collections.disjoint(etcd.endpoints(), known.getEtcdEndpointsList())
+        && !EtcdFence.active(etcd, known.getId()).isEmpty()) {
+      throw refusal(
+          "this is the fenced etcd at its old addresses. Without the fence, a client that has stayed there could write. Restart its members with other client URLs");
     }
     var report = newReport(etcd, header.getClusterId());
     check(etcd, keyspace, header.getRevision(), known.getId(), log);

@@ -7,12 +7,13 @@ import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.command.ShadowCommand;
-import io.concordkv.proto.mvccpb.Event;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
+import io.concordkv.proto.mvccpb.Event;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.function.LongPredicate;
 
 /// Turns the events of one revision into a change that causes the same events in a copy.
 ///
@@ -37,16 +38,21 @@ final class RevisionWrites {
   /// A change with at most `maxOperations` operations if there is one, else [#plain].
   ///
   /// @param keyspace it must have the revision before `change`
-  static Mutation compact(RevisionQueue.Change change, ShadowKeyspace keyspace, int maxOperations)
+  /// @param endsWith whether the copy's keys with this lease are those that `change` deletes
+  static Mutation compact(RevisionQueue.Change change, ShadowKeyspace keyspace, int maxOperations, LongPredicate endsWith)
       throws InterruptedException {
     try {
-      return new RevisionWrites(keyspace, change).compact(maxOperations);
+      return new RevisionWrites(keyspace, change).compact(maxOperations, endsWith);
     } catch (RevisionReads.Compacted unknown) {
       return plain(change);
     }
   }
 
-  private Mutation compact(int maxOperations) throws InterruptedException {
+  private Mutation compact(int maxOperations, LongPredicate endsWith) throws InterruptedException {
+    long lease = endOfRange(0) == events.size() - 1 ? 0 : commonLease();
+    if (lease != 0 && endsWith.test(lease)) {
+      return new Mutation.RevokeLease(lease);
+    }
     var operations = new ArrayList<Operation>();
     int from = 0;
     while (from < events.size() && operations.size() < maxOperations) {
@@ -58,11 +64,7 @@ final class RevisionWrites {
                   new Span(bytes(key(from)), bytes(KeySpan.after(key(last)))), false));
       from = last + 1;
     }
-    if (from == events.size()) {
-      return commit(operations);
-    }
-    long lease = commonLease();
-    return lease == 0 ? plain(change) : new Mutation.RevokeLease(lease);
+    return from == events.size() ? commit(operations) : plain(change);
   }
 
   /// The last event that one deletion of a range causes together with the event `from`.
@@ -102,7 +104,7 @@ final class RevisionWrites {
     return before(range.setCountOnly(true)).getCount() == last - from + 1;
   }
 
-  /// The lease whose end may have caused all events; 0: none. The caller checks the result.
+  /// The lease whose end may have caused all events; 0: none.
   private long commonLease() throws InterruptedException {
     if (endOfRun(0) != events.size() - 1) {
       return 0;

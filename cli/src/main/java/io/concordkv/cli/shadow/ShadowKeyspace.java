@@ -159,6 +159,12 @@ final class ShadowKeyspace implements AutoCloseable {
     return page.getIdsCount() == 1 && page.getIds(0) == id ? page.getTtlSeconds(0) : 0;
   }
 
+  /// The number of keys that a lease has at present.
+  int leaseKeys(long id) {
+    var page = leases(id, 1);
+    return page.getIdsCount() == 1 && page.getIds(0) == id ? page.getKeyCounts(0) : 0;
+  }
+
   private ShadowLeasesResponse leases(long fromId, int limit) {
     var request = ShadowLeasesRequest.newBuilder().setFromId(fromId).setLimit(limit).build();
     return call(client -> client.shadow().leases(request));

@@ -6,6 +6,7 @@ import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.cli.print.ResultOutput;
 import io.concordkv.cli.print.ShownText;
 import io.concordkv.cli.print.TextTable;
+import io.concordkv.node.command.ShadowMode;
 import io.concordkv.proto.v1.ShadowLatency;
 import io.concordkv.proto.v1.ShadowNote;
 import io.concordkv.proto.v1.ShadowReport;
@@ -18,6 +19,9 @@ import java.util.concurrent.TimeUnit;
 
 /// Prints the report of a shadow.
 record ShadowPrinter(ResultOutput out, OutputFormat format) {
+  static final String STANDBY_WARNING =
+      "the standby cluster copies this keyspace as an open one. After a switchover or failover, it admits clients";
+
   void print(ShadowStatus status) {
     if (format == OutputFormat.JSON) {
       out.line(JsonText.of(status));
@@ -51,6 +55,9 @@ record ShadowPrinter(ResultOutput out, OutputFormat format) {
     fact("State", phase(report));
     if (!status.getProblem().isEmpty()) {
       fact("Problem", status.getProblem());
+    }
+    if (status.getHasStandby() && !status.getMode().equals(ShadowMode.OPEN.name())) {
+      fact("Warning", STANDBY_WARNING);
     }
     fact("etcd", String.join(",", report.getEtcdEndpointsList()) + " " + report.getEtcdVersion());
     boolean switched = report.getPhase() == ShadowReport.Phase.SWITCHED;

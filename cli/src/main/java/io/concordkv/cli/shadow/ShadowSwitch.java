@@ -132,6 +132,7 @@ final class ShadowSwitch {
     if (EtcdFence.hasOtherAlarm(parts.etcd(), request.getId())) {
       throw new ShadowObstacle("etcd has the alarm CORRUPT: see `etcdctl alarm list`");
     }
+    requireWritableCopy();
     catchUp();
     comparison.compareAll(parts.progress()::position);
     requireNoDifference();
@@ -158,6 +159,18 @@ final class ShadowSwitch {
   private void requireNoDifference() {
     if (term.figures().getOpenDifferences() > 0) {
       throw new ShadowObstacle("the keyspace and etcd differ. See `concord shadow status`");
+    }
+  }
+
+  private void requireWritableCopy() {
+    var alarms =
+        request.getReversed()
+            ? parts.etcd().client().maintenance().alarms()
+            : parts.keyspace().call(client -> client.maintenance().alarms());
+    if (alarms.getAlarmsCount() > 0) {
+      throw new ShadowObstacle(
+          "%s has the alarm %s, and would refuse writes. Remove its cause, and disarm it"
+              .formatted(request.getReversed() ? "etcd" : "the keyspace", alarms.getAlarms(0).getAlarm()));
     }
   }
 
@@ -190,6 +203,7 @@ final class ShadowSwitch {
     }
     comparison.compareCounts(revision);
     direction.align(Care.FINAL);
+    requireWritableCopy();
     requireNoDifference();
     requireEqualLogins();
     var last = parts.etcd().header();

@@ -51,6 +51,9 @@ final class StartShadowCommand extends FollowerCommand {
       log.line("the keyspace is a shadow of etcd. `concord shadow status` prints its report");
     }
     requireSame(status, etcd);
+    if (status.getHasStandby()) {
+      log.line("warning: " + ShadowPrinter.STANDBY_WARNING);
+    }
     return status.getReport();
   }
 

@@ -152,11 +152,11 @@ final class ToEtcd implements ShadowDirection {
     }
     var writes =
         isLarge(first)
-            ? RevisionWrites.compact(first, parts.keyspace(), MAX_OPERATIONS)
+            ? RevisionWrites.compact(first, parts.keyspace(), MAX_OPERATIONS, lease -> hasKeysOf(first, lease))
             : RevisionWrites.plain(first);
     writing.lockInterruptibly();
     try {
-      if (writes instanceof Mutation.RevokeLease(var lease) && hasKeysOf(first, lease)) {
+      if (writes instanceof Mutation.RevokeLease(var lease)) {
         return accept(waiting, leases.revoke(lease));
       }
       var requests = new ArrayList<TxnRequest>();
@@ -166,9 +166,8 @@ final class ToEtcd implements ShadowDirection {
           break;
         }
         leases.prepare(change);
-        boolean ranges = requests.isEmpty() && !(writes instanceof Mutation.RevokeLease);
         requests.add(
-            EtcdTransaction.of(change, ranges ? writes : RevisionWrites.plain(change), afterKey));
+            EtcdTransaction.of(change, requests.isEmpty() ? writes : RevisionWrites.plain(change), afterKey));
         afterKey = EtcdTransaction.witness(change);
       }
       return send(requests, waiting);

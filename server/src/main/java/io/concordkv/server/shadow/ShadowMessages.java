@@ -16,7 +16,7 @@ final class ShadowMessages {
 
   private ShadowMessages() {}
 
-  static ShadowStatus status(ShadowState state, boolean closed) {
+  static ShadowStatus status(ShadowState state) {
     var report = report(state);
     if (state.mode() == ShadowMode.FOLLOWING && state.differsAt() == 0) {
       // The report is up to a second old, and etcd has at least the revisions of its copy.
@@ -39,7 +39,6 @@ final class ShadowMessages {
         .setHasUsers(state.hasUsers())
         .setAuthEnabled(state.authEnabled())
         .setAuthRevision(state.authRevision())
-        .setClosed(closed)
         .setLagMillis(report.getLagMillis() + (silent ? state.ageMillis() : 0))
         .setProblem(problem(state, report, silent))
         .build();

@@ -7,6 +7,7 @@ import io.concordkv.mvcc.lease.LeasePage;
 import io.concordkv.node.Node;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.command.MemberType;
+import io.concordkv.node.journal.PairRole;
 import io.concordkv.node.shadow.ShadowInput;
 import io.concordkv.node.shadow.ShadowState;
 import io.concordkv.proto.v1.ApplyShadowRequest;
@@ -75,15 +76,20 @@ public final class ShadowService implements ServerFeature {
             .build());
   }
 
+  /// On the loop.
   private ShadowStatus status(String name, ShadowState state) {
     var keyspace = keyspaces.map().keyspace(name);
-    return ShadowMessages.status(state, keyspace != null && keyspace.settings().closed());
+    var pair = node.defaultShard().stateMachine().copies().pair();
+    return ShadowMessages.status(state).toBuilder()
+        .setClosed(keyspace != null && keyspace.settings().closed())
+        .setHasStandby(pair.role() != PairRole.ALONE)
+        .build();
   }
 
   private static ShadowLeasesResponse leases(LeasePage page) {
     var response = ShadowLeasesResponse.newBuilder().setNextId(page.nextId());
     page.rows()
-        .forEach(row -> response.addIds(row.lease().id()).addTtlSeconds(row.lease().ttlSeconds()));
+        .forEach(row -> response.addIds(row.lease().id()).addTtlSeconds(row.lease().ttlSeconds()).addKeyCounts(row.keyCount()));
     return response.build();
   }
 

@@ -23,8 +23,11 @@ import io.concordkv.node.cluster.RateLimit;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.HistoryChange;
 import io.concordkv.node.command.MemberType;
+import io.concordkv.node.command.ShadowCommand;
+import io.concordkv.node.command.ShadowMode;
 import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.node.protocol.FrameKind;
+import io.concordkv.node.shadow.ShadowState;
 import io.concordkv.node.table.ShardKeys;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -114,6 +117,21 @@ final class UpgradeTest {
             0, Declaration.Kind.SERIES, Declaration.PARTITIONED_SERIES, 0, Bytes.of("m"));
     return ask(reply ->
         at.node().keyspaces().createDeclared("m", KeyspaceSettings.DEFAULT, 0, series, reply));
+  }
+
+  @Test
+  void a_shadow_waits_for_the_finalization() {
+    upgradeFromFormat7();
+    var at = nodes.follower();
+    var start = new ShadowCommand.Update(1, 0, 0, ShadowMode.LOADING, true, 0, Bytes.of("report"));
+    Consumer<Reply<ShadowState>> shadow =
+        reply -> at.node().defaultShard().shadow().apply(start, reply);
+    assertThatThrownBy(() -> ask(shadow)).hasMessageContaining("upgrade finalize");
+    assertThat(storedLevels()).containsOnly(OF_FORMAT_7);
+
+    assertThat(finalizeAt(at)).isTrue();
+
+    assertThat(ask(shadow).mode()).isEqualTo(ShadowMode.LOADING);
   }
 
   @Test

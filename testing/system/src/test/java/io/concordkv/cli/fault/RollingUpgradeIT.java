@@ -162,6 +162,7 @@ final class RollingUpgradeIT {
     var status = await(1, "upgrade status -w json", "\"state\":\"ready\"");
     assertThat(status).contains("\"rollback_possible\":true");
     await(1, "doctor", "The upgrade is not finalized");
+    await(1, "keyspace alter default --rate-limit=1000", "concord upgrade finalize");
     await(1, "upgrade finalize --user=app:app", "permission denied");
     if (status.contains("\"format\":5,\"newest")) {
       await(1, "series create held", "concord upgrade finalize");

@@ -11,7 +11,10 @@ import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Endpoint;
 import io.concordkv.proto.authpb.Permission;
+import io.concordkv.proto.etcdserverpb.AlarmMember;
+import io.concordkv.proto.etcdserverpb.AlarmType;
 import io.concordkv.proto.v1.ShadowReport.Phase;
+import io.concordkv.testkit.Repetitions;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -170,7 +173,7 @@ final class EtcdShadowIT {
     var follower = follower(target, etcd, "").says("loaded a snapshot");
     var _ = from.kv().put(ByteString.copyFromUtf8("larger"), ByteString.copyFrom(new byte[1_572_700]));
     Stores.fill(from, "a key with a lease, or without one ", 26_000, number -> number % 2 * lease);
-    Stores.fill(from, "range/", 100_000, _ -> 0);
+    Stores.fill(from, "range/", Repetitions.of(15_000, 100_000), _ -> 0);
     var _ = from.lease().revoke(lease);
     var _ = from.kv().deletePrefix("range/");
     Stores.awaitEqual(from, into);
@@ -178,7 +181,8 @@ final class EtcdShadowIT {
 
     follower.close();
     var value = ByteString.copyFrom(new byte[1_500_000]);
-    for (int i = 0; i < 100; i++) {
+    // The full amount exceeds the limit of a message without fragments.
+    for (int i = 0; i < Repetitions.of(1, 100); i++) {
       var _ = from.kv().put(ByteString.copyFromUtf8("larger"), value);
     }
     try (var _ = follower(target, etcd, "")) {
@@ -226,7 +230,13 @@ final class EtcdShadowIT {
 
     var _ = into.auth().changePassword("ann", "newer");
     var logins = " --yes --user=root:first --etcd-user=root:first --etcd=" + etcd.endpoints();
-    open(new RunningCommand(target, "shadow reverse " + tls + logins)).says("follower is active");
+    assertThat(target.refused("shadow reverse " + tls + logins)).contains("its old addresses");
+    var renamed = logins.replace("127.0.0.1", "localhost");
+    open(new RunningCommand(target, "shadow reverse " + tls + renamed)).says("follower is active");
+    var full = AlarmMember.newBuilder().setAlarm(AlarmType.NOSPACE).setMemberID(1).build();
+    var _ = from.maintenance().raise(full);
+    assertThat(target.refused("shadow switch --yes --user=root:first")).contains("alarm NOSPACE");
+    var _ = from.maintenance().disarm(full);
     assertThat(target.refused("shadow switch --yes --user=root:first")).contains("may differ: ann");
     var _ = from.auth().changePassword("ann", "newer");
     target.ok("shadow switch --yes --user=root:first --passwords-are-set");

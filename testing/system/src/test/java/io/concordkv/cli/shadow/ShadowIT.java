@@ -3,6 +3,7 @@ package io.concordkv.cli.shadow;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.mvcc.Operation;
@@ -11,6 +12,9 @@ import io.concordkv.proto.mvccpb.Event;
 import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.proto.v1.ShadowReport.Phase;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -30,6 +34,14 @@ final class ShadowIT {
     target.close();
   }
 
+  private String metrics() {
+    try (var page = URI.create(target.url(0) + "/metrics").toURL().openStream()) {
+      return new String(page.readAllBytes(), StandardCharsets.UTF_8);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
   private RunningCommand follower(String options) {
     return new RunningCommand(target, "shadow start --etcd=" + etcd.endpoints() + " " + options);
   }
@@ -47,6 +59,10 @@ final class ShadowIT {
       assertThat(target.ok("get k1 --consistency=s")).contains("k1");
       assertThat(target.run("endpoint health").exit()).isZero();
       assertThat(target.ok("shadow status")).contains("State: following etcd", "Differences: 0");
+      var _ =
+          Eventually.until(
+              this::metrics, text -> text.contains("direction=\"from_etcd\",keyspace=\"default\",phase=\"following\"} 1"));
+      assertThat(metrics()).contains("concordkv_shadow_differences_total{keyspace=\"default\"} 0");
       assertThat(target.refused("shadow switch")).contains("nothing was changed");
       assertThat(target.refused("shadow reverse --yes --etcd=" + etcd.endpoints()))
           .contains("still follows etcd");
