@@ -171,7 +171,8 @@ final class CertificateRoutes {
 
   private static <Q, A> ServerMethodDefinition<Q, A> asUser(
       ServerMethodDefinition<Q, A> method, BoundCertificate user) {
-    return method.withServerCallHandler((call, headers) -> method.getServerCallHandler().startCall(ClientCertificate.bound(call, user), headers));
+    return method.withServerCallHandler((call, headers) ->
+        method.getServerCallHandler().startCall(ClientCertificate.bound(call, user), headers));
   }
 
   /// Adds the checks that gRPC and the JSON gateway share.

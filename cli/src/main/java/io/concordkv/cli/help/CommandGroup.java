@@ -10,7 +10,8 @@ public enum CommandGroup {
   KEYS("Read and write keys", "put get del watch txn lease shell"),
   SERVERS("Run servers", "server cluster demo etcd"),
   HEALTH("Check a cluster", "status doctor top du endpoint alarm watchers connections check"),
-  COPIES("Back up and move data", "backup snapshot standby import export shadow migrate make-mirror"),
+  COPIES(
+      "Back up and move data", "backup snapshot standby import export shadow migrate make-mirror"),
   ACCESS("Control access", "user role auth tenant setup encryption audit"),
   APPLICATIONS("Build applications", "keyspace transaction lock elect index series validator sink"),
   MEMBERS(

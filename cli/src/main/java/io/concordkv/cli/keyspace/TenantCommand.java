@@ -54,7 +54,16 @@ public final class TenantCommand {
     ///
     /// @param apiServer whether the certificate is that of a Kubernetes API server
     void report(boolean apiServer) {
-      var readiness = TenantReadiness.of(ofDefault(), name -> session().client(ClusterRootLogin.ifNeeded(options().client(session()).withKeyspace(name))), certificate.name, apiServer);
+      var readiness =
+          TenantReadiness.of(
+              ofDefault(),
+              name ->
+                  session()
+                      .client(
+                          ClusterRootLogin.ifNeeded(
+                              options().client(session()).withKeyspace(name))),
+              certificate.name,
+              apiServer);
       var binding = readiness.binding();
       var bound =
           "the certificate %s is the user %s of the keyspace %s"

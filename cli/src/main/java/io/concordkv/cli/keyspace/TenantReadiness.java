@@ -28,7 +28,11 @@ record TenantReadiness(CertificateBinding binding, List<String> endpoints, List<
   ///
   /// @param apiServer whether the user must be able to compact the history
   /// @param keyspaces opens a client of the cluster's root for a keyspace
-  static TenantReadiness of(ConcordClient cluster, Function<String, ConcordClient> keyspaces, String certificate, boolean apiServer) {
+  static TenantReadiness of(
+      ConcordClient cluster,
+      Function<String, ConcordClient> keyspaces,
+      String certificate,
+      boolean apiServer) {
     var checked = cluster.keyspaces().checkBinding(certificate);
     var gaps = new ArrayList<>(ofUser(checked, apiServer));
     var endpoints = new ArrayList<String>();
@@ -65,7 +69,8 @@ record TenantReadiness(CertificateBinding binding, List<String> endpoints, List<
     }
     return keyspace.maintenance().alarms().getAlarmsCount() == 0
         ? List.of()
-        : List.of("The keyspace has an alarm. See  concord --keyspace=%s alarm list".formatted(name));
+        : List.of(
+            "The keyspace has an alarm. See  concord --keyspace=%s alarm list".formatted(name));
   }
 
   private static List<MemberDescription> members(ConcordClient cluster, long settingsOf) {

@@ -99,7 +99,8 @@ final class BaseLoader {
       }
     }
     send(new ShadowCommand.Load(owner, batch, 0, 0));
-    var _ = parts.keyspace().apply(new ShadowCommand.Load(owner, List.of(), revision, compactRevision));
+    var _ =
+        parts.keyspace().apply(new ShadowCommand.Load(owner, List.of(), revision, compactRevision));
     return revision;
   }
 

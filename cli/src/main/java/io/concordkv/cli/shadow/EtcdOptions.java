@@ -46,7 +46,8 @@ final class EtcdOptions {
   ClientOptions client(CommandSession session) {
     if (endpoints.isBlank()) {
       throw new CommandFailure(
-          ExitCode.BAD_ARGUMENTS, "give the client URLs of all members of etcd: --etcd=URL,URL,URL");
+          ExitCode.BAD_ARGUMENTS,
+          "give the client URLs of all members of etcd: --etcd=URL,URL,URL");
     } else if (certificate.isEmpty() != key.isEmpty()) {
       throw new CommandFailure(ExitCode.BAD_ARGUMENTS, "give both --etcd-cert and --etcd-key");
     }

@@ -6,8 +6,8 @@ import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.node.command.ShadowCommand;
 import io.concordkv.proto.etcdserverpb.Compare;
-import io.concordkv.proto.mvccpb.Event;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
+import io.concordkv.proto.mvccpb.Event;
 import org.jspecify.annotations.Nullable;
 
 /// The transaction that repeats one revision of the keyspace in etcd. Its conditions fail if etcd
@@ -16,7 +16,8 @@ final class EtcdTransaction {
   private EtcdTransaction() {}
 
   /// @param afterKey a key that the previous revision has put; null: etcd has that revision
-  static TxnRequest of(RevisionQueue.Change change, Mutation writes, @Nullable ByteString afterKey) {
+  static TxnRequest of(
+      RevisionQueue.Change change, Mutation writes, @Nullable ByteString afterKey) {
     var request = TxnRequest.newBuilder();
     var first = change.events().getFirst();
     var key = first.getKv().getKey();

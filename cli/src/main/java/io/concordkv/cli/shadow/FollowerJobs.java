@@ -68,7 +68,8 @@ final class FollowerJobs implements AutoCloseable {
       if (ShadowKeyspace.isAboutLogin(rejected)) {
         return text + ". Start the follower with the present logins of root in both stores";
       } else if (text.contains("database space exceeded")) {
-        return text + ". The keyspace is full: raise its quota, and run `concord alarm disarm` there";
+        return text
+            + ". The keyspace is full: raise its quota, and run `concord alarm disarm` there";
       }
       return text.contains("too large") || text.contains("exceeds maximum size")
           ? text + ". Give ConcordKV the --max-request-bytes of etcd"

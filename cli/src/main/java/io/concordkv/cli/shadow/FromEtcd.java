@@ -95,7 +95,8 @@ final class FromEtcd implements ShadowDirection {
       while (next != null && (batch.isEmpty() || bytes + next.bytes() <= BATCH_BYTES)) {
         long expected = status.getRevision() + batch.size() + 1;
         if (next.revision() != expected) {
-          reload("etcd has sent the revision %d in place of %d".formatted(next.revision(), expected));
+          reload(
+              "etcd has sent the revision %d in place of %d".formatted(next.revision(), expected));
           return;
         }
         batch.add(next);
@@ -127,7 +128,11 @@ final class FromEtcd implements ShadowDirection {
     for (var change : batch) {
       changes.add(
           bytes > BATCH_BYTES
-              ? RevisionWrites.compact(change, parts.keyspace(), ShadowInput.MAX_LARGE_CHANGES, lease -> parts.keyspace().leaseKeys(lease) == change.events().size())
+              ? RevisionWrites.compact(
+                  change,
+                  parts.keyspace(),
+                  ShadowInput.MAX_LARGE_CHANGES,
+                  lease -> parts.keyspace().leaseKeys(lease) == change.events().size())
               : RevisionWrites.plain(change));
     }
     long compaction = etcdCompactRevision;
@@ -138,7 +143,9 @@ final class FromEtcd implements ShadowDirection {
     }
     var digests = batch.stream().map(RevisionWrites::digest).toList();
     var after =
-        parts.keyspace().apply(new ShadowCommand.Replay(owner, status.getRevision(), changes, digests));
+        parts
+            .keyspace()
+            .apply(new ShadowCommand.Replay(owner, status.getRevision(), changes, digests));
     if (after.getDiffersAt() == 0) {
       // The response may already have later revisions, if another follower has taken over.
       long revision = status.getRevision() + batch.size();
@@ -166,7 +173,8 @@ final class FromEtcd implements ShadowDirection {
   /// An earlier follower may have ended before it could report the difference.
   private void noteStop(ShadowStatus status) {
     if (term.figures().getOpenDifferences() == 0) {
-      term.difference("revision %d has other results than in etcd".formatted(status.getDiffersAt()));
+      term.difference(
+          "revision %d has other results than in etcd".formatted(status.getDiffersAt()));
     }
     throw new ShadowObstacle("it has stopped at a difference: run `concord shadow reload`");
   }

@@ -39,7 +39,10 @@ final class LeaseCopy {
     }
     var grants = new ArrayList<Mutation>();
     if (!wanted.isEmpty()) {
-      parts.etcd().leaseTtls(wanted).forEach((id, ttl) -> grants.add(new Mutation.GrantLease(id, ttl)));
+      parts
+          .etcd()
+          .leaseTtls(wanted)
+          .forEach((id, ttl) -> grants.add(new Mutation.GrantLease(id, ttl)));
     }
     return grants;
   }

@@ -38,12 +38,15 @@ final class OldMembers {
   static void survey(ShadowParts parts) throws InterruptedException {
     var etcd = parts.etcd();
     var statuses = etcd.statuses().values();
-    var addresses = new LinkedHashSet<>(etcd.options().endpoints().stream().map(Endpoint::text).toList());
+    var addresses =
+        new LinkedHashSet<>(etcd.options().endpoints().stream().map(Endpoint::text).toList());
     var unchecked = new ArrayList<String>();
     long cluster = parts.term().figures().getEtcdCluster();
     for (var member : etcd.client().cluster().members(false).getMembersList()) {
       if (statuses.stream().noneMatch(each -> each.getHeader().getMemberId() == member.getID())) {
-        var found = member.getClientURLsList().stream().filter(url -> probe(etcd, url, cluster) == State.RUNNING);
+        var found =
+            member.getClientURLsList().stream()
+                .filter(url -> probe(etcd, url, cluster) == State.RUNNING);
         found.findFirst().ifPresentOrElse(addresses::add, () -> unchecked.add(member.getName()));
       }
     }

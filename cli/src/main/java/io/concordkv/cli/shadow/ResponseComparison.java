@@ -72,7 +72,9 @@ final class ResponseComparison {
         case 3 -> range.setMinModRevision(older);
         case 4 -> at = Math.min(older, revision);
         default ->
-            range.clearRangeEnd().setKey(page.getKvsCount() == 0 ? range.getKey() : page.getKvs(0).getKey());
+            range
+                .clearRangeEnd()
+                .setKey(page.getKvsCount() == 0 ? range.getKey() : page.getKvs(0).getKey());
       }
       var _ = compare(member, range, at, true);
     } catch (RevisionReads.Compacted meanwhile) {
@@ -138,7 +140,8 @@ final class ResponseComparison {
       report(
           request.getKey(),
           "the range from %s has %d keys%s, and %d in the keyspace"
-              .formatted(GoText.quoted(request.getKey()), theirs.getCount(), place, ours.getCount()));
+              .formatted(
+                  GoText.quoted(request.getKey()), theirs.getCount(), place, ours.getCount()));
     }
     return ours;
   }
@@ -175,7 +178,10 @@ final class ResponseComparison {
         ? "is missing"
         : "has version %d (created %d, modified %d, lease %x)"
             .formatted(
-                pair.getVersion(), pair.getCreateRevision(), pair.getModRevision(), pair.getLease());
+                pair.getVersion(),
+                pair.getCreateRevision(),
+                pair.getModRevision(),
+                pair.getLease());
   }
 
   private void report(ByteString key, String text) {
@@ -189,7 +195,8 @@ final class ResponseComparison {
     reported.clear();
   }
 
-  private synchronized void count(RangeResponse ours, boolean timed, long ownNanos, long etcdNanos) {
+  private synchronized void count(
+      RangeResponse ours, boolean timed, long ownNanos, long etcdNanos) {
     responses++;
     keys += ours.getKvsCount();
     if (timed) {

@@ -51,7 +51,8 @@ final class ReverseShadowCommand extends FollowerCommand {
           "the etcd at %s is the copy of this keyspace: `concord shadow stop` ends that",
           String.join(",", known.getEtcdEndpointsList()));
     }
-    if (!known.getReversed() && !Collections.disjoint(etcd.endpoints(), known.getEtcdEndpointsList())
+    if (!known.getReversed()
+        && !Collections.disjoint(etcd.endpoints(), known.getEtcdEndpointsList())
         && !EtcdFence.active(etcd, known.getId()).isEmpty()) {
       throw refusal(
           "this is the fenced etcd at its old addresses. Without the fence, a client that has stayed there could write. Restart its members with other client URLs");

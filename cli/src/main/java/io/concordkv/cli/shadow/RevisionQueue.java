@@ -36,7 +36,8 @@ final class RevisionQueue implements AutoCloseable {
   }
 
   private void read(ConcordClient store, long first, boolean fragments) {
-    try (var stream = new EventStream(store, KeySpan.of(ByteString.EMPTY), first, false, fragments)) {
+    try (var stream =
+        new EventStream(store, KeySpan.of(ByteString.EMPTY), first, false, fragments)) {
       var open = new ArrayList<Event>();
       while (true) {
         var message = stream.poll(Duration.ofMinutes(1));

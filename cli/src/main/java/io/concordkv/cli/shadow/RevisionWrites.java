@@ -39,7 +39,11 @@ final class RevisionWrites {
   ///
   /// @param keyspace it must have the revision before `change`
   /// @param endsWith whether the copy's keys with this lease are those that `change` deletes
-  static Mutation compact(RevisionQueue.Change change, ShadowKeyspace keyspace, int maxOperations, LongPredicate endsWith)
+  static Mutation compact(
+      RevisionQueue.Change change,
+      ShadowKeyspace keyspace,
+      int maxOperations,
+      LongPredicate endsWith)
       throws InterruptedException {
     try {
       return new RevisionWrites(keyspace, change).compact(maxOperations, endsWith);
@@ -143,7 +147,8 @@ final class RevisionWrites {
 
   /// As [ShadowCommand#digest].
   static int digest(RevisionQueue.Change change) {
-    return ShadowCommand.digest(change.events().stream().map(RevisionWrites::withoutValue).toList());
+    return ShadowCommand.digest(
+        change.events().stream().map(RevisionWrites::withoutValue).toList());
   }
 
   private static io.concordkv.mvcc.Event withoutValue(Event event) {

@@ -166,14 +166,19 @@ public final class ShadowCommands {
       if (report.getPhase() == Phase.SWITCHED) {
         throw refusal(
             "the switch is complete, and clients may have written since."
-                + (report.getReversed() ? " If etcd is lost, restore a `concord snapshot save` of the keyspace" : " `concord shadow reverse` is the way back"));
+                + (report.getReversed()
+                    ? " If etcd is lost, restore a `concord snapshot save` of the keyspace"
+                    : " `concord shadow reverse` is the way back"));
       }
       if (report.getPhase() == Phase.ABORTING && first.getAgeMillis() > SILENT_MILLIS) {
         throw stillFenced(report);
       }
       requireLifted(keyspace, status);
       boolean idle = first.getReport().getPhase() == report.getPhase();
-      say((idle ? "No switch is in progress." : "The switch is aborted.") + " The clients stay with " + (report.getReversed() ? "the keyspace." : "etcd."));
+      say(
+          (idle ? "No switch is in progress." : "The switch is aborted.")
+              + " The clients stay with "
+              + (report.getReversed() ? "the keyspace." : "etcd."));
     }
   }
 
@@ -207,7 +212,8 @@ public final class ShadowCommands {
       requireIdle(report.getPhase());
       confirm(
           discards
-              ? "This deletes all %d keys of the keyspace, which then accepts clients again. etcd is not changed.".formatted(first.getKeys())
+              ? "This deletes all %d keys of the keyspace, which then accepts clients again. etcd is not changed."
+                  .formatted(first.getKeys())
               : "This ends the report and the way back. The keyspace and etcd are not changed.");
       long owner = FollowerTerm.newOwner();
       var _ =

@@ -184,7 +184,8 @@ final class ShadowFollower {
   private void follow(ShadowParts parts) throws InterruptedException {
     var term = parts.term();
     lastSwitch = null;
-    var direction = term.known().getReport().getReversed() ? new ToEtcd(parts) : new FromEtcd(parts);
+    var direction =
+        term.known().getReport().getReversed() ? new ToEtcd(parts) : new FromEtcd(parts);
     var comparison = new ResponseComparison(etcd, keyspace, term::difference);
     try (var jobs = new FollowerJobs(term)) {
       jobs.repeat(FollowerJobs.COPY, Duration.ofMillis(50), 0, direction::copy);
@@ -213,8 +214,8 @@ final class ShadowFollower {
       return;
     }
     var status = etcd.currentMember().status();
-    term.edit(report ->
-        report.setEtcdSizeBytes(status.getDbSize()).setEtcdVersion(status.getVersion()));
+    term.edit(
+        report -> report.setEtcdSizeBytes(status.getDbSize()).setEtcdVersion(status.getVersion()));
     direction.align(Care.USUAL);
   }
 
@@ -230,8 +231,7 @@ final class ShadowFollower {
     }
   }
 
-  private void execute(
-      ShadowParts parts, ShadowDirection direction, ResponseComparison comparison)
+  private void execute(ShadowParts parts, ShadowDirection direction, ResponseComparison comparison)
       throws InterruptedException {
     var term = parts.term();
     if (isSwitching(term.phase())) {

@@ -65,7 +65,10 @@ record ShadowPrinter(ResultOutput out, OutputFormat format) {
       fact(
           "Switched",
           "%s at revision %d; writes were stopped for %d ms"
-              .formatted(time(report.getSwitchedMillis()), report.getSwitchedRevision(), report.getPauseMillis()));
+              .formatted(
+                  time(report.getSwitchedMillis()),
+                  report.getSwitchedRevision(),
+                  report.getPauseMillis()));
     } else {
       fact("Follower", status.getOwner() == 0 ? "none" : report.getFollower());
     }
@@ -78,7 +81,10 @@ record ShadowPrinter(ResultOutput out, OutputFormat format) {
                   GoText.humanBytes(report.getSnapshotBytes()),
                   status.getKeys()));
     } else {
-      long end = switched ? report.getSwitchedMillis() : System.currentTimeMillis() - status.getAgeMillis();
+      long end =
+          switched
+              ? report.getSwitchedMillis()
+              : System.currentTimeMillis() - status.getAgeMillis();
       long seconds = Math.max(0, end - report.getFollowingSinceMillis()) / 1000;
       fact(
           "Followed",
@@ -94,13 +100,17 @@ record ShadowPrinter(ResultOutput out, OutputFormat format) {
     fact(
         "Checked",
         "%d revisions, and %d responses with %d keys"
-            .formatted(report.getCheckedRevisions(), report.getComparedResponses(), report.getComparedKeys()));
+            .formatted(
+                report.getCheckedRevisions(),
+                report.getComparedResponses(),
+                report.getComparedKeys()));
     long open = report.getOpenDifferences();
     fact(
         "Differences",
         open == report.getDifferences()
             ? Long.toString(open)
-            : "%d, and %d before the last snapshot".formatted(open, report.getDifferences() - open));
+            : "%d, and %d before the last snapshot"
+                .formatted(open, report.getDifferences() - open));
     if (!report.getReversed()) {
       fact("Users", status.getCopiesUsers() ? "those of etcd" : "those of the keyspace");
     }
@@ -113,8 +123,18 @@ record ShadowPrinter(ResultOutput out, OutputFormat format) {
   private void sides(ShadowStatus status) {
     var report = status.getReport();
     var table = new TextTable("store", "revision", "size", "read median", "read p99");
-    side(table, "etcd", report.getEtcdRevision(), report.getEtcdSizeBytes(), report.getEtcdLatency());
-    side(table, "keyspace", status.getRevision(), status.getSizeBytes(), report.getKeyspaceLatency());
+    side(
+        table,
+        "etcd",
+        report.getEtcdRevision(),
+        report.getEtcdSizeBytes(),
+        report.getEtcdLatency());
+    side(
+        table,
+        "keyspace",
+        status.getRevision(),
+        status.getSizeBytes(),
+        report.getKeyspaceLatency());
     table.print(out);
   }
 
@@ -135,7 +155,8 @@ record ShadowPrinter(ResultOutput out, OutputFormat format) {
   private void notes(String title, List<ShadowNote> notes) {
     if (!notes.isEmpty()) {
       out.line(title + ":");
-      notes.forEach(note -> out.line("  " + time(note.getTimeMillis()) + " " + ShownText.of(note.getText())));
+      notes.forEach(
+          note -> out.line("  " + time(note.getTimeMillis()) + " " + ShownText.of(note.getText())));
     }
   }
 

@@ -55,8 +55,8 @@ final class ShadowSwitch {
     fence = EtcdFence.create(parts.etcd(), request.getId());
   }
 
-  /// Returns when the attempt has succeeded or is aborted. If the keyspace could not store an abort,
-  /// the next call repeats only that: nobody waits for the switch any more.
+  /// Returns when the attempt has succeeded or is aborted. If the keyspace could not store an
+  /// abort, the next call repeats only that: nobody waits for the switch any more.
   void run() throws InterruptedException {
     if (abortReason != null) {
       abort(abortReason);
@@ -170,7 +170,8 @@ final class ShadowSwitch {
     if (alarms.getAlarmsCount() > 0) {
       throw new ShadowObstacle(
           "%s has the alarm %s, and would refuse writes. Remove its cause, and disarm it"
-              .formatted(request.getReversed() ? "etcd" : "the keyspace", alarms.getAlarms(0).getAlarm()));
+              .formatted(
+                  request.getReversed() ? "etcd" : "the keyspace", alarms.getAlarms(0).getAlarm()));
     }
   }
 

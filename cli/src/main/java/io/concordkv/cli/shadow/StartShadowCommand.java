@@ -69,7 +69,8 @@ final class StartShadowCommand extends FollowerCommand {
     boolean login = UserListing.requiresLogin(etcd.options());
     var tls = keyspace.options().tls();
     if (status.getAuthEnabled() && !login) {
-      throw refusal("etcd requires no login, so its users would open the keyspace: give --users=keyspace");
+      throw refusal(
+          "etcd requires no login, so its users would open the keyspace: give --users=keyspace");
     } else if (login
         && etcd.options().credentials() instanceof Credentials.None
         && (tls == null || tls.certFile().isEmpty())) {
@@ -84,9 +85,11 @@ final class StartShadowCommand extends FollowerCommand {
     var report = status.getReport();
     var known = String.join(",", report.getEtcdEndpointsList());
     if (report.getReversed() && report.getPhase() == Phase.SWITCHED) {
-      throw refusal("the clients have returned to etcd. A new shadow needs `concord shadow stop` first");
+      throw refusal(
+          "the clients have returned to etcd. A new shadow needs `concord shadow stop` first");
     } else if (report.getReversed()) {
-      throw refusal("the etcd at %s is a copy of this keyspace: see `concord shadow status`", known);
+      throw refusal(
+          "the etcd at %s is a copy of this keyspace: see `concord shadow status`", known);
     } else if (report.getPhase() == Phase.STOPPING) {
       throw refusal("`concord shadow stop` has not ended: repeat it first");
     } else if (!users.isEmpty() && users.equals("etcd") != status.getCopiesUsers()) {

@@ -79,7 +79,9 @@ final class SwitchShadowCommand extends ShadowCommands.Confirmed {
   private static String effect(ShadowReport report) {
     var etcd = ShownText.of(String.join(",", report.getEtcdEndpointsList()));
     return report.getReversed()
-        ? "This closes the keyspace for all its clients. They must then use the etcd at " + etcd + "."
+        ? "This closes the keyspace for all its clients. They must then use the etcd at "
+            + etcd
+            + "."
         : "This stops all writes of the etcd at %s, with its alarm CORRUPT. Its clients must then use the keyspace."
             .formatted(etcd);
   }
@@ -88,7 +90,9 @@ final class SwitchShadowCommand extends ShadowCommands.Confirmed {
     var report = status.getReport();
     String obstacle = null;
     if (status.getAgeMillis() > ShadowCommands.SILENT_MILLIS || status.getOwner() == 0) {
-      obstacle = "no follower runs. Start `concord shadow %s`".formatted(report.getReversed() ? "reverse" : "start");
+      obstacle =
+          "no follower runs. Start `concord shadow %s`"
+              .formatted(report.getReversed() ? "reverse" : "start");
     } else if (report.getOpenDifferences() > 0 || status.getDiffersAt() != 0) {
       obstacle = "the keyspace and etcd differ. See `concord shadow status`";
     } else if (report.getPhase() != Phase.FOLLOWING) {
@@ -97,7 +101,8 @@ final class SwitchShadowCommand extends ShadowCommands.Confirmed {
         && status.getClosed()
         && !status.getAuthEnabled()
         && UserListing.requiresLogin(keyspace.options())) {
-      obstacle = "the keyspace is closed, so the clients of etcd could not use it. Give it users, or open it with `concord keyspace alter`";
+      obstacle =
+          "the keyspace is closed, so the clients of etcd could not use it. Give it users, or open it with `concord keyspace alter`";
     }
     if (obstacle != null) {
       throw new CommandFailure(ExitCode.ERROR, "nothing was changed: " + obstacle);
@@ -107,8 +112,10 @@ final class SwitchShadowCommand extends ShadowCommands.Confirmed {
   /// The consent is for the shadow in `confirmed`.
   private boolean request(ShadowKeyspace.Edit edit, ShadowReport confirmed, Duration pause) {
     if (edit.report.getStartedMillis() != confirmed.getStartedMillis()
-        || (edit.phase() != Phase.FOLLOWING && edit.report.getAttempt() == confirmed.getAttempt())) {
-      throw new CommandFailure(ExitCode.ERROR, "nothing was changed: the shadow has changed meanwhile");
+        || (edit.phase() != Phase.FOLLOWING
+            && edit.report.getAttempt() == confirmed.getAttempt())) {
+      throw new CommandFailure(
+          ExitCode.ERROR, "nothing was changed: the shadow has changed meanwhile");
     }
     boolean idle = edit.phase() == Phase.FOLLOWING;
     edit.report
@@ -133,7 +140,8 @@ final class SwitchShadowCommand extends ShadowCommands.Confirmed {
             ExitCode.ERROR,
             ShownText.of(
                 "the switch is aborted, and the clients stay with %s: %s"
-                    .formatted(report.getReversed() ? "the keyspace" : "etcd", report.getAbortReason())));
+                    .formatted(
+                        report.getReversed() ? "the keyspace" : "etcd", report.getAbortReason())));
       } else if (status.getAgeMillis() > ShadowCommands.SILENT_MILLIS) {
         throw new CommandFailure(
             ExitCode.INTERRUPTED,
@@ -141,7 +149,10 @@ final class SwitchShadowCommand extends ShadowCommands.Confirmed {
                 .formatted(ShadowPrinter.phase(report)));
       } else if (report.getPhase() != told) {
         told = report.getPhase();
-        say(told == Phase.COMPARING ? "Comparing all keys. Clients can still write." : "Writes are stopped.");
+        say(
+            told == Phase.COMPARING
+                ? "Comparing all keys. Clients can still write."
+                : "Writes are stopped.");
       }
       status = next(keyspace);
     }

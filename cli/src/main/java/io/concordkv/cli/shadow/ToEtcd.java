@@ -62,7 +62,8 @@ final class ToEtcd implements ShadowDirection {
           "it has stopped at a difference: restore a new snapshot into etcd, and run `concord shadow reverse` again");
     }
     var waiting = new ArrayDeque<RevisionQueue.Change>();
-    try (var queue = parts.keyspace().call(client -> new RevisionQueue(client, progress.position() + 1, true))) {
+    try (var queue =
+        parts.keyspace().call(client -> new RevisionQueue(client, progress.position() + 1, true))) {
       while (term.phase() != ShadowReport.Phase.SWITCHED) {
         fill(waiting, queue);
         boolean idle = waiting.isEmpty();
@@ -103,10 +104,12 @@ final class ToEtcd implements ShadowDirection {
     } else if (header.getRevision() > parts.keyspace().status().getRevision()) {
       return foreignWrite(confirmed + 1);
     } else if (header.getRevision() < confirmed) {
-      term.difference("etcd went back from revision %d to %d".formatted(confirmed, header.getRevision()));
+      term.difference(
+          "etcd went back from revision %d to %d".formatted(confirmed, header.getRevision()));
       return false;
     }
-    try (var ours = parts.keyspace().call(client -> new RevisionQueue(client, confirmed + 1, true));
+    try (var ours =
+            parts.keyspace().call(client -> new RevisionQueue(client, confirmed + 1, true));
         var theirs = new RevisionQueue(etcd.client(), confirmed + 1, false)) {
       for (long revision = confirmed + 1; revision <= header.getRevision(); revision++) {
         if (!next(ours).events().equals(next(theirs).events())) {
@@ -152,7 +155,8 @@ final class ToEtcd implements ShadowDirection {
     }
     var writes =
         isLarge(first)
-            ? RevisionWrites.compact(first, parts.keyspace(), MAX_OPERATIONS, lease -> hasKeysOf(first, lease))
+            ? RevisionWrites.compact(
+                first, parts.keyspace(), MAX_OPERATIONS, lease -> hasKeysOf(first, lease))
             : RevisionWrites.plain(first);
     writing.lockInterruptibly();
     try {
@@ -162,12 +166,14 @@ final class ToEtcd implements ShadowDirection {
       var requests = new ArrayList<TxnRequest>();
       ByteString afterKey = null;
       for (var change : waiting) {
-        if (!requests.isEmpty() && (afterKey == null || isLarge(change) || requests.size() == window)) {
+        if (!requests.isEmpty()
+            && (afterKey == null || isLarge(change) || requests.size() == window)) {
           break;
         }
         leases.prepare(change);
         requests.add(
-            EtcdTransaction.of(change, requests.isEmpty() ? writes : RevisionWrites.plain(change), afterKey));
+            EtcdTransaction.of(
+                change, requests.isEmpty() ? writes : RevisionWrites.plain(change), afterKey));
         afterKey = EtcdTransaction.witness(change);
       }
       return send(requests, waiting);
@@ -191,7 +197,9 @@ final class ToEtcd implements ShadowDirection {
     var responses = requests.stream().map(etcd.client().kv()::txnAsync).toList();
     int written = 0;
     try {
-      CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new)).exceptionally(_ -> null).get();
+      CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new))
+          .exceptionally(_ -> null)
+          .get();
       while (written < responses.size() && responses.get(written).get().getSucceeded()) {
         if (!accept(waiting, responses.get(written++).get().getHeader().getRevision())) {
           return false;
@@ -266,7 +274,10 @@ final class ToEtcd implements ShadowDirection {
     if (revision > compacted && revision <= stored.getReport().getEtcdRevision()) {
       try {
         term.requireCurrent();
-        var _ = etcd.client().kv().compact(CompactionRequest.newBuilder().setRevision(revision).build());
+        var _ =
+            etcd.client()
+                .kv()
+                .compact(CompactionRequest.newBuilder().setRevision(revision).build());
       } catch (ClientException.Rejected rejected) {
         // A snapshot begins with a compaction.
         if (!RevisionReads.isCompacted(rejected)) {

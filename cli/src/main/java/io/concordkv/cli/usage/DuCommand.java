@@ -76,7 +76,8 @@ public final class DuCommand extends ClientCommand {
     var request = request();
     var largest = new TreeSet<>(LARGEST_FIRST);
     folders = 0;
-    var inspection = session().client(ClusterRootLogin.ifNeeded(options().client(session()))).inspection();
+    var inspection =
+        session().client(ClusterRootLogin.ifNeeded(options().client(session()))).inspection();
     var summary =
         new UsageScan()
             .run(
@@ -139,7 +140,8 @@ public final class DuCommand extends ClientCommand {
   }
 
   /// Pauses for as long as the previous page took, so the scan slows down on a busy member.
-  private ScanUsageResponse page(InspectionClient inspection, ScanUsageRequest request) throws InterruptedException {
+  private ScanUsageResponse page(InspectionClient inspection, ScanUsageRequest request)
+      throws InterruptedException {
     Thread.sleep(pause);
     long startNanos = System.nanoTime();
     try {

@@ -89,7 +89,8 @@ public final class HostedShard implements EtcdStore {
     keyspace = parts.keyspace;
     leases = parts.leases.requests();
     shardedLeases = node.leases();
-    shadow = new ShadowRequests(context, parts.limits, parts.maintenance.quota(), levels, parts.sharded);
+    shadow =
+        new ShadowRequests(context, parts.limits, parts.maintenance.quota(), levels, parts.sharded);
   }
 
   LocalReplica local() {
@@ -287,7 +288,9 @@ public final class HostedShard implements EtcdStore {
     if (id() == ShardMap.DEFAULT_SHARD) {
       loop.post(() -> request.accept(reply));
     } else {
-      context.dispatcher().start(reply, caller -> parts.limits.inTurn(CallCost.GET, caller, request));
+      context
+          .dispatcher()
+          .start(reply, caller -> parts.limits.inTurn(CallCost.GET, caller, request));
     }
   }
 

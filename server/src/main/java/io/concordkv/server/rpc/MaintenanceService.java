@@ -48,6 +48,7 @@ final class MaintenanceService {
 
   private static final Status UNKNOWN_ACTION =
       Status.INVALID_ARGUMENT.withDescription("concordkv: the alarm request has an unknown action");
+
   /// It would make the cluster's operator replace a healthy member.
   private static final Status TENANT_ALARM =
       Status.PERMISSION_DENIED.withDescription(

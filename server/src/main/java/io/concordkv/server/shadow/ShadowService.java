@@ -89,7 +89,11 @@ public final class ShadowService implements ServerFeature {
   private static ShadowLeasesResponse leases(LeasePage page) {
     var response = ShadowLeasesResponse.newBuilder().setNextId(page.nextId());
     page.rows()
-        .forEach(row -> response.addIds(row.lease().id()).addTtlSeconds(row.lease().ttlSeconds()).addKeyCounts(row.keyCount()));
+        .forEach(row ->
+            response
+                .addIds(row.lease().id())
+                .addTtlSeconds(row.lease().ttlSeconds())
+                .addKeyCounts(row.keyCount()));
     return response.build();
   }
 

@@ -90,9 +90,11 @@ public final class TenantAccess {
         closed ? closed(name, method.getServerCallHandler()) : method.getServerCallHandler();
     if (OF_OPERATORS.contains(name)) {
       var either = orClusterRoot(handler, asOwnRoot(handler));
-      return method.withServerCallHandler((call, headers) -> (enforced ? either : handler).startCall(call, headers));
+      return method.withServerCallHandler(
+          (call, headers) -> (enforced ? either : handler).startCall(call, headers));
     }
-    return method.withServerCallHandler(name.equals(SAVE) ? orClusterRoot(handler, same(save)) : handler);
+    return method.withServerCallHandler(
+        name.equals(SAVE) ? orClusterRoot(handler, same(save)) : handler);
   }
 
   /// A keyspace with authentication always has the user `root`.

@@ -115,7 +115,8 @@ public final class UserAccounts {
   private void submit(AuthChange change, Reply<Header> caller) {
     if (change instanceof AuthChange.Disable
         && auth.rootRefusal(caller.caller().principal()) == null
-        && shard.shardMap().bindings().all().values().stream().anyMatch(each -> !each.isBlocked())) {
+        && shard.shardMap().bindings().all().values().stream()
+            .anyMatch(each -> !each.isBlocked())) {
       caller.failed(new ConcordException(ErrorCode.TENANTS_NEED_AUTH));
       return;
     }

@@ -83,7 +83,8 @@ public record CertificateBindings(ShardMap map) {
   public ShardMapUpdate bind(String certificate, String keyspaceName, String user, long id) {
     checkName("certificate name", certificate);
     checkName("user name", user);
-    if (certificate.matches("(?i)(subject=|/)?\\s*CN\\s*=.*") || !certificate.equals(certificate.strip())) {
+    if (certificate.matches("(?i)(subject=|/)?\\s*CN\\s*=.*")
+        || !certificate.equals(certificate.strip())) {
       throw refusal("give the common name alone, without CN= and without surrounding spaces");
     }
     var keyspace = map.keyspace(keyspaceName);

@@ -216,7 +216,9 @@ public final class LeaseQueries implements ShardComponent {
   }
 
   private @Nullable LeaseState state(Question question, long lease) {
-    if (!checkpoints.tracks() || !shard.tables().split().serves() || shard.clientRefusal() != null) {
+    if (!checkpoints.tracks()
+        || !shard.tables().split().serves()
+        || shard.clientRefusal() != null) {
       return null;
     }
     if (question == Question.KEEP_ALIVE) {

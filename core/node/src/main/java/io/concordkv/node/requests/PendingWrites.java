@@ -237,7 +237,10 @@ public final class PendingWrites implements ShardComponent {
         EnvelopeCodec.encode(
             CommandEnvelope.of(
                 group, id, reply.caller().principal(), clock.wall().toEpochMilli(), command));
-    boolean copies = command instanceof JournalCommand || command instanceof UpdateCopies || command instanceof ShadowCommand;
+    boolean copies =
+        command instanceof JournalCommand
+            || command instanceof UpdateCopies
+            || command instanceof ShadowCommand;
     if (encoded.length() > (copies ? NodeConfig.MAX_ENTRY_BYTES : config.maxEntryBytes())) {
       reply.failed(new ConcordException(ErrorCode.REQUEST_TOO_LARGE));
       return;

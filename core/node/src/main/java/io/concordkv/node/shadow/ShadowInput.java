@@ -82,7 +82,10 @@ public final class ShadowInput {
         boolean plain =
             switch (operation) {
               case Operation.Put put ->
-                  !(put.key().isEmpty() || put.previous() || put.ignoreValue() || put.ignoreLease());
+                  !(put.key().isEmpty()
+                      || put.previous()
+                      || put.ignoreValue()
+                      || put.ignoreLease());
               case Operation.DeleteRange(var span, var previous) -> {
                 large += span.single() ? 0 : 1;
                 yield !span.key().isEmpty() && !previous;
@@ -102,7 +105,8 @@ public final class ShadowInput {
   }
 
   private static void check(AuthCopy users) {
-    require(users.revision() >= 0 && users.revision() <= MAX_REVISION, "the users have no revision");
+    require(
+        users.revision() >= 0 && users.revision() <= MAX_REVISION, "the users have no revision");
     require(
         users.deleted().isEmpty()
             && users.roles().stream().allMatch(role -> role.sharded().isEmpty())

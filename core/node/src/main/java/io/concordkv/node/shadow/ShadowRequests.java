@@ -36,7 +36,11 @@ public final class ShadowRequests {
 
   /// @param sharded whether the shard is a part of a keyspace
   public ShadowRequests(
-      ShardContext shard, RequestAdmission limits, StorageQuota quota, FeatureLevels levels, boolean sharded) {
+      ShardContext shard,
+      RequestAdmission limits,
+      StorageQuota quota,
+      FeatureLevels levels,
+      boolean sharded) {
     this.shard = shard;
     this.limits = limits;
     this.quota = quota;
@@ -97,7 +101,9 @@ public final class ShadowRequests {
       return CopyErrors.of(ErrorCode.SHADOW_REFUSED, "a sharded keyspace cannot follow an etcd");
     }
     long changeBytes =
-        changes(command).stream().mapToLong(each -> state.store().footprint(each).changeBytes()).sum();
+        changes(command).stream()
+            .mapToLong(each -> state.store().footprint(each).changeBytes())
+            .sum();
     return changeBytes > shard.config().mvcc().maxAnswerBytes()
         ? new ConcordException(ErrorCode.CHANGE_TOO_LARGE)
         : state.roleRefusal();
@@ -126,19 +132,19 @@ public final class ShadowRequests {
 
   /// The changes of a client that would cost as much as `command`.
   private static List<Mutation> additions(ShadowCommand command) {
-    return         switch (command) {
-          case ShadowCommand.Update _, ShadowCommand.Clear _, ShadowCommand.SetUsers _ -> List.of();
-          case ShadowCommand.Replay replay -> replay.changes();
-          case ShadowCommand.Load load ->
-              load.versions().stream()
-                  .map(ImportedVersion::pair)
-                  .<Mutation>map(pair ->
-                      new Operation.Put(pair.key(), pair.value(), pair.lease(), false, false, false))
-                  .toList();
-          case ShadowCommand.SetLeases leases ->
-              leases.existing().stream()
-                  .<Mutation>map(lease -> new Mutation.GrantLease(lease.id(), lease.ttlSeconds()))
-                  .toList();
-        };
+    return switch (command) {
+      case ShadowCommand.Update _, ShadowCommand.Clear _, ShadowCommand.SetUsers _ -> List.of();
+      case ShadowCommand.Replay replay -> replay.changes();
+      case ShadowCommand.Load load ->
+          load.versions().stream()
+              .map(ImportedVersion::pair)
+              .<Mutation>map(pair ->
+                  new Operation.Put(pair.key(), pair.value(), pair.lease(), false, false, false))
+              .toList();
+      case ShadowCommand.SetLeases leases ->
+          leases.existing().stream()
+              .<Mutation>map(lease -> new Mutation.GrantLease(lease.id(), lease.ttlSeconds()))
+              .toList();
+    };
   }
 }

@@ -79,7 +79,8 @@ final class ShadowApplier {
     } else if (refusal == null && command instanceof ShadowCommand.SetLeases leases) {
       leases.existing().stream()
           .filter(lease -> store.lease(lease.id()) == null)
-          .forEach(lease -> run.changes.add(new Mutation.GrantLease(lease.id(), lease.ttlSeconds())));
+          .forEach(
+              lease -> run.changes.add(new Mutation.GrantLease(lease.id(), lease.ttlSeconds())));
       leases.ended().stream()
           .filter(id -> !KeyspaceImport.hasKeys(store, id))
           .forEach(id -> run.changes.add(new Mutation.RevokeLease(id)));

@@ -102,8 +102,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     store = new MvccStore(engine, mvcc, !ShardJournal.isLoading(engine));
     loadJournal();
     rules = new OperationRules(tables.auth(), store::leaseKeys);
-    transactions =
-        new StoredTransactions(store, tables::refusal, rules, () -> applied().last());
+    transactions = new StoredTransactions(store, tables::refusal, rules, () -> applied().last());
     transactions.load(engine.view()).get().run();
     watches = new WatchHub(store, env, watch, listener::damaged);
     lessor = new Lessor(env.clock());

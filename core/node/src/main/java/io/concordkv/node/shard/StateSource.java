@@ -138,7 +138,11 @@ final class StateSource implements SnapshotSource {
               : PairStream.next(
                   cursor,
                   partBytes,
-                  key -> bare && (StoredAuth.isUserOrRole(key) || key.equals(SplitTable.KEY) || key.equals(ShadowTable.REPORT)));
+                  key ->
+                      bare
+                          && (StoredAuth.isUserOrRole(key)
+                              || key.equals(SplitTable.KEY)
+                              || key.equals(ShadowTable.REPORT)));
       case Files(var files) -> {
         if (first) {
           description = files.description();

@@ -176,7 +176,9 @@ public final class ShardTables {
     var newest = ClusterFeature.BASE;
     for (var table : all) {
       newest =
-          table instanceof HistoryTable || table instanceof UpgradeTable || table instanceof ShadowTable
+          table instanceof HistoryTable
+                  || table instanceof UpgradeTable
+                  || table instanceof ShadowTable
               ? newest
               : newest.max(table.feature());
     }

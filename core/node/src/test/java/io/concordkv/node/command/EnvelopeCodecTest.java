@@ -92,7 +92,8 @@ class EnvelopeCodecTest {
         new ShadowCommand.Load(
             1,
             List.of(
-                new ImportedVersion(new KeyValue(Bytes.of("k"), 2, 3, 4, -5, Bytes.of("v")), 6, false)),
+                new ImportedVersion(
+                    new KeyValue(Bytes.of("k"), 2, 3, 4, -5, Bytes.of("v")), 6, false)),
             7,
             3),
         new ShadowCommand.Replay(1, 2, List.of(new Mutation.Compact(2)), List.of(-1)),
@@ -231,7 +232,8 @@ class EnvelopeCodecTest {
 
   @Test
   void the_leader_sees_the_change_of_the_map_in_the_binding_of_a_certificate() {
-    var map = ShardMap.EMPTY.with(ShardMap.EMPTY.create("a", KeyspaceSettings.DEFAULT, List.of(1L)));
+    var map =
+        ShardMap.EMPTY.with(ShardMap.EMPTY.create("a", KeyspaceSettings.DEFAULT, List.of(1L)));
     var update = map.bindings().bind("name", "a", "root", 1);
     var command = new Command.UpdateShardMap(update);
     var encoded = EnvelopeCodec.encode(CommandEnvelope.of(1, new RequestId(1, 1, 1), 0, command));

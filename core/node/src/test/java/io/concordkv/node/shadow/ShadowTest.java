@@ -55,7 +55,9 @@ final class ShadowTest {
 
   private <T> T ask(Consumer<Reply<T>> question) {
     return nodes.<T>ask(reply ->
-        question.accept(Reply.from(value -> reply.done(new Answer<>(shard().header(0), value)), reply::failed)));
+        question.accept(
+            Reply.from(
+                value -> reply.done(new Answer<>(shard().header(0), value)), reply::failed)));
   }
 
   private ShadowState status() {
@@ -144,7 +146,8 @@ final class ShadowTest {
     nodes.settle();
     refused(ErrorCode.KEYSPACE_IS_SHADOW, () -> nodes.put(nodes.follower(), "b"));
     refused(ErrorCode.KEYSPACE_IS_SHADOW, () -> read(false, 0));
-    refused(ErrorCode.KEYSPACE_IS_SHADOW, () -> nodes.<Long>ask(reply -> shard().keepAlive(5, reply)));
+    refused(
+        ErrorCode.KEYSPACE_IS_SHADOW, () -> nodes.<Long>ask(reply -> shard().keepAlive(5, reply)));
     nodes.simulation.runFor(Duration.ofMinutes(1));
     assertThat(read(true, 0)).hasSize(1);
 
@@ -187,12 +190,14 @@ final class ShadowTest {
     refused(ErrorCode.SHADOW_CHANGED, () -> apply(put(pair("b", 21, 21, 1, 0))));
     refused(
         ErrorCode.SHADOW_CHANGED,
-        () -> apply(new ShadowCommand.Update(OWNER, version, 20, ShadowMode.OPEN, true, 0, REPORT)));
+        () ->
+            apply(new ShadowCommand.Update(OWNER, version, 20, ShadowMode.OPEN, true, 0, REPORT)));
     var _ = apply(new ShadowCommand.Update(8, version, 0, ShadowMode.FOLLOWING, true, 0, REPORT));
     refused(ErrorCode.SHADOW_CHANGED, () -> apply(put(pair("c", 22, 22, 1, 0))));
     refused(
         ErrorCode.SHADOW_CHANGED,
-        () -> apply(new ShadowCommand.Update(OWNER, version, 21, ShadowMode.OPEN, true, 0, REPORT)));
+        () ->
+            apply(new ShadowCommand.Update(OWNER, version, 21, ShadowMode.OPEN, true, 0, REPORT)));
   }
 
   @Test
@@ -225,10 +230,13 @@ final class ShadowTest {
   void the_copy_of_users_never_turns_authentication_off() {
     follow();
     var root = new AuthUser("root", new PasswordHash(Bytes.of("hash")), false, List.of("root"), 4);
-    var _ = apply(new ShadowCommand.SetUsers(OWNER, new AuthCopy(true, 4, List.of(root), List.of())));
-    var again = apply(new ShadowCommand.SetUsers(OWNER, new AuthCopy(true, 2, List.of(root), List.of())));
+    var _ =
+        apply(new ShadowCommand.SetUsers(OWNER, new AuthCopy(true, 4, List.of(root), List.of())));
+    var again =
+        apply(new ShadowCommand.SetUsers(OWNER, new AuthCopy(true, 2, List.of(root), List.of())));
     assertThat(again.authRevision()).isEqualTo(5);
-    refused(ErrorCode.SHADOW_REFUSED, () -> apply(new ShadowCommand.SetUsers(OWNER, AuthCopy.NONE)));
+    refused(
+        ErrorCode.SHADOW_REFUSED, () -> apply(new ShadowCommand.SetUsers(OWNER, AuthCopy.NONE)));
   }
 
   @Test
@@ -236,7 +244,8 @@ final class ShadowTest {
     beginBase();
     var late = nodes.follower();
     nodes.leader().delays =
-        (to, frame) -> to == late.node().id() && FrameKind.ASK_HASH.matches(frame) ? SECOND : Duration.ZERO;
+        (to, frame) ->
+            to == late.node().id() && FrameKind.ASK_HASH.matches(frame) ? SECOND : Duration.ZERO;
     for (int sub = 0; sub < 30; sub++) {
       var _ = apply(load(sub, pair("k" + sub, 10, 10, 1, 0)));
       nodes.simulation.runFor(Duration.ofMillis(500));

@@ -45,7 +45,8 @@ final class BusyWriter implements AutoCloseable {
   void isCompleteIn(ConcordClient store) {
     close();
     var found = new HashMap<String, Long>();
-    Stores.all(store, 0).forEach(pair -> found.put(pair.getKey().toStringUtf8(), pair.getModRevision()));
+    Stores.all(store, 0)
+        .forEach(pair -> found.put(pair.getKey().toStringUtf8(), pair.getModRevision()));
     assertThat(acknowledged).isNotEmpty();
     assertThat(found).containsAllEntriesOf(acknowledged);
   }

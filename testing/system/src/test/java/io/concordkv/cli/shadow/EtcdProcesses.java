@@ -29,7 +29,8 @@ final class EtcdProcesses implements AutoCloseable {
   EtcdProcesses(String program, int size, String... flags) {
     this.program = program;
     this.flags = List.of(flags);
-    scheme = this.flags.stream().anyMatch(flag -> flag.startsWith("--cert-file")) ? "https" : "http";
+    scheme =
+        this.flags.stream().anyMatch(flag -> flag.startsWith("--cert-file")) ? "https" : "http";
     ports = LoopbackPorts.free(2 * size);
     members = new Process[size];
   }
@@ -75,7 +76,8 @@ final class EtcdProcesses implements AutoCloseable {
     try {
       Files.createDirectories(directory);
       var log = ProcessBuilder.Redirect.appendTo(directory.resolve(member + ".log").toFile());
-      members[member] = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log).start();
+      members[member] =
+          new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log).start();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -115,7 +117,8 @@ final class EtcdProcesses implements AutoCloseable {
 
   /// Calls wait for a start or an election.
   ClientOptions options() {
-    return new ClientOptions(GlobalOptions.endpoints(endpoints()), TestCluster.READY, TestCluster.READY);
+    return new ClientOptions(
+        GlobalOptions.endpoints(endpoints()), TestCluster.READY, TestCluster.READY);
   }
 
   @Override

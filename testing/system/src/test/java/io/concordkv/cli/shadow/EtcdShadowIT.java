@@ -72,7 +72,8 @@ final class EtcdShadowIT {
   }
 
   private RunningCommand follower(TestCluster target, EtcdProcesses etcd, String options) {
-    return open(new RunningCommand(target, "shadow start --etcd=" + etcd.endpoints() + " " + options));
+    return open(
+        new RunningCommand(target, "shadow start --etcd=" + etcd.endpoints() + " " + options));
   }
 
   @Test
@@ -99,7 +100,8 @@ final class EtcdShadowIT {
       writer.proceeds();
       etcd.start(member);
       target.restart(member);
-      Stores.awaitEqual(client(etcd.options().withEndpoints(List.of(Endpoint.parse(etcd.url(member))))), into);
+      Stores.awaitEqual(
+          client(etcd.options().withEndpoints(List.of(Endpoint.parse(etcd.url(member))))), into);
     }
     first.close();
     spare.says("this follower is active");
@@ -111,10 +113,12 @@ final class EtcdShadowIT {
     Stores.compact(from, revision);
     var _ = Stores.awaitShadow(into, now -> now.getCompactRevision() == revision);
 
-    assertThat(target.refused("shadow switch --yes --max-pause=1ms --wait=0s")).contains("--max-pause");
+    assertThat(target.refused("shadow switch --yes --max-pause=1ms --wait=0s"))
+        .contains("--max-pause");
     writer.proceeds();
     long unused = from.lease().grant(700).getID();
-    var switching = open(new RunningCommand(target, "shadow switch --yes")).says("The keyspace is open");
+    var switching =
+        open(new RunningCommand(target, "shadow switch --yes")).says("The keyspace is open");
     writer.isCompleteIn(into);
     assertThat(Stores.leases(into)).isEqualTo(Map.of(lease, 900L, unused, 700L));
     assertThat(into.shadow().status().getReport().getBases()).isEqualTo(1);
@@ -122,7 +126,10 @@ final class EtcdShadowIT {
     etcd.kill(1);
     etcd.signal(2, "STOP");
     var frozen = Stores.awaitShadow(into, now -> now.getReport().getRunningMembersCount() <= 1);
-    assertThat(frozen.getReport().getRunningMembersList()).singleElement().asString().isSubstringOf(etcd.url(2));
+    assertThat(frozen.getReport().getRunningMembersList())
+        .singleElement()
+        .asString()
+        .isSubstringOf(etcd.url(2));
     etcd.kill(2);
     switching.endsWith(0, "The switch is complete");
     spare.endsWith(0, "no longer answers");
@@ -137,7 +144,8 @@ final class EtcdShadowIT {
     assertThat(target.run("snapshot save", snapshot).exit()).isZero();
     long saved = Stores.revision(into);
     back.restore(snapshot);
-    var reverse = open(new RunningCommand(target, "shadow reverse --yes --etcd=" + back.endpoints()));
+    var reverse =
+        open(new RunningCommand(target, "shadow reverse --yes --etcd=" + back.endpoints()));
     reverse.says("waiting for etcd");
     var again = client(back.start().options());
     reverse.says("etcd follows the keyspace");
@@ -156,7 +164,8 @@ final class EtcdShadowIT {
     long last = into.shadow().status().getRevision();
     writer.isCompleteIn(again);
     assertThat(Stores.all(again, last)).isEqualTo(Stores.all(into, last));
-    assertThat(Stores.events(again, saved + 1, last)).isEqualTo(Stores.events(into, saved + 1, last));
+    assertThat(Stores.events(again, saved + 1, last))
+        .isEqualTo(Stores.events(into, saved + 1, last));
     assertThat(again.lease().timeToLive(lease, false).getGrantedTTL()).isEqualTo(leases.get(lease));
     assertThat(target.refused("put a 1")).contains("closed for the return to etcd");
   }
@@ -164,14 +173,18 @@ final class EtcdShadowIT {
   @Test
   void large_revisions_and_values_arrive_and_a_missed_compaction_loads_a_new_snapshot() {
     // The timeout of requests follows that of elections.
-    var etcd = open(new EtcdProcesses(program, 1, "--unsafe-no-fsync", "--election-timeout=20000")).start();
+    var etcd =
+        open(new EtcdProcesses(program, 1, "--unsafe-no-fsync", "--election-timeout=20000"))
+            .start();
     var target = open(TestCluster.inProcess("etcd-shadow", 1));
     var from = client(etcd.options());
     var into = target.client(TestCluster.READY);
     long lease = from.lease().grant(600).getID();
-    var _ = from.kv().put(ByteString.copyFromUtf8("large"), ByteString.copyFrom(new byte[1_572_000]));
+    var _ =
+        from.kv().put(ByteString.copyFromUtf8("large"), ByteString.copyFrom(new byte[1_572_000]));
     var follower = follower(target, etcd, "").says("loaded a snapshot");
-    var _ = from.kv().put(ByteString.copyFromUtf8("larger"), ByteString.copyFrom(new byte[1_572_700]));
+    var _ =
+        from.kv().put(ByteString.copyFromUtf8("larger"), ByteString.copyFrom(new byte[1_572_700]));
     Stores.fill(from, "a key with a lease, or without one ", 26_000, number -> number % 2 * lease);
     Stores.fill(from, "range/", Repetitions.of(15_000, 100_000), _ -> 0);
     var _ = from.lease().revoke(lease);
@@ -208,7 +221,9 @@ final class EtcdShadowIT {
     var _ = auth.grantRole("root", "root");
     var _ = auth.addUser("ann", "old");
     var _ = auth.addRole("reader");
-    var _ = auth.grantPermission("reader", Permission.newBuilder().setKey(ByteString.copyFromUtf8("a")).build());
+    var _ =
+        auth.grantPermission(
+            "reader", Permission.newBuilder().setKey(ByteString.copyFromUtf8("a")).build());
     var _ = auth.grantRole("ann", "reader");
     var _ = auth.enable();
     var from = client(secure.withUser("root", "first"));
@@ -286,7 +301,8 @@ final class EtcdShadowIT {
 
     etcd.killAll();
     var file = Files.readString(etcd.database(0), StandardCharsets.ISO_8859_1);
-    Files.writeString(etcd.database(0), file.replace("the right", "the wrong"), StandardCharsets.ISO_8859_1);
+    Files.writeString(
+        etcd.database(0), file.replace("the right", "the wrong"), StandardCharsets.ISO_8859_1);
     etcd.start();
 
     follower.says("the key \"key\" has another value");
@@ -304,7 +320,8 @@ final class EtcdShadowIT {
         .contains("no copy of the keyspace");
     assertThat(Stores.revision(client(other.options()))).isEqualTo(2);
 
-    var reverse = open(new RunningCommand(target, "shadow reverse --yes --etcd=" + etcd.endpoints()));
+    var reverse =
+        open(new RunningCommand(target, "shadow reverse --yes --etcd=" + etcd.endpoints()));
     var back = client(etcd.options());
     Eventually.holds("etcd follows", TestCluster.READY, () -> Stores.revision(back) == 4);
     var _ = back.kv().put("theirs", "1");

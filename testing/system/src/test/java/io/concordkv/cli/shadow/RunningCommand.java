@@ -32,7 +32,8 @@ final class RunningCommand implements AutoCloseable {
   private void run(List<String> words) {
     var err = new PrintStream(printed, true, StandardCharsets.UTF_8);
     try (var session =
-        new CommandSession(InputStream.nullInputStream(), new ResultOutput(printed), err, Map.of())) {
+        new CommandSession(
+            InputStream.nullInputStream(), new ResultOutput(printed), err, Map.of())) {
       exit.complete(LocalCommand.execute(session, words));
     }
   }

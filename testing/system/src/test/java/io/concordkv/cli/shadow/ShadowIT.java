@@ -8,8 +8,6 @@ import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.node.command.ShadowCommand;
-import io.concordkv.proto.mvccpb.Event;
-import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.proto.v1.ShadowReport.Phase;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -61,7 +59,10 @@ final class ShadowIT {
       assertThat(target.ok("shadow status")).contains("State: following etcd", "Differences: 0");
       var _ =
           Eventually.until(
-              this::metrics, text -> text.contains("direction=\"from_etcd\",keyspace=\"default\",phase=\"following\"} 1"));
+              this::metrics,
+              text ->
+                  text.contains(
+                      "direction=\"from_etcd\",keyspace=\"default\",phase=\"following\"} 1"));
       assertThat(metrics()).contains("concordkv_shadow_differences_total{keyspace=\"default\"} 0");
       assertThat(target.refused("shadow switch")).contains("nothing was changed");
       assertThat(target.refused("shadow reverse --yes --etcd=" + etcd.endpoints()))
@@ -134,7 +135,9 @@ final class ShadowIT {
             List.of(new io.concordkv.mvcc.Event(io.concordkv.mvcc.Event.Kind.PUT, event, null)));
     Stores.plant(
         target,
-        now -> new ShadowCommand.Replay(now.getOwner(), revision - 1, List.of(wrong), List.of(digest)));
+        now ->
+            new ShadowCommand.Replay(
+                now.getOwner(), revision - 1, List.of(wrong), List.of(digest)));
     try (var follower = follower("")) {
       follower.says("the key \"k3\" has another value");
       var _ = Stores.awaitShadow(into, now -> now.getReport().getOpenDifferences() == 1);

@@ -38,7 +38,11 @@ final class Stores {
   }
 
   static long revision(ConcordClient store) {
-    return store.kv().range(RangeRequest.newBuilder().setKey(ZERO).build()).getHeader().getRevision();
+    return store
+        .kv()
+        .range(RangeRequest.newBuilder().setKey(ZERO).build())
+        .getHeader()
+        .getRevision();
   }
 
   /// Puts the keys `prefix` with the numbers below `keys`.
