@@ -1,5 +1,6 @@
 package io.concordkv.cli.shadow;
 
+import io.concordkv.cli.source.EtcdCluster;
 import io.concordkv.client.ClientException;
 import io.concordkv.proto.etcdserverpb.AlarmMember;
 import io.concordkv.proto.etcdserverpb.AlarmType;

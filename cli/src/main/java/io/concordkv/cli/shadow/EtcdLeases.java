@@ -3,6 +3,8 @@ package io.concordkv.cli.shadow;
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.print.GoText;
 import io.concordkv.cli.source.ConcurrentCalls;
+import io.concordkv.cli.source.EtcdCluster;
+import io.concordkv.cli.source.RevisionQueue;
 import io.concordkv.client.ClientException;
 import java.util.List;
 import java.util.Map;
@@ -15,12 +17,12 @@ final class EtcdLeases {
 
   private final ShadowParts parts;
   private final EtcdCluster etcd;
-  private final LeaseRenewal renewal;
+  private final EtcdKeepAlive renewal;
 
   /// Held while keys are written, so that no lease is revoked that just gets a key.
   private final ReentrantLock writing;
 
-  EtcdLeases(ShadowParts parts, LeaseRenewal renewal, ReentrantLock writing) {
+  EtcdLeases(ShadowParts parts, EtcdKeepAlive renewal, ReentrantLock writing) {
     this.renewal = renewal;
     this.parts = parts;
     this.writing = writing;

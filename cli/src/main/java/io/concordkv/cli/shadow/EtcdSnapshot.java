@@ -1,6 +1,8 @@
 package io.concordkv.cli.shadow;
 
 import io.concordkv.base.CorruptionError;
+import io.concordkv.cli.source.EtcdCluster;
+import io.concordkv.cli.source.UnnamedFile;
 import io.concordkv.node.auth.AuthCopy;
 import io.concordkv.node.etcdfile.EtcdSnapshotFile;
 import java.nio.file.Path;

@@ -2,6 +2,7 @@ package io.concordkv.cli.shadow;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.base.Bytes;
+import io.concordkv.cli.source.RevisionQueue;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.node.command.ShadowCommand;

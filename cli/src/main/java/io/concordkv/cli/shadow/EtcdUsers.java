@@ -1,6 +1,7 @@
 package io.concordkv.cli.shadow;
 
 import io.concordkv.cli.shadow.ShadowDirection.Care;
+import io.concordkv.cli.source.EtcdCluster;
 import io.concordkv.cli.source.UserListing;
 import io.concordkv.node.auth.AuthUser;
 import io.concordkv.node.auth.PasswordHash;

@@ -1,6 +1,7 @@
 package io.concordkv.cli.shadow;
 
 import io.concordkv.client.ClientException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -74,6 +75,9 @@ final class FollowerJobs implements AutoCloseable {
       return text.contains("too large") || text.contains("exceeds maximum size")
           ? text + ". Give ConcordKV the --max-request-bytes of etcd"
           : text;
+    }
+    if (failure instanceof UncheckedIOException) {
+      return failure.getMessage() + ". Choose another --work-dir";
     }
     return failure instanceof ClientException || failure instanceof ShadowObstacle
         ? String.valueOf(failure.getMessage())

@@ -1,6 +1,8 @@
 package io.concordkv.cli.shadow;
 
 import io.concordkv.cli.print.GoText;
+import io.concordkv.cli.source.CopyProgress;
+import io.concordkv.cli.source.RevisionQueue;
 import io.concordkv.client.ClientException;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.node.command.ShadowCommand;

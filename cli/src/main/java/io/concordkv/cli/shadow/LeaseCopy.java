@@ -1,5 +1,6 @@
 package io.concordkv.cli.shadow;
 
+import io.concordkv.cli.source.RevisionQueue;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.lease.StoredLease;
 import io.concordkv.node.command.ShadowCommand;

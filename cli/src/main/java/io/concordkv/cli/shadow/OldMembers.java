@@ -1,6 +1,7 @@
 package io.concordkv.cli.shadow;
 
 import io.concordkv.cli.source.ConcurrentCalls;
+import io.concordkv.cli.source.EtcdCluster;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;

@@ -1,7 +1,9 @@
 package io.concordkv.cli.shadow;
 
 import io.concordkv.cli.print.ShownText;
+import io.concordkv.cli.source.EtcdCluster;
 import io.concordkv.cli.source.MigrationLog;
+import io.concordkv.cli.source.RevisionReads;
 import io.concordkv.client.ClientException;
 import io.concordkv.node.command.ShadowMode;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
@@ -114,7 +116,7 @@ final class ReverseShadowCommand extends FollowerCommand {
     }
     requireTwoStores(etcd, keyspace);
     log.line("comparing all keys at revision " + revision);
-    var renewal = new LeaseRenewal(etcd);
+    var renewal = new EtcdKeepAlive(etcd);
     renewal.renewAll();
     var renewing = Thread.ofVirtual().start(renewal::renewUntilInterrupted);
     try {

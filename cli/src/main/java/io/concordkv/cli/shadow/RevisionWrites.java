@@ -3,6 +3,8 @@ package io.concordkv.cli.shadow;
 import com.google.protobuf.ByteString;
 import io.concordkv.base.Bytes;
 import io.concordkv.cli.source.KeySpan;
+import io.concordkv.cli.source.RevisionQueue;
+import io.concordkv.cli.source.RevisionReads;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Span;

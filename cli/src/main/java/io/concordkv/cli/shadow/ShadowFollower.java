@@ -2,6 +2,8 @@ package io.concordkv.cli.shadow;
 
 import io.concordkv.cli.print.ShownText;
 import io.concordkv.cli.shadow.ShadowDirection.Care;
+import io.concordkv.cli.source.CopyProgress;
+import io.concordkv.cli.source.EtcdCluster;
 import io.concordkv.cli.source.MigrationLog;
 import io.concordkv.client.ClientException;
 import io.concordkv.proto.v1.ShadowReport;

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.cli.source.RevisionReads;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;

@@ -1,5 +1,7 @@
 package io.concordkv.cli.shadow;
 
+import io.concordkv.cli.source.CopyProgress;
+import io.concordkv.cli.source.EtcdCluster;
 import java.nio.file.Path;
 
 /// The parts that all jobs of one term of a follower share.

@@ -1,6 +1,7 @@
 package io.concordkv.cli.shadow;
 
 import io.concordkv.base.ErrorCode;
+import io.concordkv.cli.source.EtcdCluster;
 import io.concordkv.cli.source.MigrationLog;
 import io.concordkv.cli.source.UserListing;
 import io.concordkv.client.Credentials;

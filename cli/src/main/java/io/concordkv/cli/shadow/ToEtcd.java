@@ -2,6 +2,10 @@ package io.concordkv.cli.shadow;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.print.GoText;
+import io.concordkv.cli.source.CopyProgress;
+import io.concordkv.cli.source.EtcdCluster;
+import io.concordkv.cli.source.RevisionQueue;
+import io.concordkv.cli.source.RevisionReads;
 import io.concordkv.client.ClientException;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.proto.etcdserverpb.CompactionRequest;
@@ -37,7 +41,7 @@ final class ToEtcd implements ShadowDirection {
   private final FollowerTerm term;
   private final CopyProgress progress;
   private final ReentrantLock writing = new ReentrantLock(true);
-  private final LeaseRenewal renewal;
+  private final EtcdKeepAlive renewal;
   private final EtcdLeases leases;
   private final EtcdUsers users;
   private int window = 1;
@@ -49,7 +53,7 @@ final class ToEtcd implements ShadowDirection {
     term = parts.term();
     progress = parts.progress();
     users = new EtcdUsers(parts);
-    renewal = new LeaseRenewal(etcd);
+    renewal = new EtcdKeepAlive(etcd);
     leases = new EtcdLeases(parts, renewal, writing);
     progress.reach(term.figures().getEtcdRevision());
   }

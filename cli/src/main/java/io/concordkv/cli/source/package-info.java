@@ -1,4 +1,4 @@
-/// Reads a running etcd, for migrations and shadows: its changes, its pages and its users.
+/// Reads a running etcd, for migrations and shadows: its members, changes, pages and users.
 @NullMarked
 package io.concordkv.cli.source;
 

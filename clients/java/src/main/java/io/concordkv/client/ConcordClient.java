@@ -19,6 +19,10 @@ import io.concordkv.proto.v1.IndexDeclaration;
 import io.concordkv.proto.v1.IndexesGrpc;
 import io.concordkv.proto.v1.JournalsGrpc;
 import io.concordkv.proto.v1.ListIndexesRequest;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
 import io.grpc.MethodDescriptor;
 import io.grpc.netty.NettyChannelBuilder;
 import java.util.List;
@@ -72,6 +76,20 @@ public final class ConcordClient implements AutoCloseable {
   ///   the TLS context
   public static ConcordClient open(ClientOptions options, Consumer<NettyChannelBuilder> channels) {
     return new ConcordClient(options, channels);
+  }
+
+  /// As [#open(ClientOptions)]. A message above `maxBytes` ends its call or watch with
+  /// `RESOURCE_EXHAUSTED`, before it takes memory.
+  public static ConcordClient openWithResponseLimit(ClientOptions options, int maxBytes) {
+    return open(options, channel -> channel.intercept(new ResponseLimit(maxBytes)));
+  }
+
+  private record ResponseLimit(int maxBytes) implements ClientInterceptor {
+    @Override
+    public <Q, A> ClientCall<Q, A> interceptCall(
+        MethodDescriptor<Q, A> method, CallOptions call, Channel next) {
+      return next.newCall(method, call.withMaxInboundMessageSize(maxBytes));
+    }
   }
 
   public static ConcordClient open(String... endpoints) {

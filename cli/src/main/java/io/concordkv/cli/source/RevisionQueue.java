@@ -1,8 +1,6 @@
-package io.concordkv.cli.shadow;
+package io.concordkv.cli.source;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.cli.source.EventStream;
-import io.concordkv.cli.source.KeySpan;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.mvccpb.Event;
 import java.time.Duration;
@@ -16,14 +14,14 @@ import org.jspecify.annotations.Nullable;
 
 /// The whole revisions of a store from one on. A thread reads ahead, so that the next batch
 /// collects while the previous one is written.
-final class RevisionQueue implements AutoCloseable {
+public final class RevisionQueue implements AutoCloseable {
   /// Limit of the revisions that wait. A larger revision waits alone.
   private static final int MAX_QUEUED_BYTES = 16 << 20;
 
   private static final int EVENT_BYTES = 32;
 
   /// @param bytes about the size of its keys and values
-  record Change(long revision, List<Event> events, long bytes) {}
+  public record Change(long revision, List<Event> events, long bytes) {}
 
   private final BlockingQueue<Change> queue = new LinkedBlockingQueue<>();
   private final Semaphore room = new Semaphore(MAX_QUEUED_BYTES);
@@ -31,7 +29,7 @@ final class RevisionQueue implements AutoCloseable {
   private volatile @Nullable RuntimeException failure;
 
   /// @param fragments as in [EventStream]
-  RevisionQueue(ConcordClient store, long first, boolean fragments) {
+  public RevisionQueue(ConcordClient store, long first, boolean fragments) {
     reader = Thread.ofVirtual().start(() -> read(store, first, fragments));
   }
 
@@ -77,7 +75,7 @@ final class RevisionQueue implements AutoCloseable {
   /// Returns the next revision, or null after `timeout`.
   ///
   /// @throws ClientException.Compacted if the store no longer has it
-  @Nullable Change poll(Duration timeout) throws InterruptedException {
+  public @Nullable Change poll(Duration timeout) throws InterruptedException {
     var ended = failure;
     var change = queue.poll(ended == null ? timeout.toNanos() : 0, TimeUnit.NANOSECONDS);
     if (change != null) {

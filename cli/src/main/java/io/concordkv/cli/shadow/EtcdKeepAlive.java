@@ -2,6 +2,7 @@ package io.concordkv.cli.shadow;
 
 import io.concordkv.cli.print.GoText;
 import io.concordkv.cli.source.ConcurrentCalls;
+import io.concordkv.cli.source.EtcdCluster;
 import io.concordkv.client.ClientException;
 import java.time.Duration;
 import java.util.Map;
@@ -11,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 
 /// Keeps all leases of an etcd alive. An expiry there would delete keys at a revision of its own.
 /// Any thread may call it.
-final class LeaseRenewal {
+final class EtcdKeepAlive {
   private static final Duration POLL = Duration.ofMillis(500);
   private static final long MAX_PERIOD_SECONDS = 3600;
 
@@ -20,7 +21,7 @@ final class LeaseRenewal {
   /// The time of the next renewal for each lease that etcd has.
   private final Map<Long, Long> dueNanos = new ConcurrentHashMap<>();
 
-  LeaseRenewal(EtcdCluster etcd) {
+  EtcdKeepAlive(EtcdCluster etcd) {
     this.etcd = etcd;
   }
 

@@ -1,11 +1,11 @@
-package io.concordkv.cli.shadow;
+package io.concordkv.cli.source;
 
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
 
 /// The revisions of the source and of the copy, and the lag between them. Any thread may call it.
-final class CopyProgress {
+public final class CopyProgress {
   /// If the source is not seen for this time, the lag includes it.
   private static final long UNSEEN_NANOS = Duration.ofSeconds(3).toNanos();
 
@@ -22,17 +22,17 @@ final class CopyProgress {
   private long lastLagNanos;
 
   /// The revision of the copy; 0: it has no complete data.
-  synchronized long position() {
+  public synchronized long position() {
     return position;
   }
 
   /// The revision at which the source was last seen.
-  synchronized long source() {
+  public synchronized long source() {
     return source;
   }
 
   /// @param nanos a time before the source has told its revision
-  synchronized void observe(long revision, long nanos) {
+  public synchronized void observe(long revision, long nanos) {
     seenNanos = nanos;
     missing.removeIf(sample -> sample.revision > revision);
     if (revision <= position) {
@@ -43,7 +43,7 @@ final class CopyProgress {
     source = revision;
   }
 
-  synchronized void reach(long revision) {
+  public synchronized void reach(long revision) {
     position = revision;
     while (!missing.isEmpty() && missing.getFirst().revision <= revision) {
       lastLagNanos = System.nanoTime() - missing.removeFirst().nanos;
@@ -52,7 +52,7 @@ final class CopyProgress {
   }
 
   /// Waits at most for `timeout`. Returns whether the copy has `revision`.
-  synchronized boolean await(long revision, Duration timeout) throws InterruptedException {
+  public synchronized boolean await(long revision, Duration timeout) throws InterruptedException {
     long endNanos = System.nanoTime() + timeout.toNanos();
     while (position < revision && endNanos - System.nanoTime() > 0) {
       TimeUnit.NANOSECONDS.timedWait(this, endNanos - System.nanoTime());
@@ -60,7 +60,7 @@ final class CopyProgress {
     return position >= revision;
   }
 
-  synchronized long lagMillis() {
+  public synchronized long lagMillis() {
     long now = System.nanoTime();
     long lag = Math.max(lastLagNanos, missing.isEmpty() ? 0 : now - missing.getFirst().nanos);
     return TimeUnit.NANOSECONDS.toMillis(

@@ -1,7 +1,5 @@
-package io.concordkv.cli.shadow;
+package io.concordkv.cli.source;
 
-import io.concordkv.cli.source.ConcurrentCalls;
-import io.concordkv.cli.source.KeySpan;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
@@ -10,11 +8,6 @@ import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import io.concordkv.proto.etcdserverpb.StatusResponse;
-import io.grpc.CallOptions;
-import io.grpc.Channel;
-import io.grpc.ClientCall;
-import io.grpc.ClientInterceptor;
-import io.grpc.MethodDescriptor;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashSet;
@@ -25,8 +18,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// The etcd beside a shadow. Any thread may call it.
-final class EtcdCluster implements AutoCloseable {
+/// An etcd, with a client for each member. Any thread may call it.
+public final class EtcdCluster implements AutoCloseable {
   private static final long MAX_MESSAGE_BYTES = 128 << 20;
   private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
 
@@ -36,17 +29,17 @@ final class EtcdCluster implements AutoCloseable {
   private final AtomicInteger turn = new AtomicInteger();
 
   /// One endpoint, with a client that calls no other one.
-  record Member(Endpoint endpoint, ConcordClient client) {
-    StatusResponse status() {
+  public record Member(Endpoint endpoint, ConcordClient client) {
+    public StatusResponse status() {
       return client.maintenance().withCallTimeout(PROBE_TIMEOUT).status(endpoint);
     }
 
-    RangeResponse read(RangeRequest.Builder request, long revision) throws InterruptedException {
+    public RangeResponse read(RangeRequest.Builder request, long revision) throws InterruptedException {
       return RevisionReads.read(client.kv()::range, request, revision);
     }
   }
 
-  EtcdCluster(ClientOptions options) {
+  public EtcdCluster(ClientOptions options) {
     this.options = options;
     client = ConcordClient.open(options);
     members =
@@ -55,26 +48,26 @@ final class EtcdCluster implements AutoCloseable {
             .toList();
   }
 
-  ClientOptions options() {
+  public ClientOptions options() {
     return options;
   }
 
   /// It fails over between the endpoints.
-  ConcordClient client() {
+  public ConcordClient client() {
     return client;
   }
 
-  List<String> endpoints() {
+  public List<String> endpoints() {
     return options.endpoints().stream().map(Endpoint::toString).toList();
   }
 
   /// The id of the cluster and its latest revision.
-  ResponseHeader header() {
+  public ResponseHeader header() {
     return client.kv().range(RevisionReads.PROBE).getHeader();
   }
 
   /// The next member in turn that has all writes from before this call.
-  Member currentMember() {
+  public Member currentMember() {
     ClientException failure = null;
     for (int i = 0; i < members.size(); i++) {
       var member = members.get(Math.floorMod(turn.getAndIncrement(), members.size()));
@@ -89,23 +82,13 @@ final class EtcdCluster implements AutoCloseable {
   }
 
   /// A new client of [#currentMember] that refuses messages above an eighth of the heap.
-  ConcordClient clientForEvents() {
+  public ConcordClient clientForEvents() {
     int maxBytes = (int) Math.min(MAX_MESSAGE_BYTES, Runtime.getRuntime().maxMemory() / 8);
-    return ConcordClient.open(
-        options.withEndpoints(List.of(currentMember().endpoint)),
-        channel -> channel.intercept(new MessageLimit(maxBytes)));
-  }
-
-  private record MessageLimit(int maxBytes) implements ClientInterceptor {
-    @Override
-    public <Q, A> ClientCall<Q, A> interceptCall(
-        MethodDescriptor<Q, A> method, CallOptions call, Channel next) {
-      return next.newCall(method, call.withMaxInboundMessageSize(maxBytes));
-    }
+    return ConcordClient.openWithResponseLimit(options.withEndpoints(List.of(currentMember().endpoint)), maxBytes);
   }
 
   /// The states of the members that answer.
-  Map<Endpoint, StatusResponse> statuses() throws InterruptedException {
+  public Map<Endpoint, StatusResponse> statuses() throws InterruptedException {
     var found = new ConcurrentHashMap<Endpoint, StatusResponse>();
     ConcurrentCalls.forEach(
         members,
@@ -120,7 +103,7 @@ final class EtcdCluster implements AutoCloseable {
   }
 
   /// The compact revision if it is above `known`, else `known`. Only a watch tells it.
-  long compactRevision(long known) throws InterruptedException {
+  public long compactRevision(long known) throws InterruptedException {
     var member = currentMember();
     long revision = Math.max(1, known);
     try {
@@ -137,14 +120,14 @@ final class EtcdCluster implements AutoCloseable {
   }
 
   /// The ids of all leases.
-  Set<Long> leases() {
+  public Set<Long> leases() {
     var ids = new HashSet<Long>();
     currentMember().client.lease().list().getLeasesList().forEach(each -> ids.add(each.getID()));
     return ids;
   }
 
   /// The granted times in seconds of those of `ids` that exist.
-  Map<Long, Long> leaseTtls(Collection<Long> ids) throws InterruptedException {
+  public Map<Long, Long> leaseTtls(Collection<Long> ids) throws InterruptedException {
     var found = new ConcurrentHashMap<Long, Long>();
     ConcurrentCalls.forEach(
         List.copyOf(ids),

@@ -1,6 +1,5 @@
-package io.concordkv.cli.shadow;
+package io.concordkv.cli.source;
 
-import io.concordkv.cli.source.KeySpan;
 import io.concordkv.client.ClientException;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
@@ -8,16 +7,16 @@ import java.time.Duration;
 import java.util.function.Function;
 
 /// Reads at a fixed revision, which a shadow serves, too.
-final class RevisionReads {
+public final class RevisionReads {
   /// A key that is cheap to read, for calls that only need the header or the error.
-  static final RangeRequest PROBE =
+  public static final RangeRequest PROBE =
       RangeRequest.newBuilder().setKey(KeySpan.ZERO).setCountOnly(true).build();
 
   private static final int MAX_ATTEMPTS = 500;
   private static final Duration PAUSE = Duration.ofMillis(10);
 
   /// The store no longer has the revision of a read.
-  static final class Compacted extends RuntimeException {
+  public static final class Compacted extends RuntimeException {
     Compacted(ClientException.Rejected cause) {
       super(cause.getMessage(), cause, false, false);
     }
@@ -25,14 +24,14 @@ final class RevisionReads {
 
   private RevisionReads() {}
 
-  static boolean isCompacted(ClientException.Rejected rejected) {
+  public static boolean isCompacted(ClientException.Rejected rejected) {
     return String.valueOf(rejected.getMessage()).contains("has been compacted");
   }
 
   /// Reads from the called member's own data. It waits up to 5 s for a member that lags.
   ///
   /// @throws Compacted if the revision is compacted
-  static RangeResponse read(
+  public static RangeResponse read(
       Function<RangeRequest, RangeResponse> store, RangeRequest.Builder request, long revision)
       throws InterruptedException {
     var fixed = request.setSerializable(true).setRevision(revision).build();
@@ -52,7 +51,7 @@ final class RevisionReads {
   }
 
   /// A request for the number of all keys.
-  static RangeRequest.Builder countOfAll() {
+  public static RangeRequest.Builder countOfAll() {
     return PROBE.toBuilder().setRangeEnd(KeySpan.ZERO);
   }
 }

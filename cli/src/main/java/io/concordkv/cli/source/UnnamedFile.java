@@ -1,7 +1,8 @@
-package io.concordkv.cli.shadow;
+package io.concordkv.cli.source;
 
 import io.concordkv.base.env.StoredFile;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -10,12 +11,12 @@ import java.nio.file.StandardOpenOption;
 
 /// A temporary file that only its owner can read. It loses its name at once, so it is gone with the
 /// process, also after `kill -9`.
-record UnnamedFile(String path, FileChannel channel) implements StoredFile {
+public record UnnamedFile(String path, FileChannel channel) implements StoredFile {
   private interface Access<T> {
     T run() throws IOException;
   }
 
-  static UnnamedFile in(Path directory) {
+  public static UnnamedFile in(Path directory) {
     return attempt(
         directory.toString(),
         () ->
@@ -32,8 +33,7 @@ record UnnamedFile(String path, FileChannel channel) implements StoredFile {
     try {
       return access.run();
     } catch (IOException e) {
-      throw new ShadowObstacle(
-          "cannot keep a snapshot in %s (%s). Choose another --work-dir".formatted(directory, e));
+      throw new UncheckedIOException("cannot keep a file in %s (%s)".formatted(directory, e), e);
     }
   }
 
