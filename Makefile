@@ -252,6 +252,9 @@ test-kubernetes: build ## install the Helm chart into a real control plane, and 
 test-tenants: build ## run two API servers of Kubernetes on one cluster, each with its own certificate; it needs Linux and micromamba
 	@testing/kubernetes/run.sh test_tenants.py
 
+test-shadow: build ## move a real API server from etcd to a shadow and back: ETCD=etcd COUNT=50000 objects; it needs Linux and micromamba
+	@ETCD='$(ETCD)' COUNT='$(COUNT)' testing/kubernetes/run.sh test_shadow.py
+
 test-benchmark: ROUNDS = 1
 test-benchmark: bench ## run a short benchmark, to check that it works
 
@@ -390,6 +393,10 @@ bench-shards: cache $(bench-jar) ## measure COUNT=64 shards beside one, and the 
 
 bench-standby: cache $(bench-jar) ## measure the lag of a standby at a round trip of 150 ms
 	@bench/standby-lag.sh
+
+bench-shadow: cache $(bench-jar) ## measure a shadow of ETCD=path, its switch and the way back: RATE=1000 SECONDS_PER=8 ROUNDS=3 COUNT=20000,200000
+	@export ETCD='$(ETCD)' RATE='$(RATE)' SECONDS_PER='$(SECONDS_PER)' ROUNDS='$(ROUNDS)' COUNT='$(COUNT)' && \
+	  $(java) -XX:+UseSerialGC -Xmn640m -Xmx1g $(bench) io.concordkv.bench.shadow.ShadowBench
 
 bench-backups: MIB = 200
 bench-backups: cache $(bench-jar) ## measure save and restore of MIB=200, also with ETCD=path, and puts with a continuous schedule; ONLY=size or cost

@@ -49,6 +49,15 @@ class Api:
             raise ApiError(response.status, text)
         return str(text)
 
+    def stream(self, path: str) -> http.client.HTTPResponse:
+        """Starts a watch on a connection of its own."""
+        connection = http.client.HTTPSConnection(self._host, 6443, context=self._tls)
+        connection.request("GET", path)
+        response = connection.getresponse()
+        if response.status >= 300:
+            raise ApiError(response.status, response.read().decode())
+        return response
+
     def items(self, path: str) -> list[Json]:
         """Lists objects from the cache of the API server."""
         return list(self.call("GET", path + "?resourceVersion=0")["items"])

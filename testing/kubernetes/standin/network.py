@@ -96,13 +96,13 @@ class Network:
         """Like kube-proxy, it picks one ready pod for a connection, and tries no other."""
         with client, contextlib.suppress(OSError, IndexError):
             with socket.create_connection((random.choice(self._backends[front]), front[1])) as server:
-                back = threading.Thread(target=_copy, args=(server, client), daemon=True)
+                back = threading.Thread(target=copy_stream, args=(server, client), daemon=True)
                 back.start()
-                _copy(client, server)
+                copy_stream(client, server)
                 back.join()
 
 
-def _copy(source: socket.socket, target: socket.socket) -> None:
+def copy_stream(source: socket.socket, target: socket.socket) -> None:
     with contextlib.suppress(OSError):
         target.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         while data := source.recv(65536):
