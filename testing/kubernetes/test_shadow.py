@@ -25,8 +25,9 @@ from traffic import ObjectWatch, ObjectWriter, StoreProxy
 DIRECTORY = WORK / "run/shadow"
 ETCD = os.environ.get("ETCD") or "etcd"
 COUNT = int(os.environ.get("COUNT") or 50_000)
+RESTORE_TOOL = shutil.which("etcdutl") or "etcdctl"
 PROXY_PORTS = (2379, 2380, 2381)
-COMPACTION_SECONDS = 30
+COMPACTION_SECONDS = 45
 STORED = f"{CORE}/namespaces/stored/configmaps"
 LIVE = f"{CORE}/namespaces/live"
 
@@ -65,9 +66,8 @@ class Store:
         return [*flags, f"--initial-advertise-peer-urls={peers[member]}"]
 
     def restore(self, snapshot):
-        tool = shutil.which("etcdutl") or "etcdctl"
         for member in range(3):
-            run(tool, "snapshot", "restore", snapshot, *self.identity(member))
+            run(RESTORE_TOOL, "snapshot", "restore", snapshot, *self.identity(member))
 
     def start(self, stack):
         # As with kubeadm. Without it, the watch of an idle resource cannot resume after a compaction.
@@ -79,7 +79,7 @@ class Store:
             flags = [f"--listen-client-urls={urls([port])}", f"--advertise-client-urls={urls([port])}"]
             flags += [f"--listen-peer-urls={urls([port + 10])}", f"{progress}=5s", *self.identity(member)]
             self.members.append(start(stack, f"{self.name}-{member}", self.program, *flags))
-        until(f"{self.name} serves", lambda: self.range(key=b"any").header.revision)
+        until(f"{self.name} serves", lambda: self.range(key=b"any").header.revision, 90)
 
     def stop(self):
         for member in self.members:
@@ -122,8 +122,12 @@ class Store:
 
     def awaits_compaction(self):
         """Returns right after the next compaction by the API server."""
-        (last,) = until("the API server compacts", lambda: self.range(key=b"compact_rev_key").kvs, 90)
-        until("the API server compacts again", lambda: self.has_compacted(last.mod_revision - 1), 90)
+        (last,) = until(
+            "the API server compacts", lambda: self.range(key=b"compact_rev_key").kvs, 3 * COMPACTION_SECONDS
+        )
+        until(
+            "the API server compacts again", lambda: self.has_compacted(last.mod_revision - 1), 3 * COMPACTION_SECONDS
+        )
         return last.mod_revision
 
     def fill(self):
@@ -159,7 +163,9 @@ def start_api_server(stack):
 
 def cache_loads(api):
     """How often the API server has listed each resource for its watch cache."""
-    lines = re.findall(r"^apiserver_watch_cache_initializations_total(\{.*\}) (\d+)", api.text("GET", "/metrics"), re.MULTILINE)
+    lines = re.findall(
+        r"^apiserver_watch_cache_initializations_total(\{.*\}) (\d+)", api.text("GET", "/metrics"), re.MULTILINE
+    )
     assert lines
     return Counter({resource: int(count) for resource, count in lines})
 
@@ -246,6 +252,8 @@ class Migration:
 @pytest.mark.timeout(1800)
 def test_an_api_server_moves_to_a_shadow_and_back(network, report):
     assert shutil.which(ETCD), f"ETCD={ETCD} is no program: give its absolute path"
+    # etcdctl 3.4 stores the members where etcd 3.6 no longer reads them, so they never elect a leader.
+    assert RESTORE_TOOL != "etcdctl" or re.search(r"Version: 3\.[45]\.", run(ETCD, "--version")), "install etcdutl"
     DIRECTORY.mkdir(parents=True)
     began = time.monotonic()
     etcd, keyspace = Store("etcd", ETCD, 3100), Store("concord", ROOT / "bin/etcd", 3200)
@@ -268,13 +276,13 @@ def test_an_api_server_moves_to_a_shadow_and_back(network, report):
         migration.switch("switch", follower, etcd, keyspace, etcd.stop)
         migration.check_stored(versions)
 
+        follower = migration.shadow("reverse", "--yes", f"--etcd={urls(restored.ports)}")
+        logs("shadow-reverse", follower, "waiting for etcd")
         # The revision of the snapshot must outlast the comparison. Now it has two intervals of compaction.
         keyspace.awaits_compaction()
         member = f"--endpoints={urls(keyspace.ports[:1])}"
         run(ROOT / "bin/concord", member, "snapshot", "save", DIRECTORY / "way-back.db")
         restored.restore(DIRECTORY / "way-back.db")
-        follower = migration.shadow("reverse", "--yes", f"--etcd={urls(restored.ports)}")
-        logs("shadow-reverse", follower, "waiting for etcd")
         restored.start(stack)
         logs("shadow-reverse", follower, "etcd follows the keyspace")
         compacted = keyspace.awaits_compaction()

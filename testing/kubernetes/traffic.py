@@ -72,7 +72,7 @@ class ObjectWriter(threading.Thread):
 
     def run(self):
         for number in itertools.count():
-            if self.stopped.wait(0.05):
+            if self.stopped.wait(0.15):
                 return
             name = f"{self.prefix}-{number}"
             try:
