@@ -99,7 +99,7 @@ class Store:
     def pairs(self, key=b"\0", end=b"\0", revision=0):
         pairs = []
         while True:
-            page = self.range(key=key, range_end=end, revision=revision, limit=5000)
+            page = self.range(key=key, range_end=end, revision=revision, limit=5000, serializable=revision > 0)
             pairs += page.kvs
             if not page.more:
                 return pairs
