@@ -14,13 +14,14 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// Measures a shadow of etcd, with three members on each side. docs/benchmarks.md has the method.
 ///
 /// Environment variables: ETCD (the program), RATE (1,000 puts a second), SECONDS_PER (8 for each
-/// figure), ROUNDS (3 pairs for the CPU time), COUNT (20000,200000 keys at a switch), BENCH_DIR.
+/// figure), ROUNDS (3 for the CPU time), COUNT (20000,200000 keys at a switch), BENCH_DIR.
 public final class ShadowBench {
   private static final Duration SECOND = Duration.ofSeconds(1);
 
@@ -69,6 +70,9 @@ public final class ShadowBench {
       System.out.println("| measurement | result |\n|---|---:|");
       try (var pair = new ShadowPair(etcd, concord, "following")) {
         measureFollowing(pair);
+        try (var unfollowed = new ShadowPair(etcd, concord, "unfollowed")) {
+          measureCpu(pair, unfollowed);
+        }
       }
       for (int i = 0; i < sizes.size(); i++) {
         try (var pair = new ShadowPair(etcd, concord, "switch-" + i)) {
@@ -86,20 +90,23 @@ public final class ShadowBench {
     long warm = PacedPuts.run(pair.etcd, rate, phase.multipliedBy(3)).revision();
     pair.await(follower, () -> pair.keyspace.shadow().status().getRevision() >= warm);
     measureLag("lag of the shadow", pair.etcd, pair.keyspace);
+  }
 
+  /// Both clusters work at the same time, with half of the rate each. In alternating phases, the
+  /// follower would make the machine busier, and etcd's larger batches would hide its cost.
+  private void measureCpu(ShadowPair followed, ShadowPair unfollowed) {
+    var _ = PacedPuts.fill(unfollowed.etcd, sizes.getFirst());
     var with = new double[rounds];
     var without = new double[rounds];
+    var _ = PacedPuts.run(unfollowed.etcd, rate, phase);
     for (int round = 0; round < rounds; round++) {
-      if (round > 0) {
-        follower = pair.follow(revision(pair.etcd));
-      }
-      with[round] = cpuMicrosForEachPut(pair);
-      long written = revision(pair.etcd);
-      pair.await(follower, () -> pair.keyspace.shadow().status().getRevision() >= written);
-      ShadowPair.stop(follower);
-      without[round] = cpuMicrosForEachPut(pair);
+      var other =
+          CompletableFuture.supplyAsync(
+              () -> cpuMicrosForEachPut(unfollowed), task -> Thread.ofVirtual().start(task));
+      with[round] = cpuMicrosForEachPut(followed);
+      without[round] = other.join();
     }
-    var _ = pair.requireEqual();
+    var _ = followed.requireEqual();
     var ratios =
         IntStream.range(0, rounds).mapToDouble(i -> with[i] / without[i]).sorted().toArray();
     row(
@@ -111,10 +118,10 @@ public final class ShadowBench {
   }
 
   private double cpuMicrosForEachPut(ShadowPair pair) {
-    var _ = PacedPuts.run(pair.etcd, rate, SECOND);
+    int half = Math.ceilDiv(rate, 2);
     long before = pair.etcdCpuMicros();
-    var puts = PacedPuts.run(pair.etcd, rate, phase);
-    if (puts.perSecond() < 0.95 * rate) {
+    var puts = PacedPuts.run(pair.etcd, half, phase);
+    if (puts.perSecond() < 0.95 * half) {
       System.err.printf(
           Locale.ROOT,
           "bench: only %.0f puts a second, so the CPU times are not comparable. Lower RATE%n",
@@ -162,7 +169,7 @@ public final class ShadowBench {
   /// An empty etcd equals the keyspace at its first revision, so all puts are a backlog.
   private void measureReverse(ShadowPair pair) {
     long last =
-        PacedPuts.send(pair.keyspace, Math.toIntExact(3 * rate * phase.toSeconds()), 0).revision();
+        PacedPuts.send(pair.keyspace, Math.toIntExact(3L * rate * phase.toSeconds()), 0).revision();
     var follower = pair.reverse();
     pair.await(follower, () -> revision(pair.etcd) > last / 3);
     long first = revision(pair.etcd);

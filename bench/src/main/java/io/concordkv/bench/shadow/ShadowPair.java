@@ -35,7 +35,7 @@ final class ShadowPair implements AutoCloseable {
     try (var admin = ConcordClient.open(options(concord))) {
       var _ = admin.keyspaces().create(name);
     }
-    var directory = BenchCluster.directory("shadow-etcd");
+    var directory = BenchCluster.directory("shadow-etcd-" + name);
     log = directory.resolve("commands.log");
     etcdMembers = BenchCluster.start("etcd", etcdProgram, directory, ClusterAccess.OPEN);
     etcd = ConcordClient.open(options(etcdMembers));
