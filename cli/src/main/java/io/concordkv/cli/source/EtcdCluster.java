@@ -34,7 +34,8 @@ public final class EtcdCluster implements AutoCloseable {
       return client.maintenance().withCallTimeout(PROBE_TIMEOUT).status(endpoint);
     }
 
-    public RangeResponse read(RangeRequest.Builder request, long revision) throws InterruptedException {
+    public RangeResponse read(RangeRequest.Builder request, long revision)
+        throws InterruptedException {
       return RevisionReads.read(client.kv()::range, request, revision);
     }
   }
@@ -84,7 +85,8 @@ public final class EtcdCluster implements AutoCloseable {
   /// A new client of [#currentMember] that refuses messages above an eighth of the heap.
   public ConcordClient clientForEvents() {
     int maxBytes = (int) Math.min(MAX_MESSAGE_BYTES, Runtime.getRuntime().maxMemory() / 8);
-    return ConcordClient.openWithResponseLimit(options.withEndpoints(List.of(currentMember().endpoint)), maxBytes);
+    return ConcordClient.openWithResponseLimit(
+        options.withEndpoints(List.of(currentMember().endpoint)), maxBytes);
   }
 
   /// The states of the members that answer.

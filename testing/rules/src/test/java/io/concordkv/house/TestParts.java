@@ -63,7 +63,9 @@ final class TestParts {
     var found = new ArrayList<Path>();
     for (var file : NamingRules.javaFiles(directories)) {
       var text = read(file);
-      boolean repeated = Stream.of("scaled", "long", "protocol").anyMatch(tag -> text.contains("@Tag(\"" + tag + "\")"));
+      boolean repeated =
+          Stream.of("scaled", "long", "protocol")
+              .anyMatch(tag -> text.contains("@Tag(\"" + tag + "\")"));
       if (AMOUNT.matcher(text).find() && TEST.matcher(text).find() && !repeated) {
         found.add(file);
       }
