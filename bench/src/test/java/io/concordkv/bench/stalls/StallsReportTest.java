@@ -28,10 +28,10 @@ final class StallsReportTest {
     }
     assertThat(report.table().lines().skip(2))
         .containsExactly(
-            "| txn | ours | 1.5 | 2.0 | 2.0 | 70 | 5 | 6 | 3 |",
-            "| txn | etcd | 1.5 | 2.0 | 2.0 | 70 | 5 | 6 | 3 |",
-            "| hash | ours | 1.5 | 2.0 | 2.0 | 70 | 5 | 6 | 3 |",
-            "| hash | etcd | 1.5 | 2.0 | 2.0 | 70 | 5 | 6 | 3 |");
+            "| txn | ours | 1.5 | 2.0 | 2.0 | 70 | 5 | 6 | 3 | 2.0 | 2.0 |",
+            "| txn | etcd | 1.5 | 2.0 | 2.0 | 70 | 5 | 6 | 3 | 2.0 | 2.0 |",
+            "| hash | ours | 1.5 | 2.0 | 2.0 | 70 | 5 | 6 | 3 | 2.0 | 2.0 |",
+            "| hash | etcd | 1.5 | 2.0 | 2.0 | 70 | 5 | 6 | 3 | 2.0 | 2.0 |");
   }
 
   @Test
@@ -40,6 +40,6 @@ final class StallsReportTest {
     assertThat(LongOperation.parse("txn,hash"))
         .containsExactly(LongOperation.TRANSACTION, LongOperation.HASH);
     assertThatThrownBy(() -> LongOperation.parse("walk"))
-        .hasMessageContaining("no operation walk, only range, txn");
+        .hasMessageContaining("no operation walk, only range, du, txn");
   }
 }

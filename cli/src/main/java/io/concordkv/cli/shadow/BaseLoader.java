@@ -85,7 +85,7 @@ final class BaseLoader {
     var versions = snapshot.versions();
     while (versions.next()) {
       var pair = versions.pair();
-      long size = VERSION_BYTES + pair.key().length() + pair.value().length();
+      long size = (long) VERSION_BYTES + pair.key().length() + pair.value().length();
       if (!batch.isEmpty() && bytes + size > BATCH_BYTES) {
         send(new ShadowCommand.Load(owner, List.copyOf(batch), 0, 0));
         batch.clear();

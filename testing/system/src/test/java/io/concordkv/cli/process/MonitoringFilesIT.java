@@ -46,6 +46,9 @@ final class MonitoringFilesIT {
     // Only a pair has these. StandbyPairIT reads them.
     List.of("silence_seconds", "lag_seconds", "has_problem")
         .forEach(name -> labels.put("concordkv_standby_" + name, ADDED));
+    // Only a shadow has these. ShadowIT reads them.
+    List.of("lag_seconds", "has_problem")
+        .forEach(name -> labels.put("concordkv_shadow_" + name, Set.of("job", "keyspace")));
     // Only a schedule has this. BackupEvidenceIT reads it.
     labels.put("concordkv_backup_gap_seconds", Set.of("job", "instance", "schedule"));
     try (var cluster = TestCluster.inProcess("monitoring", 2);
