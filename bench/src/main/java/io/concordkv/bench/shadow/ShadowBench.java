@@ -169,7 +169,7 @@ public final class ShadowBench {
   /// An empty etcd equals the keyspace at its first revision, so all puts are a backlog.
   private void measureReverse(ShadowPair pair) {
     long last =
-        PacedPuts.send(pair.keyspace, Math.toIntExact(3L * rate * phase.toSeconds()), 0).revision();
+        PacedPuts.send(pair.keyspace, Math.toIntExact(rate * phase.toSeconds()), 0).revision();
     var follower = pair.reverse();
     pair.await(follower, () -> revision(pair.etcd) > last / 3);
     long first = revision(pair.etcd);
