@@ -211,7 +211,7 @@ final class EtcdShadowIT {
   @Test
   void users_and_passwords_follow_over_tls() {
     var target = open(TestCluster.inProcess("etcd-shadow", 1, "--bcrypt-cost=4"));
-    var certificates = new ClusterCertificates(target.dataDirectory(0).getParent());
+    var certificates = new ClusterCertificates(target.dataDirectory(0).resolve(".."));
     var flags = certificates.serverFlags().stream().filter(flag -> !flag.startsWith("--peer"));
     var etcd = open(new EtcdProcesses(program, 1, flags.toArray(String[]::new))).start();
     var secure = etcd.options().withTls(certificates.clientSettings());

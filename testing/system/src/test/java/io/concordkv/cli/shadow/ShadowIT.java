@@ -63,7 +63,11 @@ final class ShadowIT {
               text ->
                   text.contains(
                       "direction=\"from_etcd\",keyspace=\"default\",phase=\"following\"} 1"));
-      assertThat(metrics()).contains("concordkv_shadow_differences_total{keyspace=\"default\"} 0", "concordkv_shadow_has_problem{keyspace=", "concordkv_shadow_lag_seconds{keyspace=");
+      assertThat(metrics())
+          .contains(
+              "concordkv_shadow_differences_total{keyspace=\"default\"} 0",
+              "concordkv_shadow_has_problem{keyspace=",
+              "concordkv_shadow_lag_seconds{keyspace=");
       assertThat(target.refused("shadow switch")).contains("nothing was changed");
       assertThat(target.refused("shadow reverse --yes --etcd=" + etcd.endpoints()))
           .contains("still follows etcd");
