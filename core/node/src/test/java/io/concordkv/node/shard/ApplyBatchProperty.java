@@ -51,6 +51,20 @@ final class ApplyBatchProperty {
         });
   }
 
+  @Test
+  void the_puts_of_a_turn_become_one_write_of_the_engine() {
+    var put = new Operation.Put(Bytes.of("k"), Bytes.of("v"), 0, false, false, false);
+    var log = new ArrayList<Entry>();
+    for (int index = 1; index <= 1000; index++) {
+      log.add(new Entry(index, 1, Entry.Kind.COMMAND, encode(new Command.Change(put))));
+    }
+    var start = new SnapshotMark(LogPosition.START, Configuration.of(List.of(1L)));
+
+    var run = ApplyBatch.first(log, 0, start, new FlushSchedule(10_000, 1 << 20), UNGUARDED);
+
+    assertThat(run.changes).hasSameSizeAs(log);
+  }
+
   private record Stopped() implements Clock {
     @Override
     public long nanos() {

@@ -9,7 +9,6 @@ import org.jspecify.annotations.Nullable;
 final class LiveBranch extends LivePage {
   private static final int SIZES = 3;
 
-  private final byte[][] bounds;
   private final LivePage[] children;
 
   /// Three numbers for each child: the keys, the length of the keys, the length of the values.
@@ -20,19 +19,16 @@ final class LiveBranch extends LivePage {
   private long valueBytes;
 
   private LiveBranch(long epoch, int capacity) {
-    super(epoch);
-    bounds = new byte[capacity][];
+    super(epoch, capacity);
     children = new LivePage[capacity];
     sizes = new long[capacity * SIZES];
   }
 
   /// Creates a writable copy.
   private LiveBranch(long epoch, LiveBranch of) {
-    super(epoch);
-    bounds = of.bounds.clone();
+    super(epoch, of);
     children = of.children.clone();
     sizes = of.sizes.clone();
-    size = of.size;
     total = of.total;
     keyBytes = of.keyBytes;
     valueBytes = of.valueBytes;
@@ -60,15 +56,15 @@ final class LiveBranch extends LivePage {
 
   /// The extent of the children before `slot`.
   PairsSize first(int slot) {
-    long keys = 0;
+    long count = 0;
     long keyTotal = 0;
     long valueTotal = 0;
     for (int at = 0; at < slot * SIZES; at += SIZES) {
-      keys += sizes[at];
+      count += sizes[at];
       keyTotal += sizes[at + 1];
       valueTotal += sizes[at + 2];
     }
-    return new PairsSize(keys, keyTotal, valueTotal);
+    return new PairsSize(count, keyTotal, valueTotal);
   }
 
   /// The child with the key at position `keys`, or the last child.
@@ -82,17 +78,13 @@ final class LiveBranch extends LivePage {
 
   /// The child that contains `key` or would receive it.
   int slot(Bytes key) {
-    int low = 1;
-    int high = size - 1;
-    while (low <= high) {
-      int middle = (low + high) >>> 1;
-      if (compare(bounds[middle], key) <= 0) {
-        low = middle + 1;
-      } else {
-        high = middle - 1;
-      }
-    }
-    return high;
+    int found = find(key);
+    return found < 0 ? -2 - found : found;
+  }
+
+  @Override
+  int firstSearched() {
+    return 1;
   }
 
   @Override
@@ -116,14 +108,14 @@ final class LiveBranch extends LivePage {
     int keep = slot + 1 == size ? size : size / 2;
     var right = new LiveBranch(epoch, children.length);
     for (int i = keep; i < size; i++) {
-      right.insert(right.size, bounds[i], children[i]);
+      right.insert(right.size, keys[i], children[i]);
     }
     total -= right.total;
     keyBytes -= right.keyBytes;
     valueBytes -= right.valueBytes;
-    Arrays.fill(bounds, keep, size, null);
     Arrays.fill(children, keep, size, null);
-    size = keep;
+    removeKeys(keep, size);
+    computePrefixes();
     if (slot + 1 <= keep && keep < children.length) {
       insert(slot + 1, split);
     } else {
@@ -143,7 +135,7 @@ final class LiveBranch extends LivePage {
     } else if (child.size < Math.max(2, children.length / 4) && size > 1) {
       int left = slot == 0 ? 0 : slot - 1;
       if (children[left].size + children[left + 1].size <= children.length * 3 / 4) {
-        own(left, epoch).absorb(children[left + 1], bounds[left + 1]);
+        own(left, epoch).absorb(children[left + 1], keys[left + 1]);
         drop(left + 1);
         recount(left);
       }
@@ -173,7 +165,7 @@ final class LiveBranch extends LivePage {
     // The first bound of a page is never read and may be too high.
     var branch = (LiveBranch) right;
     for (int i = 0; i < branch.size; i++) {
-      insert(size, i == 0 ? bound : branch.bounds[i], branch.children[i]);
+      insert(size, i == 0 ? bound : branch.keys[i], branch.children[i]);
     }
   }
 
@@ -190,11 +182,6 @@ final class LiveBranch extends LivePage {
   @Override
   long valueBytes() {
     return valueBytes;
-  }
-
-  @Override
-  byte[] least() {
-    return bounds[0];
   }
 
   private LivePage own(int slot, long epoch) {
@@ -222,25 +209,21 @@ final class LiveBranch extends LivePage {
   }
 
   private void insert(int slot, byte[] bound, LivePage child) {
-    System.arraycopy(bounds, slot, bounds, slot + 1, size - slot);
     System.arraycopy(children, slot, children, slot + 1, size - slot);
     int at = slot * SIZES;
     System.arraycopy(sizes, at, sizes, at + SIZES, (size - slot) * SIZES);
-    bounds[slot] = bound;
     children[slot] = child;
     Arrays.fill(sizes, at, at + SIZES, 0);
-    size++;
+    insertKey(slot, bound);
     recount(slot);
   }
 
   private void drop(int slot) {
     weigh(slot, 0, 0, 0);
-    size--;
-    System.arraycopy(bounds, slot + 1, bounds, slot, size - slot);
+    removeKeys(slot, slot + 1);
     System.arraycopy(children, slot + 1, children, slot, size - slot);
     int at = slot * SIZES;
     System.arraycopy(sizes, at + SIZES, sizes, at, (size - slot) * SIZES);
-    bounds[size] = null;
     children[size] = null;
   }
 }

@@ -1,7 +1,6 @@
 package io.concordkv.mvcc.index;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.base.Check;
 import io.concordkv.mvcc.SortedKeys;
 import io.concordkv.mvcc.Span;
 import java.util.Arrays;
@@ -17,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// Owned by one event loop. The result of [#freeze()] can be read on any thread.
 public final class LiveIndex {
   /// The memory for a key beyond its length, in pages that are two thirds full.
-  public static final int KEY_BYTES = 84;
+  public static final int KEY_BYTES = 90;
 
   /// Fewer keys than this are removed one by one.
   private static final int FEW = 16;
@@ -26,11 +25,16 @@ public final class LiveIndex {
   private long epoch;
   private LivePage root;
 
-  /// The slots from the root to a leaf, as the last search for a put has found them.
+  /// The slots from the root to a leaf, as the last search has found them.
   private int[] path = new int[4];
 
-  /// Whether [#path] is set, and no key has changed since.
-  private boolean sought;
+  /// The leaf at the end of [#path], and its slot; null after a change.
+  private @Nullable LiveLeaf sought;
+
+  private int soughtSlot;
+
+  /// The number of searches from the root.
+  long searches;
 
   /// @param capacity the maximum number of keys or children in a page
   public LiveIndex(int capacity) {
@@ -47,43 +51,52 @@ public final class LiveIndex {
     return root.count() * KEY_BYTES + root.keyBytes();
   }
 
-  /// A view for immediate reads, valid until the next change.
+  /// A view for immediate reads, valid until the next change. Only for the loop.
   public LiveView now() {
-    return new LiveView(root);
+    return new LiveView(root, this);
   }
 
   /// A view that never changes.
   public LiveView freeze() {
     epoch++;
-    return new LiveView(root);
+    return new LiveView(root, null);
   }
 
   public @Nullable LiveEntry find(Bytes key) {
-    return now().find(key);
+    return seek(key);
   }
 
   /// Sets an entry. Ascending keys, as those of a start, need one comparison each.
   public void put(LiveEntry entry) {
     if (!seekEnd(entry.key())) {
-      var _ = seek(entry.key());
+      var _ = locate(entry.key());
     }
-    putSought(entry);
+    putAtPath(entry);
   }
 
-  /// As [#find], and keeps the place of `key` for [#putSought].
+  /// As [#find]. It keeps the place of `key`, so that the estimate, the conditions and the put of a
+  /// transaction share one search.
   public @Nullable LiveEntry seek(Bytes key) {
+    var leaf = locate(key);
+    return soughtSlot < 0 ? null : leaf.entry(soughtSlot);
+  }
+
+  private LiveLeaf locate(Bytes key) {
+    if (sought != null && sought.isPlaceOf(key, soughtSlot)) {
+      return sought;
+    }
+    searches++;
     int depth = 0;
     var page = root;
     for (; page instanceof LiveBranch branch; depth++) {
       page = branch.child(step(depth, branch.slot(key)));
     }
-    var leaf = (LiveLeaf) page;
-    int slot = step(depth, leaf.find(key));
-    sought = true;
-    return slot < 0 ? null : leaf.entry(slot);
+    sought = (LiveLeaf) page;
+    soughtSlot = step(depth, sought.find(key));
+    return sought;
   }
 
-  /// As [#seek], if `key` is above all others. Otherwise it returns false.
+  /// Sets the path to the end of the index. Returns whether `key` is above all others.
   private boolean seekEnd(Bytes key) {
     int depth = 0;
     var page = root;
@@ -92,8 +105,8 @@ public final class LiveIndex {
     }
     var leaf = (LiveLeaf) page;
     var _ = step(depth, -1 - leaf.size);
-    sought = leaf.size > 0 && LivePage.compare(leaf.key(leaf.size - 1), key) < 0;
-    return sought;
+    sought = null;
+    return leaf.size > 0 && LivePage.compare(leaf.key(leaf.size - 1), key) < 0;
   }
 
   private int step(int depth, int slot) {
@@ -104,10 +117,14 @@ public final class LiveIndex {
     return slot;
   }
 
-  /// As [#put], without a search. The key must be that of the last [#seek], with no change since.
+  /// As [#put], for the key of the last [#seek], which it usually finds without a search.
   public void putSought(LiveEntry entry) {
-    Check.that(sought, "no key changes between the search for a key and its put");
-    sought = false;
+    var _ = locate(entry.key());
+    putAtPath(entry);
+  }
+
+  private void putAtPath(LiveEntry entry) {
+    sought = null;
     root = root.owned(epoch);
     var right = root.put(entry, path, 0, epoch);
     if (right != null) {
@@ -158,7 +175,7 @@ public final class LiveIndex {
 
   /// Completes a removal.
   private void shrink() {
-    sought = false;
+    sought = null;
     while (root instanceof LiveBranch branch && branch.size <= 1) {
       root = branch.size == 0 ? new LiveLeaf(epoch, capacity) : branch.child(0);
     }

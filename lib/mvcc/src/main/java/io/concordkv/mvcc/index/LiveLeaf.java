@@ -1,52 +1,46 @@
 package io.concordkv.mvcc.index;
 
 import io.concordkv.base.Bytes;
-import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /// A leaf page: an array of keys and an array with five longs for each key, which hold six numbers.
 final class LiveLeaf extends LivePage {
   private static final int NUMBERS = 5;
 
-  private final byte[][] keys;
   private final long[] numbers;
   private long keyBytes;
   private long valueBytes;
 
   /// @param capacity the maximum number of keys
   LiveLeaf(long epoch, int capacity) {
-    super(epoch);
-    keys = new byte[capacity][];
+    super(epoch, capacity);
     numbers = new long[capacity * NUMBERS];
   }
 
   /// Creates a writable copy.
   private LiveLeaf(long epoch, LiveLeaf of) {
-    super(epoch);
-    keys = of.keys.clone();
+    super(epoch, of);
     numbers = of.numbers.clone();
-    size = of.size;
     keyBytes = of.keyBytes;
     valueBytes = of.valueBytes;
   }
 
-  /// The slot of `key`, or `-1 - slot` of its insertion point.
-  int find(Bytes key) {
-    int low = 0;
-    int high = size - 1;
-    while (low <= high) {
-      int middle = (low + high) >>> 1;
-      int order = compare(keys[middle], key);
-      if (order == 0) {
-        return middle;
-      }
-      if (order < 0) {
-        low = middle + 1;
-      } else {
-        high = middle - 1;
-      }
+  @Override
+  int firstSearched() {
+    return 0;
+  }
+
+  /// Whether [#find] would return `slot`. False for the insertion points at both ends, since they
+  /// may belong to another leaf.
+  boolean isPlaceOf(Bytes key, int slot) {
+    if (slot >= 0) {
+      return compare(keys[slot], key) == 0;
     }
-    return -1 - low;
+    int next = -1 - slot;
+    return next > 0
+        && next < size
+        && compare(keys[next - 1], key) < 0
+        && compare(keys[next], key) > 0;
   }
 
   LiveEntry entry(int slot) {
@@ -94,8 +88,9 @@ final class LiveLeaf extends LivePage {
     right.size = size - keep;
     System.arraycopy(keys, keep, right.keys, 0, right.size);
     System.arraycopy(numbers, keep * NUMBERS, right.numbers, 0, right.size * NUMBERS);
-    Arrays.fill(keys, keep, size, null);
-    size = keep;
+    removeKeys(keep, size);
+    computePrefixes();
+    right.computePrefixes();
     right.weigh();
     keyBytes -= right.keyBytes;
     valueBytes -= right.valueBytes;
@@ -112,11 +107,9 @@ final class LiveLeaf extends LivePage {
     int slot = find(key);
     keyBytes -= keys[slot].length;
     valueBytes -= valueBytes(slot);
-    size--;
-    System.arraycopy(keys, slot + 1, keys, slot, size - slot);
+    removeKeys(slot, slot + 1);
     System.arraycopy(
         numbers, (slot + 1) * NUMBERS, numbers, slot * NUMBERS, (size - slot) * NUMBERS);
-    keys[size] = null;
   }
 
   @Override
@@ -127,11 +120,8 @@ final class LiveLeaf extends LivePage {
       keyBytes -= keys[slot].length;
       valueBytes -= valueBytes(slot);
     }
-    System.arraycopy(keys, end, keys, first, size - end);
     System.arraycopy(numbers, end * NUMBERS, numbers, first * NUMBERS, (size - end) * NUMBERS);
-    int left = size - (end - first);
-    Arrays.fill(keys, left, size, null);
-    size = left;
+    removeKeys(first, end);
   }
 
   private int insertionPoint(Bytes key) {
@@ -145,6 +135,7 @@ final class LiveLeaf extends LivePage {
     System.arraycopy(leaf.keys, 0, keys, size, leaf.size);
     System.arraycopy(leaf.numbers, 0, numbers, size * NUMBERS, leaf.size * NUMBERS);
     size += leaf.size;
+    computePrefixes();
     keyBytes += leaf.keyBytes;
     valueBytes += leaf.valueBytes;
   }
@@ -182,19 +173,12 @@ final class LiveLeaf extends LivePage {
     return valueBytes;
   }
 
-  @Override
-  byte[] least() {
-    return keys[0];
-  }
-
   private void insert(int slot, LiveEntry entry) {
-    System.arraycopy(keys, slot, keys, slot + 1, size - slot);
     System.arraycopy(
         numbers, slot * NUMBERS, numbers, (slot + 1) * NUMBERS, (size - slot) * NUMBERS);
     // A copy, so that the key does not retain the buffer of its request.
-    keys[slot] = entry.key().toArray();
+    insertKey(slot, entry.key().toArray());
     keyBytes += keys[slot].length;
-    size++;
     set(slot, entry);
   }
 

@@ -12,7 +12,11 @@ import org.jspecify.annotations.Nullable;
 public final class LiveView {
   private final LivePage root;
 
-  LiveView(LivePage root) {
+  /// The index, which remembers its last search; null for a frozen view.
+  private final @Nullable LiveIndex current;
+
+  LiveView(LivePage root, @Nullable LiveIndex current) {
+    this.current = current;
     this.root = root;
   }
 
@@ -21,6 +25,9 @@ public final class LiveView {
   }
 
   public @Nullable LiveEntry find(Bytes key) {
+    if (current != null) {
+      return current.seek(key);
+    }
     var page = root;
     while (page instanceof LiveBranch branch) {
       page = branch.child(branch.slot(key));

@@ -127,15 +127,26 @@ final class BatchReads {
   private static final class BatchOverlay {
     private final TreeMap<Bytes, List<Written>> versions = new TreeMap<>();
 
-    record Written(long main, Version version) {}
+    /// Versions are sorted only for a read. Most batches have none: it is in a failure branch.
+    private final List<Written> unsorted = new ArrayList<>();
+
+    record Written(Bytes key, long main, Version version) {}
 
     void add(Bytes key, long main, Version version) {
-      versions.computeIfAbsent(key, _ -> new ArrayList<>(1)).add(new Written(main, version));
+      unsorted.add(new Written(key, main, version));
+    }
+
+    private TreeMap<Bytes, List<Written>> sorted() {
+      for (var written : unsorted) {
+        versions.computeIfAbsent(written.key, _ -> new ArrayList<>(1)).add(written);
+      }
+      unsorted.clear();
+      return versions;
     }
 
     /// The newest version of `key`, null if the batch did not write it.
     @Nullable Written newest(Bytes key) {
-      return newest(versions.get(key), Long.MAX_VALUE);
+      return newest(sorted().get(key), Long.MAX_VALUE);
     }
 
     /// The batch's newest versions of the keys in `span`, up to `revision`.
@@ -147,8 +158,8 @@ final class BatchReads {
       var upper = span.upper();
       var part =
           upper == null
-              ? versions.tailMap(span.key(), true)
-              : versions.subMap(span.key(), true, upper, false);
+              ? sorted().tailMap(span.key(), true)
+              : sorted().subMap(span.key(), true, upper, false);
       part.forEach((key, written) -> {
         var newest = newest(written, revision);
         if (newest != null) {

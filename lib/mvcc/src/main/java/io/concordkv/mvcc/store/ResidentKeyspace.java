@@ -11,7 +11,6 @@ import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.RangeRead;
 import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.RevisionAuthority;
-import io.concordkv.mvcc.Span;
 import io.concordkv.mvcc.index.LiveEntry;
 import io.concordkv.mvcc.index.LiveIndex;
 import io.concordkv.mvcc.index.PairsSize;
@@ -82,7 +81,7 @@ final class ResidentKeyspace {
   }
 
   long liveBytes() {
-    var live = this.live.now().extent(Span.prefix(Bytes.EMPTY), RangeArrangement.ALL);
+    var live = this.live.now().extent();
     long versions =
         live.keys() * SupersededBytes.VERSION_BYTES + live.keyBytes() + live.valueBytes();
     return versions + (long) leases.size() * SupersededBytes.VERSION_BYTES;

@@ -8,6 +8,7 @@ import io.concordkv.mvcc.Span;
 import io.concordkv.testkit.Gen;
 import io.concordkv.testkit.Repetitions;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -54,6 +55,35 @@ final class LiveIndexProperty {
           assertThat(index.size()).isZero();
           assertThat(index.now().entries(ALL, 1)).isEmpty();
         });
+  }
+
+  /// Such keys are starts of each other, have equal prefixes, and lack the common bytes of a page.
+  @Test
+  void keys_with_long_common_parts_and_extreme_bytes_keep_their_order() {
+    Gen.check(
+        Repetitions.seeds(8, 25),
+        gen -> {
+          var index = new LiveIndex(gen.oneOf(4, 5, 16, 64));
+          var model = new TreeMap<Bytes, LiveEntry>();
+          for (int i = 0; i < 3000; i++) {
+            change(gen, index, model, similarKey(gen), i < 2000);
+            var probe = similarKey(gen);
+            assertThat(index.find(probe)).isEqualTo(model.get(probe));
+            assertThat(index.freeze().rank(probe)).isEqualTo(model.headMap(probe).size());
+          }
+          assertThat(index.now().entries(ALL, Long.MAX_VALUE))
+              .isEqualTo(List.copyOf(model.values()));
+        });
+  }
+
+  private static Bytes similarKey(Gen gen) {
+    var key = Bytes.of("/");
+    for (int parts = gen.below(5); parts > 0; parts--) {
+      var part = new byte[gen.oneOf(1, 1, 3, 9)];
+      Arrays.fill(part, gen.oneOf((byte) 0, (byte) 127, (byte) 128, (byte) 255));
+      key = key.plus(Bytes.wrap(part));
+    }
+    return key;
   }
 
   private static void removeAll(Gen gen, LiveIndex index, NavigableMap<Bytes, LiveEntry> model) {
