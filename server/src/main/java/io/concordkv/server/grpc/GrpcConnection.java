@@ -4,6 +4,7 @@ import io.concordkv.server.arrival.ArrivingRequest;
 import io.concordkv.server.arrival.ConnectionArrivals;
 import io.concordkv.server.arrival.LargeHeaders;
 import io.concordkv.server.clients.ClientConnection;
+import io.concordkv.server.clients.ConnectionThread;
 import io.concordkv.server.http.ClientHttp2Handler;
 import io.concordkv.server.wire.NetworkLimits;
 import io.grpc.Attributes;
@@ -77,6 +78,7 @@ public final class GrpcConnection extends ClientHttp2Handler {
   private final ArrivingRequest backlog;
 
   private final Queue<NetworkCall<?, ?>> due = new ConcurrentLinkedQueue<>();
+  private final Queue<Runnable> encodings = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean turnPosted = new AtomicBoolean();
   private final Runnable turn = this::turn;
 
@@ -84,6 +86,7 @@ public final class GrpcConnection extends ClientHttp2Handler {
   private @Nullable ConnectionPings pings;
   private int unsentWrites;
   private int callsOfRead;
+  private boolean encoding;
   private boolean leaving;
   private boolean lastStreamNamed;
 
@@ -96,7 +99,7 @@ public final class GrpcConnection extends ClientHttp2Handler {
     service = parts.service;
     arrivals = parts.arrivals;
     backlog = arrivals.begin();
-    starts = new CallStarts(this, service, parts.attributes);
+    starts = new CallStarts(this, service, ConnectionThread.addTo(parts.attributes, this::encode));
     decoder.frameListener(new Frames());
     connection()
         .addListener(
@@ -267,7 +270,19 @@ public final class GrpcConnection extends ClientHttp2Handler {
   /// Lets `call` advance in the next turn. Any thread may call it.
   void schedule(NetworkCall<?, ?> call) {
     due.add(call);
-    postTurn();
+    if (!(context().executor().inEventLoop() && encoding)) {
+      postTurn();
+    }
+  }
+
+  /// Runs `task` on the thread of the connection. All tasks of a turn share one wake-up.
+  private void encode(Runnable task) {
+    if (context().executor().inEventLoop()) {
+      task.run();
+    } else {
+      encodings.add(task);
+      postTurn();
+    }
   }
 
   private void postTurn() {
@@ -289,6 +304,14 @@ public final class GrpcConnection extends ClientHttp2Handler {
   }
 
   private boolean advanceCalls() {
+    encoding = true;
+    try {
+      for (var task = encodings.poll(); task != null; task = encodings.poll()) {
+        task.run();
+      }
+    } finally {
+      encoding = false;
+    }
     boolean any = false;
     for (var call = due.poll(); call != null; call = due.poll()) {
       call.advance();

@@ -74,7 +74,8 @@ final class KvService {
         () ->
             store.write(
                 KvRequests.put(request),
-                call.reply(
+                reply(
+                    call,
                     answer -> KvAnswers.put(header(answer), (Result.PutDone) answer.value()))));
   }
 
@@ -109,14 +110,14 @@ final class KvService {
         call.reply(answer -> CompactionResponse.newBuilder().setHeader(header(answer)).build()));
   }
 
-  /// Encodes large answers on a separate thread, so that they do not block the node.
+  /// Encodes answers on the thread of the connection, and large ones on a thread of their own.
   private static <T extends Result, A> Reply<Answer<T>> reply(
       UnaryCall<A> call, Function<Answer<T>, A> map) {
     return call.handle(answer -> {
       if (KvAnswers.isLarge(answer.value())) {
         var _ = Thread.startVirtualThread(() -> call.answer(map.apply(answer)));
       } else {
-        call.answer(map.apply(answer));
+        call.attemptOnConnection(() -> call.answer(map.apply(answer)));
       }
     });
   }

@@ -3,7 +3,6 @@ package io.concordkv.server.rpc;
 import io.concordkv.mvcc.watch.WatchAnswer;
 import io.concordkv.node.api.Header;
 import java.util.ArrayDeque;
-import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// The answers of a watch stream in their order. A virtual thread encodes an answer with many
@@ -14,15 +13,19 @@ final class WatchAnswerQueue {
 
   private record Waiting(Header header, WatchAnswer answer) {}
 
-  private final BiConsumer<Header, WatchAnswer> send;
+  /// Encodes and sends an answer.
+  interface Sender {
+    void send(Header header, WatchAnswer answer, boolean onLoop);
+  }
+
+  private final Sender sender;
   private final Runnable emptied;
   private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(0);
   private boolean encoding;
 
-  /// @param send encodes and sends an answer
   /// @param emptied runs when the stream can take events again
-  WatchAnswerQueue(BiConsumer<Header, WatchAnswer> send, Runnable emptied) {
-    this.send = send;
+  WatchAnswerQueue(Sender sender, Runnable emptied) {
+    this.sender = sender;
     this.emptied = emptied;
   }
 
@@ -37,7 +40,7 @@ final class WatchAnswerQueue {
     if (answer.events().size() > MANY_EVENTS) {
       var _ = Thread.startVirtualThread(() -> encode(new Waiting(header, answer)));
     } else {
-      send.accept(header, answer);
+      sender.send(header, answer, true);
     }
   }
 
@@ -47,7 +50,7 @@ final class WatchAnswerQueue {
 
   private void encode(Waiting first) {
     for (Waiting next = first; next != null; next = next()) {
-      send.accept(next.header, next.answer);
+      sender.send(next.header, next.answer, false);
     }
     emptied.run();
   }

@@ -16,6 +16,7 @@ import io.concordkv.server.call.OpenStreams;
 import io.concordkv.server.call.ProcessLimits;
 import io.concordkv.server.call.ReceivedMessage;
 import io.concordkv.server.call.UnsentAnswers;
+import io.concordkv.server.clients.ConnectionThread;
 import io.concordkv.server.clients.OpenWatches;
 import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.wire.AnswerHeaders;
@@ -52,6 +53,7 @@ final class WatchCall extends LongCall<WatchRequest, WatchResponse> implements W
   private final OpenWatches.Stream listed;
   private final WatchAnswerQueue answers = new WatchAnswerQueue(this::send, this::resume);
 
+  private final boolean onNetwork;
   private int requests;
 
   /// Whether the next request waits until the client reads.
@@ -67,6 +69,7 @@ final class WatchCall extends LongCall<WatchRequest, WatchResponse> implements W
       String place) {
     super(call, headers, streams);
     this.store = store;
+    onNetwork = ConnectionThread.of(call.getAttributes()) != null;
     unsent = process.unsentEvents();
     keyspace = memory.keyspace();
     account = memory.watches();
@@ -186,8 +189,11 @@ final class WatchCall extends LongCall<WatchRequest, WatchResponse> implements W
     handle.drained();
   }
 
-  private void send(Header header, WatchAnswer answer) {
-    var message = WatchMessages.answer(AnswerHeaders.of(header), answer);
+  private void send(Header header, WatchAnswer answer, boolean onLoop) {
+    var message =
+        onNetwork && onLoop
+            ? WatchMessages.encodedAnswer(AnswerHeaders.of(header), answer)
+            : WatchMessages.answer(AnswerHeaders.of(header), answer);
     long estimated = encodingBytes(answer);
     boolean sent = send(message);
     // A call that is ready has reserved its unsent answers itself.

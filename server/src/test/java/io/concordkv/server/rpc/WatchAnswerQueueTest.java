@@ -29,7 +29,7 @@ final class WatchAnswerQueueTest {
     var sent = Collections.synchronizedList(new ArrayList<Long>());
     var queue =
         new WatchAnswerQueue(
-            (_, answer) -> {
+            (_, answer, _) -> {
               if (answer.watchId() == 2) {
                 await(encoding);
               }

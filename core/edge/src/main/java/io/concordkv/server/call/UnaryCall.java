@@ -11,6 +11,7 @@ import io.concordkv.node.api.RequestDelay;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.requests.AnswerMemory;
 import io.concordkv.server.clients.ClientConnection;
+import io.concordkv.server.clients.ConnectionThread;
 import io.concordkv.server.memory.AssembledAnswer;
 import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.memory.ShedCalls;
@@ -254,6 +255,17 @@ public final class UnaryCall<A> extends Caller {
     Thread.ofVirtual()
         .uncaughtExceptionHandler((_, error) -> fault(new IllegalStateException(error)))
         .start(() -> attempt(step));
+  }
+
+  /// As [#attempt], on the thread of the connection: for the encoding of a response, which would
+  /// take time from the node's loop. A local call runs the step at once.
+  public void attemptOnConnection(Runnable step) {
+    var thread = ConnectionThread.of(call.getAttributes());
+    if (thread == null) {
+      attempt(step);
+    } else {
+      thread.execute(() -> attempt(step));
+    }
   }
 
   /// As [#attempt], on the loop of `node`: for a short step that reads its state.

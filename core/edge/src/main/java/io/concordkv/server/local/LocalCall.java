@@ -1,5 +1,6 @@
 package io.concordkv.server.local;
 
+import io.concordkv.server.clients.ConnectionThread;
 import io.concordkv.server.memory.ShedCalls;
 import io.grpc.Attributes;
 import io.grpc.Context;
@@ -58,7 +59,7 @@ public final class LocalCall<Q, A> extends ServerCall<Q, A> {
 
   LocalCall(ServerMethodDefinition<Q, A> method, Attributes attributes, Receiver receiver) {
     this.method = method;
-    this.attributes = attributes;
+    this.attributes = ConnectionThread.removeFrom(attributes);
     this.receiver = receiver;
   }
 

@@ -1,9 +1,11 @@
 package io.concordkv.server.wire;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
 import io.concordkv.base.Bytes;
 import io.concordkv.mvcc.Event;
 import io.concordkv.mvcc.Span;
+import io.concordkv.mvcc.watch.SharedEvents;
 import io.concordkv.mvcc.watch.WatchAnswer;
 import io.concordkv.mvcc.watch.WatchRequest;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
@@ -11,6 +13,7 @@ import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest.FilterType;
 import io.concordkv.proto.etcdserverpb.WatchResponse;
 import io.concordkv.proto.mvccpb.Event.EventType;
+import java.util.List;
 
 /// Converts the messages of the `Watch` service in both directions.
 public final class WatchMessages {
@@ -44,24 +47,45 @@ public final class WatchMessages {
                 .filter(each -> FilterType.forNumber(each) != null)
                 .distinct()
                 .toList())
-        .setUnknownFields(com.google.protobuf.UnknownFieldSet.getDefaultInstance())
+        .setUnknownFields(UnknownFieldSet.getDefaultInstance())
         .build();
   }
 
   public static WatchResponse answer(ResponseHeader header, WatchAnswer answer) {
-    var response =
-        WatchResponse.newBuilder()
-            .setHeader(header)
-            .setWatchId(answer.watchId())
-            .setCreated(answer.created())
-            .setCanceled(answer.canceled())
-            .setCompactRevision(answer.compactRevision())
-            .setCancelReason(answer.cancelReason())
-            .setFragment(answer.fragment());
+    var response = withoutEvents(header, answer);
     for (var event : answer.events()) {
       response.addEvents(event(event));
     }
     return response.build();
+  }
+
+  /// A message with the same bytes as [#answer], only for the network. Events that several watches
+  /// get are encoded once, and the message has them as unknown fields. On the loop.
+  public static WatchResponse encodedAnswer(ResponseHeader header, WatchAnswer answer) {
+    return answer.events() instanceof SharedEvents shared
+        ? withoutEvents(header, answer)
+            .setUnknownFields(shared.encoded(UnknownFieldSet.class, WatchMessages::encode))
+            .build()
+        : answer(header, answer);
+  }
+
+  private static UnknownFieldSet encode(List<Event> events) {
+    var field = UnknownFieldSet.Field.newBuilder();
+    events.forEach(event -> field.addLengthDelimited(event(event).toByteString()));
+    return UnknownFieldSet.newBuilder()
+        .addField(WatchResponse.EVENTS_FIELD_NUMBER, field.build())
+        .build();
+  }
+
+  private static WatchResponse.Builder withoutEvents(ResponseHeader header, WatchAnswer answer) {
+    return WatchResponse.newBuilder()
+        .setHeader(header)
+        .setWatchId(answer.watchId())
+        .setCreated(answer.created())
+        .setCanceled(answer.canceled())
+        .setCompactRevision(answer.compactRevision())
+        .setCancelReason(answer.cancelReason())
+        .setFragment(answer.fragment());
   }
 
   private static io.concordkv.proto.mvccpb.Event event(Event event) {

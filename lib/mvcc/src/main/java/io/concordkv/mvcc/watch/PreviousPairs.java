@@ -86,20 +86,28 @@ final class PreviousPairs {
     next.accept(all);
   }
 
-  private void pass(Revision complete) {
-    waitingBytes -= bytes(waiting.remove());
-    next.accept(List.of(complete));
+  /// Takes the first waiting revision.
+  private Revision take() {
+    var first = waiting.remove();
+    waitingBytes -= bytes(first);
+    return first;
   }
 
   private void proceed() {
-    while (!waiting.isEmpty() && waiting.getFirst().events().stream().noneMatch(this::isWanted)) {
-      pass(waiting.getFirst());
+    var complete = new ArrayList<Revision>();
+    while (!waiting.isEmpty() && !lacksPairs(waiting.getFirst())) {
+      complete.add(take());
     }
-    if (waiting.isEmpty()) {
-      return;
-    }
+    next.accept(complete);
     var wanted =
         waiting.stream().flatMap(each -> each.events().stream()).filter(this::isWanted).toList();
+    if (wanted.isEmpty()) {
+      // The revisions just sent may have filled the sinks of the watches that wanted pairs.
+      if (!waiting.isEmpty()) {
+        proceed();
+      }
+      return;
+    }
     var read = store.withPrevious(wanted);
     long flushed = flushes;
     reading = true;
@@ -132,23 +140,34 @@ final class PreviousPairs {
 
   /// Passes on the first revision, and all up to `through`, with the events that were read.
   private void complete(ArrayDeque<Event> read, long through) {
+    var complete = new ArrayList<Revision>();
     do {
-      var revision = waiting.getFirst();
+      var revision = take();
       var events = new ArrayList<>(revision.events());
       events.replaceAll(event ->
           !read.isEmpty() && read.getFirst().pair().equals(event.pair()) ? read.remove() : event);
-      pass(new Revision(revision.number(), events));
+      complete.add(new Revision(revision.number(), events));
     } while (!waiting.isEmpty() && waiting.getFirst().number() <= through);
+    next.accept(complete);
+  }
+
+  private boolean lacksPairs(Revision revision) {
+    for (var event : revision.events()) {
+      if (isWanted(event)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private boolean isWanted(Event event) {
-    if (store.reloading() || event.pair().modRevision() <= store.compactRevision()) {
+    if (!RegisteredWatch.isIncomplete(event)
+        || store.reloading()
+        || event.pair().modRevision() <= store.compactRevision()) {
       return false;
     }
     found.clear();
     watches.find(event.pair().key(), found);
-    return found.stream()
-        .anyMatch(
-            watch -> watch.lacksPrevious(event) && watch.passes(event) && watch.stream.ready());
+    return found.stream().anyMatch(watch -> watch.passes(event) && watch.stream.ready());
   }
 }

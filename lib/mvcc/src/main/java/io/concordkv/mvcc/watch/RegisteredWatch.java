@@ -51,8 +51,8 @@ final class RegisteredWatch {
   /// Whether it lags for another reason than a slow client. See [CompactionGrace].
   boolean keptUp;
 
-  /// The watch's events in the revision that is being published.
-  final List<Event> pending = new ArrayList<>(1);
+  /// The watch's events in the revisions that are being published.
+  List<Event> pending = new ArrayList<>(1);
 
   RegisteredWatch(
       WatchStream stream, long id, Span span, WatchRequest request, long startedMillis) {
@@ -65,6 +65,15 @@ final class RegisteredWatch {
     fragment = request.fragment();
     noPut = request.noPut();
     noDelete = request.noDelete();
+  }
+
+  /// An idle watch must not keep a large array.
+  void clearPending() {
+    if (pending.size() > 1) {
+      pending = new ArrayList<>(1);
+    } else {
+      pending.clear();
+    }
   }
 
   boolean passes(Event event) {
@@ -83,8 +92,11 @@ final class RegisteredWatch {
 
   /// Whether the previous pair has to be read before the event can be sent.
   boolean lacksPrevious(Event event) {
-    return previous
-        && event.previous() == null
-        && event.pair().createRevision() != event.pair().modRevision();
+    return previous && isIncomplete(event);
+  }
+
+  /// Whether `event` has changed an existing key, and lacks its previous pair.
+  static boolean isIncomplete(Event event) {
+    return event.previous() == null && event.pair().createRevision() != event.pair().modRevision();
   }
 }

@@ -8,8 +8,12 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 
-/// Assigns the events of a new revision to the synced watches. On the loop.
+/// Assigns the events of new revisions to the synced watches. On the loop.
 final class TouchedWatches {
+  /// Limit of the events of several revisions in one response. Clients limit its size, and the
+  /// buffer of a stream must hold those of many watches.
+  private static final long RUN_BYTES = 32 << 10;
+
   private final WatchIndex synced;
   private final Collection<RegisteredWatch> all;
   private final int maxLiveEvents;
@@ -24,11 +28,31 @@ final class TouchedWatches {
     this.maxLiveEvents = maxLiveEvents;
   }
 
-  /// Returns the watches with events in `revision`. The caller clears their events and the list.
-  List<RegisteredWatch> find(Revision revision) {
+  /// The exclusive end of the revisions from index `from` on that may share a response. A large
+  /// revision is alone.
+  static int endOfRun(List<Revision> revisions, int from) {
+    long bytes = 0;
+    for (int at = from; at < revisions.size(); at++) {
+      var revision = revisions.get(at);
+      bytes +=
+          revision.events() instanceof EventParts ? RUN_BYTES + 1 : RecentRevisions.bytes(revision);
+      if (bytes > RUN_BYTES) {
+        return Math.max(at, from + 1);
+      }
+    }
+    return revisions.size();
+  }
+
+  /// Returns the watches with events in `run`. The caller clears their events and the list.
+  List<RegisteredWatch> find(List<Revision> run) {
+    run.forEach(this::touch);
+    return touched;
+  }
+
+  private void touch(Revision revision) {
     if (!(revision.events() instanceof EventParts events)) {
       revision.events().forEach(event -> touch(event, revision.number()));
-      return touched;
+      return;
     }
     for (var part : events.parts()) {
       if (part instanceof DeletedEvents deleted && deleted.size() > all.size()) {
@@ -37,7 +61,6 @@ final class TouchedWatches {
         part.forEach(event -> touch(event, revision.number()));
       }
     }
-    return touched;
   }
 
   /// As [#touch(Event, long)] for each event, with a search for each watch instead. A watch with

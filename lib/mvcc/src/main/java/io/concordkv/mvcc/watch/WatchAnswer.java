@@ -16,6 +16,6 @@ public record WatchAnswer(
     boolean fragment,
     List<Event> events) {
   public WatchAnswer {
-    events = List.copyOf(events);
+    events = events instanceof SharedEvents ? events : List.copyOf(events);
   }
 }

@@ -24,8 +24,9 @@ import java.util.random.RandomGenerator;
 /// a watch. A watch that cannot keep up reads the history in the engine.
 ///
 /// 1. A new watch starts *synced* if it starts at the next revision or later, otherwise *lagging*.
-/// 2. [#publish] sends each new revision to the synced watches of its keys. A watch starts to lag
-///    if its sink is full, or if [PreviousPairs] could not add those that it needs.
+/// 2. [#publish] sends new revisions to the synced watches of their keys, several in one response.
+///    A watch starts to lag if its sink is full, or if [PreviousPairs] could not add those that it
+///    needs.
 /// 3. [#catchUp] lets a worker read the next part of the history for a group of lagging watches.
 ///    Only one such read runs at a time. Watches that were served go to the end of the queue.
 /// 4. A watch is synced again once it has the history up to the start of that read and all
@@ -45,7 +46,10 @@ public final class WatchHub {
   /// The number of lagging watches that get their events in one task of the loop.
   private static final int FED_AT_ONCE = 8;
 
-  private static final int FAN_OUT_REVISIONS = 8;
+  private static final int FAN_OUT_RUNS = 8;
+
+  /// A response costs as much as this many further events in it.
+  private static final double EVENTS_PER_RESPONSE = 8;
 
   private final MvccStore store;
   private final Env env;
@@ -119,7 +123,7 @@ public final class WatchHub {
     return syncedByTurn.size() + lagging.size();
   }
 
-  /// The moving average of the number of synced watches that a revision reaches.
+  /// The moving average of the work for the synced watches that a revision causes, in responses.
   public long fanOut() {
     return syncedByTurn.isEmpty() ? 0 : (long) fanOut;
   }
@@ -139,38 +143,51 @@ public final class WatchHub {
 
   private void send(List<Revision> revisions) {
     boolean behind = false;
-    for (var revision : revisions) {
+    for (int from = 0, to; from < revisions.size(); from = to) {
+      to = syncedByTurn.isEmpty() ? revisions.size() : TouchedWatches.endOfRun(revisions, from);
+      var run = revisions.subList(from, to);
       if (reading) {
-        recent.add(revision);
+        run.forEach(recent::add);
       }
-      published = revision.number();
-      if (syncedByTurn.isEmpty()) {
-        continue;
-      }
-      var touched = touchedWatches.find(revision);
-      fanOut += (touched.size() - fanOut) / FAN_OUT_REVISIONS;
-      for (var watch : touched) {
-        boolean late = env.fault("watch/lag") || watch.overrun;
-        watch.overrun = false;
-        if (watch.state == RegisteredWatch.State.SYNCED
-            && (late || !sendLive(watch, revision, watch.pending))) {
-          synced.remove(watch);
-          syncedByTurn.remove(watch.turn);
-          lag(watch, revision.number());
-          behind = true;
-          env.reached("watch/fell-behind");
-          // Another watch of the stream may have filled the sink with this revision.
-          watch.keptUp = late || watch.stream.liveRevision == published || watch.stream.ready();
-        }
-        watch.pending.clear();
-      }
-      touched.clear();
+      published = run.getLast().number();
+      behind |= !syncedByTurn.isEmpty() && !sendRun(run);
     }
     // Earlier lagging watches are already being served, or wait for their sinks.
     if (behind) {
       catchUp();
     }
     answerProgress();
+  }
+
+  /// Sends each synced watch its events of `run` in one response; false if one starts to lag.
+  private boolean sendRun(List<Revision> run) {
+    boolean all = true;
+    var touched = touchedWatches.find(run);
+    var sharing = new EventSharing(touched.size());
+    double responses = 0;
+    for (var watch : touched) {
+      boolean late = env.fault("watch/lag") || watch.overrun;
+      watch.overrun = false;
+      if (watch.state == RegisteredWatch.State.SYNCED
+          && (late || !sendLive(watch, published, watch.pending, sharing))) {
+        synced.remove(watch);
+        syncedByTurn.remove(watch.turn);
+        lag(watch, watch.pending.isEmpty() ? published : firstRevision(watch.pending));
+        all = false;
+        env.reached("watch/fell-behind");
+        // Another watch of the stream may have filled the sink with these revisions.
+        watch.keptUp = late || watch.stream.liveRevision == published || watch.stream.ready();
+      }
+      responses += 1 + (Math.clamp(watch.pending.size(), 1, run.size()) - 1) / EVENTS_PER_RESPONSE;
+      watch.clearPending();
+    }
+    touched.clear();
+    fanOut += (responses / run.size() - fanOut) / FAN_OUT_RUNS;
+    return all;
+  }
+
+  private static long firstRevision(List<Event> events) {
+    return events.getFirst().pair().modRevision();
   }
 
   /// Lets `stream` answer its requests for progress after further events.
@@ -326,7 +343,8 @@ public final class WatchHub {
         && read.through() < Math.min(frozen, group.getFirst().next)) {
       oversized(group);
     } else if (era == store.era()) {
-      group.subList(from, to).forEach(watch -> feed(watch, read, frozen));
+      var sharing = new EventSharing(to - from);
+      group.subList(from, to).forEach(watch -> feed(watch, read, frozen, sharing));
       if (to < group.size()) {
         env.loop().post(() -> feed(group, to, read, frozen, era));
         return;
@@ -361,31 +379,31 @@ public final class WatchHub {
         .after(options.progressInterval().plusNanos(jitter.nextLong(nanos / 10 + 1)), task);
   }
 
-  /// Sends a watch its events of one revision; false if they cannot be sent now.
-  private static boolean sendLive(RegisteredWatch watch, Revision revision, List<Event> events) {
+  /// Sends a watch its events up to revision `through`; false if they cannot be sent now.
+  private static boolean sendLive(
+      RegisteredWatch watch, long through, List<Event> events, EventSharing sharing) {
     if (!watch.stream.ready()) {
       return false;
     }
-    var seen = new ArrayList<Event>(events.size());
     for (var event : events) {
       if (watch.lacksPrevious(event)) {
         return false;
       }
-      seen.add(watch.seen(event));
     }
-    watch.stream.liveRevision = revision.number();
-    watch.stream.send(watch, revision.number(), seen);
+    watch.stream.liveRevision = through;
+    watch.stream.send(watch, events.getLast().pair().modRevision(), sharing.seenBy(watch, events));
     return true;
   }
 
-  private void feed(RegisteredWatch watch, CatchUpEvents history, long frozen) {
+  private void feed(
+      RegisteredWatch watch, CatchUpEvents history, long frozen, EventSharing sharing) {
     if (watch.state != RegisteredWatch.State.LAGGING || !watch.stream.ready()) {
       return;
     }
     lagging.remove(watch);
     var events = history.of(watch);
     if (!events.isEmpty()) {
-      watch.stream.send(watch, history.through(), events);
+      watch.stream.send(watch, history.through(), sharing.ofSeen(watch, events));
     }
     watch.next = Math.max(watch.next, history.through() + 1);
     boolean all = history.through() == frozen && recent.complete() && sendRecent(watch);
@@ -402,19 +420,22 @@ public final class WatchHub {
   /// Sends the revisions published during the history read; false if the watch could not take them
   /// all.
   private boolean sendRecent(RegisteredWatch watch) {
-    for (var revision : recent.revisions()) {
-      if (revision.number() >= watch.next) {
-        var events = new ArrayList<Event>();
-        for (var event : revision.events()) {
+    var revisions = recent.revisions();
+    for (int from = 0, to; from < revisions.size(); from = to) {
+      to = TouchedWatches.endOfRun(revisions, from);
+      var events = new ArrayList<Event>();
+      for (var revision : revisions.subList(from, to)) {
+        for (var event : revision.number() >= watch.next ? revision.events() : List.<Event>of()) {
           if (watch.span.contains(event.pair().key()) && watch.passes(event)) {
             events.add(event);
           }
         }
-        if (!events.isEmpty() && !sendLive(watch, revision, events)) {
-          return false;
-        }
-        watch.next = revision.number() + 1;
       }
+      long through = revisions.get(to - 1).number();
+      if (!events.isEmpty() && !sendLive(watch, through, events, new EventSharing(1))) {
+        return false;
+      }
+      watch.next = Math.max(watch.next, through + 1);
     }
     return true;
   }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// The events of watches that have kept up, around long deletions and compactions.
+/// The events of watches that have kept up, in batches and around long deletions and compactions.
 final class LiveEventsTest {
   private static final int KEYS = 20;
   private static final Span WATCHED = Span.prefix(Bytes.of("k"));
@@ -106,6 +106,69 @@ final class LiveEventsTest {
         put("k"),
         new Mutation.Compact(store.revision() + 3));
     purge();
+  }
+
+  @Test
+  void the_revisions_of_a_batch_share_one_response_and_watches_share_its_events() {
+    fill(1);
+    var clients =
+        List.of(
+            new Client(9).watch(0, false),
+            new Client(9).watch(0, true),
+            new Client(9).watch(0, false),
+            new Client(9).watch(0, true));
+
+    apply(put("k0"), put("a"), put("k1"), put("k2"), put("b"));
+
+    var responses = new ArrayList<WatchAnswer>();
+    for (var client : clients) {
+      assertThat(client.read()).hasSize(3);
+      assertThat(client.answers).hasSize(2);
+      assertThat(client.answers.getLast().revision()).isEqualTo(store.revision() - 1);
+      responses.add(client.answers.getLast());
+    }
+    assertThat(responses.get(0).events()).isSameAs(responses.get(2).events());
+    assertThat(responses.get(1).events()).isSameAs(responses.get(3).events());
+    assertThat(responses.get(0).events().getFirst().previous()).isNull();
+    assertThat(responses.get(1).events().getFirst().previous()).isNotNull();
+  }
+
+  @Test
+  void watches_with_other_events_share_none() {
+    var client = new Client(9);
+    for (var key : List.of("k1", "k2")) {
+      client.stream.create(
+          new WatchRequest(Span.of(Bytes.of(key)), 0, 0, false, false, false, false, false));
+    }
+
+    apply(put("k1"), put("k2"));
+
+    assertThat(client.read())
+        .extracting(event -> event.pair().key())
+        .containsExactly(Bytes.of("k1"), Bytes.of("k2"));
+  }
+
+  @Test
+  void large_revisions_have_responses_of_their_own() {
+    var client = new Client(9).watch(0, false);
+    var large = "v".repeat(20 << 10);
+
+    apply(put("k1", large), put("k2", large), put("k3"), put("k4", large + large), put("k5"));
+
+    assertThat(client.read()).hasSize(5);
+    assertThat(client.answers)
+        .extracting(answer -> answer.events().size())
+        .containsExactly(0, 1, 2, 1, 1);
+  }
+
+  @Test
+  void a_watch_without_room_for_a_batch_continues_at_its_first_revision() {
+    var client = new Client(1).watch(0, false).watch(0, false);
+
+    apply(put("k1"), put("k2"), put("k3"));
+
+    assertThat(hub.laggingWatchers()).isOne();
+    assertThat(client.read()).hasSize(6);
   }
 
   @ParameterizedTest

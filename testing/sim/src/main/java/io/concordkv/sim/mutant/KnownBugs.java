@@ -28,7 +28,7 @@ final class KnownBugs {
     span(rows, "M", 1, 15);
     span(rows, "E", 1, 16);
     span(rows, "N", 1, 10);
-    span(rows, "P", 1, 13);
+    span(rows, "P", 1, 16);
     span(rows, "A", 1, 8);
     span(rows, "D", 1, 3);
     span(rows, "K", 1, 21);
