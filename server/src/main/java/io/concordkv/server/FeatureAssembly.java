@@ -51,6 +51,7 @@ record FeatureAssembly(
     var queries =
         new RequestProxy(
             others.channels(), node.memory(), others.clients()::describe, (service, _) -> service);
+    var shadows = new ShadowService(server);
     var tracing = config.tracing() == null ? null : new OtlpTracing(config.tracing());
     return new FeatureAssembly(
         List.of(
@@ -65,11 +66,11 @@ record FeatureAssembly(
                 queries),
             load,
             tracing == null ? new ServerFeature() {} : tracing,
-            InspectionAssembly.of(server, config, others, load, hotspots),
+            InspectionAssembly.of(server, config, others, load, hotspots, shadows),
             new TenantService(node, server.keyspaces(), config.tls()),
             new BackupService(node),
             new JournalService(node),
-            new ShadowService(server),
+            shadows,
             new StandbyService(node.standby(), new ProtectedTenants(node)::admit),
             site,
             new PrimaryGate(node, server.clients().connections())),

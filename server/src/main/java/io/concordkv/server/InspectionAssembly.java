@@ -11,6 +11,7 @@ import io.concordkv.server.inspection.cluster.LeadershipCalls;
 import io.concordkv.server.inspection.cluster.LocalReport;
 import io.concordkv.server.inspection.cluster.OwnCertificates;
 import io.concordkv.server.inspection.cluster.SessionCalls;
+import io.concordkv.server.inspection.cluster.ShadowChecks;
 import io.concordkv.server.inspection.cluster.UpgradeCalls;
 import io.concordkv.server.inspection.keys.BrowseCalls;
 import io.concordkv.server.inspection.leases.LeaseCalls;
@@ -22,6 +23,7 @@ import io.concordkv.server.inspection.security.AccessCalls;
 import io.concordkv.server.inspection.security.AuditCalls;
 import io.concordkv.server.inspection.transactions.OpenTransactionCalls;
 import io.concordkv.server.keyspace.MemberQuestions;
+import io.concordkv.server.shadow.ShadowService;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,7 +38,8 @@ final class InspectionAssembly {
       ServerConfig config,
       MemberConnections others,
       LoadRecorder load,
-      Hotspots hotspots) {
+      Hotspots hotspots,
+      ShadowService shadows) {
     var node = server.node();
     var keyspaces = server.keyspaces();
     var clients = server.clients();
@@ -50,7 +53,7 @@ final class InspectionAssembly {
     subjects.add(new WatcherCalls(node, survey, others.members(), clients.watches()));
     subjects.add(new ConnectionCalls(node.id(), survey, others.members(), clients.connections()));
     subjects.add(new LeadershipCalls(node, survey));
-    subjects.add(new DescriptionCalls(node, survey, localReport(node, config, load)));
+    subjects.add(new DescriptionCalls(node, survey, localReport(node, config, load, shadows)));
     subjects.add(new UpgradeCalls(node));
     subjects.add(new LoadCalls(survey, load));
     subjects.add(new HotspotCalls(survey, hotspots, config.slowCalls()));
@@ -60,7 +63,8 @@ final class InspectionAssembly {
     return (service, keyspace) -> subjects.forEach(each -> each.bind(service, keyspace));
   }
 
-  private static LocalReport localReport(Node node, ServerConfig config, LoadRecorder load) {
+  private static LocalReport localReport(
+      Node node, ServerConfig config, LoadRecorder load, ShadowService shadows) {
     var tls = config.tls();
     var certificates = new OwnCertificates(tls == null ? null : tls.context(), config.settings());
     boolean open = isOpenToWebPages(config);
@@ -74,6 +78,7 @@ final class InspectionAssembly {
               .setOpenToWebPages(open)
               .setLogSyncs(syncs.getCount())
               .setLogSyncP99Micros(syncs.getP99Micros());
+          shadows.problems((keyspace, problem) -> ShadowChecks.report(keyspace, problem, report));
         });
   }
 

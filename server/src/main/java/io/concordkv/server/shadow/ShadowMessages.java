@@ -14,6 +14,8 @@ final class ShadowMessages {
   /// A follower reports each second, and another one takes over after five.
   private static final long SILENT_MILLIS = 10_000;
 
+  private static final String STALE_READS = "etcd can still serve stale reads";
+
   private ShadowMessages() {}
 
   static ShadowStatus status(ShadowState state) {
@@ -66,10 +68,20 @@ final class ShadowMessages {
     } else if (report.getOpenDifferences() > 0 || state.differsAt() != 0) {
       return "the keyspace and etcd differ";
     } else if (report.getRunningMembersCount() > 0) {
-      return "etcd can still serve stale reads: stop "
-          + String.join(", ", report.getRunningMembersList());
+      return STALE_READS + ": stop " + String.join(", ", report.getRunningMembersList());
     }
     return report.getProblem();
+  }
+
+  /// The problem without the texts of the follower, which a tenant can choose.
+  static String problemForOperators(ShadowStatus status) {
+    var problem = status.getProblem();
+    if (problem.startsWith(STALE_READS)) {
+      return STALE_READS;
+    }
+    return problem.equals(status.getReport().getProblem())
+        ? "the follower reports an obstacle"
+        : problem;
   }
 
   static void collect(String keyspace, ShadowStatus status, MetricSamples out) {

@@ -4,6 +4,7 @@ import static io.concordkv.server.auth.CallPermission.LATEST_ROOT;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.mvcc.lease.LeasePage;
+import io.concordkv.node.HostedShard;
 import io.concordkv.node.Node;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.command.MemberType;
@@ -25,10 +26,12 @@ import io.concordkv.server.metrics.MetricSamples;
 import io.concordkv.server.spec.MethodScope;
 import io.concordkv.server.spec.MethodSpec;
 import io.grpc.ServerServiceDefinition;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /// Serves `concordkv.v1.Shadows` in each keyspace without shards.
 public final class ShadowService implements ServerFeature {
@@ -38,6 +41,8 @@ public final class ShadowService implements ServerFeature {
       MethodSpec.reads(ShadowsGrpc.getListLeasesMethod(), LATEST_ROOT).in(MethodScope.USERS).at();
   private static final MethodSpec<ApplyShadowRequest, ShadowStatus> APPLY =
       MethodSpec.writes(ShadowsGrpc.getApplyMethod(), LATEST_ROOT).in(MethodScope.USERS).at();
+
+  private static final int MAX_PROBLEMS = 100;
 
   private final Node node;
   private final HostedKeyspaces keyspaces;
@@ -99,14 +104,15 @@ public final class ShadowService implements ServerFeature {
 
   @Override
   public void tick() {
-    node.inspect(this::sample, Reply.from(all -> sampled = all, _ -> {}));
+    node.inspect(() -> sample(_ -> true), Reply.from(all -> sampled = all, _ -> {}));
   }
 
-  private Map<String, ShadowStatus> sample() {
-    var all = new HashMap<String, ShadowStatus>();
+  private Map<String, ShadowStatus> sample(Predicate<HostedShard> chosen) {
+    var all = new TreeMap<String, ShadowStatus>();
     for (var hosted : node.hosted()) {
       if (hosted.stateMachine().tables().shadow().version() == 0
-          || hosted.memberType() != MemberType.VOTER) {
+          || hosted.memberType() != MemberType.VOTER
+          || !chosen.test(hosted)) {
         continue;
       }
       var shard = keyspaces.map().shard(hosted.id());
@@ -114,6 +120,16 @@ public final class ShadowService implements ServerFeature {
       all.put(name, status(name, hosted.shadow().current()));
     }
     return all;
+  }
+
+  /// Gives `each` the keyspace and the problem of the failing shadows that this member leads. A
+  /// member that lags would take their followers for silent. On the loop.
+  public void problems(BiConsumer<String, String> each) {
+    sample(hosted -> hosted.status().leader() == node.id()).entrySet().stream()
+        .filter(shadow -> !shadow.getValue().getProblem().isEmpty())
+        .limit(MAX_PROBLEMS)
+        .forEach(shadow ->
+            each.accept(shadow.getKey(), ShadowMessages.problemForOperators(shadow.getValue())));
   }
 
   @Override

@@ -12,6 +12,7 @@ import io.concordkv.node.shard.ShardStateMachine;
 /// @param replayed the number of applied items
 /// @param records the number of transaction records, without copies
 /// @param corrupt whether it has this alarm
+/// @param shadow whether it is a shadow whose clients use etcd, or are returning there
 public record JournalStatus(
     ShardRole role,
     long position,
@@ -19,7 +20,8 @@ public record JournalStatus(
     long replayed,
     long intents,
     long records,
-    boolean corrupt) {
+    boolean corrupt,
+    boolean shadow) {
   static JournalStatus of(ShardStateMachine shard) {
     var journal = shard.journal();
     return new JournalStatus(
@@ -29,7 +31,8 @@ public record JournalStatus(
         journal.replayed(),
         shard.transactions().intents().size(),
         shard.transactions().records().size(),
-        shard.notices().alarms().stream().anyMatch(alarm -> alarm.type() == Alarm.CORRUPT));
+        shard.notices().alarms().stream().anyMatch(alarm -> alarm.type() == Alarm.CORRUPT),
+        shard.tables().shadow().refusal() != null);
   }
 
   /// Whether no transaction is open.
@@ -45,6 +48,10 @@ public record JournalStatus(
         .varint(intents)
         .varint(records)
         .flag(corrupt);
+    if (shadow) {
+      // Older releases refuse further bytes, and no cluster with such a member has a shadow.
+      out.flag(true);
+    }
   }
 
   static JournalStatus read(ByteReader in) {
@@ -55,6 +62,7 @@ public record JournalStatus(
         in.varint(),
         in.varint(),
         in.varint(),
-        in.flag());
+        in.flag(),
+        in.remaining() > 0 && in.flag());
   }
 }

@@ -3,13 +3,16 @@ package io.concordkv.node.standby;
 import io.concordkv.backup.journal.Completion;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardMapUpdate.Row;
 import io.concordkv.node.copy.CallPayloads;
 import io.concordkv.node.copy.ClusterCall;
 import io.concordkv.node.copy.ClusterJournals;
 import io.concordkv.node.copy.CopyContext;
+import io.concordkv.node.copy.JournalStatus;
 import io.concordkv.node.copy.MemberCall;
+import io.concordkv.node.copy.ParallelCalls;
 import io.concordkv.node.journal.ClusterCopies;
 import io.concordkv.node.journal.CopyErrors;
 import io.concordkv.node.journal.PairRole;
@@ -17,6 +20,7 @@ import io.concordkv.node.journal.PairState;
 import io.concordkv.node.journal.SinkShard;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /// Checks the commands of an operator, stores the role that they ask for, and waits until the
 /// [PairDriver] has done the rest. Each begins behind a linearizable read, and may throw.
@@ -117,18 +121,45 @@ final class PairCommands {
               + (copies.sink().isRestoring()
                   ? ": " + copies.describeRestore()
                   : ". Wait for its end"));
-      callPartner(
-          ClusterCall.SWITCHOVER,
+      withoutShadows(
           reply,
           () ->
-              reply.failed(
-                  refusal(
-                      copies.pair().peer()
-                          + " is not the standby of this cluster. Check `concord standby status`")),
-          () -> reply.failed(refusal(clones.problem())));
+              callPartner(
+                  ClusterCall.SWITCHOVER,
+                  reply,
+                  () ->
+                      reply.failed(
+                          refusal(
+                              copies.pair().peer()
+                                  + " is not the standby of this cluster. Check `concord standby status`")),
+                  () -> reply.failed(refusal(clones.problem()))));
     } else {
       requestSwitchover(reply);
     }
+  }
+
+  /// Only names the shadows. The [PairDriver] checks again when no shadow can begin any more.
+  private void withoutShadows(Completion<Boolean> reply, Runnable next) {
+    var map = context.map();
+    ParallelCalls.<Long, JournalStatus>some(
+        map.shards().stream().map(ShardDescriptor::id).toList(),
+        journals.shards()::status,
+        reply.after(shards -> {
+          var names =
+              shards.entrySet().stream()
+                  .filter(each -> each.getValue().shadow())
+                  .map(each -> map.nameOfShard(each.getKey()))
+                  .sorted()
+                  .collect(Collectors.joining(", "));
+          if (names.isEmpty()) {
+            next.run();
+          } else {
+            reply.failed(
+                refusal(
+                    "the standby would open its copy of the shadow of etcd in %s, although the clients use etcd. Run `concord shadow switch` or `concord shadow stop` there first"
+                        .formatted(names)));
+          }
+        }));
   }
 
   private void requestSwitchover(Completion<Boolean> reply) {
@@ -138,7 +169,7 @@ final class PairCommands {
         () -> {
           require(
               copies.pair().role() == PairRole.PRIMARY,
-              "the primary has not handed over in time. It does not during a restore, a drop or a split, or while a shard has no leader. Check `concord standby status` there");
+              "the primary has not handed over in time. It does not during a restore, a drop or a split, while a shard has no leader, or while a keyspace is a shadow of etcd. Check `concord standby status` there, or repeat the command there");
           reply.done(true);
         };
     status(

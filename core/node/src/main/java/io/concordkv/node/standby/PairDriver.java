@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A switchover has these steps:
 /// 1. The standby stores `SWITCHING` with a new attempt.
-/// 2. The primary sees that, stores `DRAINING`, and lets its shards end their transactions.
+/// 2. The primary sees that, stores `DRAINING`, and lets its shards end their transactions. If one
+///    is a shadow of etcd, it stores `REOPENING`: the copy of a shadow would be open.
 /// 3. It stores `SEALED`, and compares its final positions with the cut of the standby.
 /// 4. It stores `STANDBY` with the next generation. This is the commit point. Until then, a timeout
 ///    stores `REOPENING` instead.
@@ -237,7 +238,9 @@ final class PairDriver {
               setRoles(
                   ShardRole.DRAINING,
                   shards -> {
-                    if (shards.values().stream().allMatch(JournalStatus::isDrained)) {
+                    if (shards.values().stream().anyMatch(JournalStatus::shadow)) {
+                      store(pair.as(PairRole.REOPENING));
+                    } else if (shards.values().stream().allMatch(JournalStatus::isDrained)) {
                       store(pair.as(PairRole.SEALED));
                     } else {
                       done(false);

@@ -19,8 +19,11 @@ import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.command.ShadowCommand;
+import io.concordkv.node.command.ShadowMode;
 import io.concordkv.node.copy.ClusterLink;
 import io.concordkv.node.journal.PairRole;
+import io.concordkv.node.shadow.ShadowState;
 import io.concordkv.node.standby.Standby;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,6 +31,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class PairCommandsTest {
   private TwoSites sites = new TwoSites(1 << 20);
@@ -64,6 +69,38 @@ class PairCommandsTest {
         .hasMessageContaining("east does not answer");
     sites.failover(west, true);
     assertThat(sites.keys(west, "default")).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"LOADING", "FOLLOWING", "CLOSED"})
+  void no_switchover_opens_a_keyspace_whose_clients_use_etcd(ShadowMode mode) {
+    sites.create(east, "team");
+    sites.follow(west, 0);
+    if (mode == ShadowMode.FOLLOWING) {
+      enter(ShadowMode.LOADING);
+    }
+    enter(mode);
+    sites.pass(2);
+
+    assertThatThrownBy(() -> sites.run(west, Standby::switchover))
+        .hasMessageContaining("is a shadow of etcd");
+    assertThatThrownBy(() -> sites.run(east, Standby::switchover))
+        .hasMessageContaining("shadow of etcd in team");
+    sites.until(() -> east.is(pair -> pair.role() == PairRole.PRIMARY));
+    sites.put(east, "default", "k");
+    assertThatThrownBy(() -> sites.put(west, "team", "k")).hasMessageContaining("is a standby");
+
+    enter(ShadowMode.OPEN);
+    sites.pass(2);
+    sites.run(east, Standby::switchover);
+    sites.put(west, "team", "k");
+  }
+
+  private void enter(ShadowMode mode) {
+    var shadow = TwoSites.shard(east, "team").shadow();
+    long version = shadow.current().version();
+    var update = new ShadowCommand.Update(7, version, 0, mode, false, 0, Bytes.of("report"));
+    sites.<ShadowState>ask(reply -> shadow.apply(update, reply));
   }
 
   @Test

@@ -68,6 +68,7 @@ final class ShadowIT {
               "concordkv_shadow_differences_total{keyspace=\"default\"} 0",
               "concordkv_shadow_has_problem{keyspace=",
               "concordkv_shadow_lag_seconds{keyspace=");
+      assertThat(target.ok("doctor")).doesNotContain("shadow");
       assertThat(target.refused("shadow switch")).contains("nothing was changed");
       assertThat(target.refused("shadow reverse --yes --etcd=" + etcd.endpoints()))
           .contains("still follows etcd");
@@ -149,6 +150,9 @@ final class ShadowIT {
       assertThat(status.exit()).isEqualTo(1);
       assertThat(status.out()).contains("\"k3\"").doesNotContain("wrong", "right");
       assertThat(target.refused("shadow switch --yes")).contains("differ");
+      var _ =
+          Eventually.until(
+              () -> target.run("doctor").out(), text -> text.contains("keyspace and etcd differ"));
 
       etcd.ok("put k3 again");
       target.ok("shadow reload");

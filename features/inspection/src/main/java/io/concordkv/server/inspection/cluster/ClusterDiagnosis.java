@@ -48,6 +48,7 @@ final class ClusterDiagnosis {
           DataChecks::quota,
           PairChecks::problem,
           PairChecks::risks,
+          ShadowChecks::problems,
           BackupChecks::failingSchedule,
           BackupChecks::unfinishedRestore,
           BackupChecks::recentGap,

@@ -242,6 +242,22 @@ class ClusterDiagnosisTest {
   }
 
   @Test
+  void a_shadow_with_a_problem_is_named_once() {
+    for (int member : List.of(1, 2)) {
+      three.report(
+          member,
+          report -> report.addConditionsBuilder().setKind("shadow").setText("team: no one: 5%s"));
+    }
+
+    var finding = only(three, "shadow-failing", WARNING);
+
+    assertThat(finding.getSummary()).isEqualTo("The shadow of etcd in team has a problem");
+    assertThat(finding.getKeyspace()).isEqualTo("team");
+    assertThat(finding.getCause()).isEqualTo("The problem is: no one: 5%s.");
+    assertThat(finding.getCommand()).isEqualTo("concord --keyspace=team shadow status");
+  }
+
+  @Test
   void the_leader_speaks_for_a_slow_witness() {
     three.report(1, report -> report.addConditionsBuilder().setKind("slow_witness").setText("w"));
     assertThat(only(three, "slow-disk", WARNING).getSummary()).startsWith("The witness w ");
