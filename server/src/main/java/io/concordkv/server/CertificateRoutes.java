@@ -123,7 +123,7 @@ final class CertificateRoutes {
         }
         var selected =
             selector.select(SelectedKeyspace.keyspace(headers), listen, call.getAuthority());
-        var certified = CertifiedCall.of(name, call, headers, selected);
+        var certified = CertifiedCall.of(name, call, headers, selected, routes.usersOf(selected));
         var context = Context.current();
         Consumer<LateCalls.Search> admit =
             late ->
@@ -236,14 +236,15 @@ final class CertificateRoutes {
     }
   }
 
-  /// Keeps tenants from the pages about all keyspaces at a port for probes. It never waits.
+  /// Keeps tenants from the pages about all keyspaces at a port for probes. They get the probes of
+  /// their keyspace, since those of the member can name others. Other clients never wait.
   Consumer<HttpExchange> guardProbes(Consumer<HttpExchange> probes) {
     return exchange -> {
       var name = exchange.certificateName();
-      if (name == null
-          || bindings.find(name) == null
-          || PROBES.matcher(exchange.request().uri()).lookingAt()) {
+      if (name == null || bindings.find(name) == null) {
         probes.accept(exchange);
+      } else if (PROBES.matcher(exchange.request().uri()).lookingAt()) {
+        serve(exchange, "");
       } else {
         refusal(ErrorCode.CERTIFICATE_OF_OTHER_KEYSPACE).http().serve(exchange);
       }

@@ -124,9 +124,10 @@ final class ShardMapFollower {
     follow();
   }
 
-  /// The map for observers. A witness has no users, so its server must not learn of keyspaces.
+  /// The map for observers. A witness has no users, so its server must not learn of keyspaces. It
+  /// gets only the names of the certificates of tenants.
   private ShardMap published() {
-    return fetched == null ? map : ShardMap.EMPTY;
+    return fetched == null ? map : ShardMap.of(map.bindings().claims());
   }
 
   private boolean isPlaced(ShardDescriptor shard) {

@@ -19,12 +19,14 @@ import org.jspecify.annotations.Nullable;
 /// @param certificate the common name
 /// @param connection that of the client; null: another member has passed the call on
 /// @param expected the id of the keyspace to which that member has bound the certificate
-/// @param spec null: it is an HTTP request, or selects another keyspace than `default`
+/// @param spec null: it is an HTTP request, or selects a keyspace with users of its own
+/// @param sharded whether it selects a sharded keyspace
 public record CertifiedCall(
     String certificate,
     @Nullable ClientConnection connection,
     @Nullable String expected,
     @Nullable MethodSpec<?, ?> spec,
+    boolean sharded,
     boolean hasToken,
     boolean needsLeader) {
   /// It only makes the next member read the latest bindings, so it needs no signature.
@@ -32,23 +34,27 @@ public record CertifiedCall(
       Metadata.Key.of("concord-bound-to", Metadata.ASCII_STRING_MARSHALLER);
 
   /// @param selected the keyspace that the call selects without a binding
+  /// @param usersOf the keyspace that has its users
   public static CertifiedCall of(
-      String certificate, ServerCall<?, ?> call, Metadata headers, String selected) {
+      String certificate,
+      ServerCall<?, ?> call,
+      Metadata headers,
+      String selected,
+      String usersOf) {
     boolean passed = PassedClient.of(call) != null;
     return new CertifiedCall(
         certificate,
         passed ? null : ClientConnection.of(call.getAttributes()),
         passed ? headers.get(BOUND) : null,
-        selected.equals(KeyspaceSelector.DEFAULT)
-            ? MethodSpec.of(call.getMethodDescriptor())
-            : null,
+        usersOf.equals(KeyspaceSelector.DEFAULT) ? MethodSpec.of(call.getMethodDescriptor()) : null,
+        !usersOf.equals(selected),
         CallCredentials.hasToken(headers),
         LeaderRule.askedFor(headers));
   }
 
   public static CertifiedCall ofHttp(String certificate, Attributes connection) {
     return new CertifiedCall(
-        certificate, ClientConnection.of(connection), null, null, false, false);
+        certificate, ClientConnection.of(connection), null, null, false, false, false);
   }
 
   /// Tells a member to which the call is passed on about its binding.
@@ -63,13 +69,15 @@ public record CertifiedCall(
         && (binding == null || !expected.equals(Integer.toString(binding.keyspace())));
   }
 
-  /// Whether the call cannot succeed in `default` without a quorum, unless its certificate is a
+  /// Whether the call cannot succeed without a quorum of `default`, unless its certificate is a
   /// user there. So waiting for a quorum takes nothing from a certificate that is not bound.
   ///
   /// @param authentication whether `default` has it
   boolean needsQuorum(boolean authentication) {
     if (spec == null) {
       return false;
+    } else if (sharded) {
+      return authentication && !hasToken && spec.permission() != CallPermission.ANYBODY;
     }
     boolean ofKeys = spec.permission() == CallPermission.CONTENT;
     boolean writes =

@@ -34,6 +34,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// In the last case, a call that works without a quorum waits only while a leader is known, and at
 /// most 1 s. Its certificate is no user then, and the next call tries again.
+///
+/// A witness knows each bound certificate as blocked, and refuses all its calls.
 public final class KnownBindings {
   /// The longest time for which a removed binding admits new calls.
   private static final long STALENESS_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -128,7 +130,7 @@ public final class KnownBindings {
     if (find(name) != null) {
       require(call, next, failed);
     } else if (witness || name.equals(AuthUser.ROOT) || users.user(name) != null) {
-      // A witness gets no bindings, and has no data.
+      // A witness cannot confirm its bindings, and has no data.
       pass(call, !witness, next);
     } else if (call.needsQuorum(users.enabled())) {
       require(call, next, failed);
@@ -153,7 +155,9 @@ public final class KnownBindings {
   }
 
   private void require(CertifiedCall call, Admitted next, Consumer<ConcordException> failed) {
-    if (call.needsLeader() && !hasLeader) {
+    if (witness) {
+      failed.accept(new ConcordException(ErrorCode.NOT_SUPPORTED_FOR_WITNESS));
+    } else if (call.needsLeader() && !hasLeader) {
       failed.accept(new ConcordException(ErrorCode.NO_LEADER));
     } else {
       confirm(() -> pass(call, true, next), failed);

@@ -60,6 +60,7 @@ public final class HostedKeyspaces implements MetricSource {
   /// The shards that were split while this process ran, as long as their keyspace exists.
   private final Map<Long, ShardDescriptor> parents = new ConcurrentHashMap<>();
 
+  private volatile boolean witness;
   private volatile Runnable changed = () -> {};
   private volatile Consumer<String> revoked = _ -> {};
 
@@ -114,6 +115,7 @@ public final class HostedKeyspaces implements MetricSource {
   public HostedKeyspaces(Node node) {
     this.node = node;
     node.observeShardMap(this::follow);
+    node.defaultShard().observeMemberType(type -> witness = type == MemberType.WITNESS);
     node.defaultShard().access().observe(this::followUsers);
   }
 
@@ -293,8 +295,12 @@ public final class HostedKeyspaces implements MetricSource {
   /// created it.
   ///
   /// @param known runs when this node can serve or pass on the calls to the keyspace
-  /// @param refused receives the error if there is no such keyspace
+  /// @param refused receives the error if there is no such keyspace, or this node is a witness
   public void search(String name, Runnable known, Consumer<ConcordException> refused) {
+    if (witness) {
+      refused.accept(new ConcordException(ErrorCode.NOT_SUPPORTED_FOR_WITNESS));
+      return;
+    }
     node.keyspaces()
         .map(
             Reply.from(

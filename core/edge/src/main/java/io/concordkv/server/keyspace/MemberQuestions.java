@@ -51,9 +51,11 @@ public final class MemberQuestions {
   /// Returns the headers of the question. The asked member does not pass it on.
   ///
   /// @param keyspace the name of a keyspace or shard
-  public Metadata headers(long member, ServerCall<?, ?> call, Metadata received, String keyspace) {
+  /// @param ownUsers whether the keyspace has other users than the default one
+  public Metadata headers(
+      long member, ServerCall<?, ?> call, Metadata received, String keyspace, boolean ownUsers) {
     var headers = RequestProxy.selecting(received, keyspace);
-    if (!ShardName.parse(keyspace).keyspace().equals(KeyspaceSelector.DEFAULT)) {
+    if (ownUsers) {
       // The asked member needs the certificate to admit the cluster's root to a closed keyspace.
       CallCredentials.undoWithoutCertificates(headers);
     }

@@ -10,7 +10,6 @@ import io.concordkv.proto.etcdserverpb.LeaseGrpc;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.proto.health.HealthGrpc;
 import io.concordkv.server.auth.CallPermission;
-import io.concordkv.server.call.CallCredentials;
 import io.concordkv.server.call.PermissionRule;
 import io.concordkv.server.call.ReceivedMessage;
 import io.concordkv.server.call.RefusedCalls;
@@ -36,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 /// The rules for calls to a sharded keyspace and to its shards.
 ///
 /// - The keyspace has no users of its own. While the default keyspace enforces permissions, a call
-///   needs one of its users, who logs in with a password. A call for keys or leases needs a
+///   needs one of its users, by a token or a certificate. A call for keys or leases needs a
 ///   permission in the keyspace, and the shards check its keys. Other calls need the role `root`.
 /// - A shard refuses the keys of other shards. Otherwise a client with an outdated shard map would
 ///   write a key that no other client finds.
@@ -85,8 +84,7 @@ public final class ShardAccess {
     }
     return name.equals(HealthGrpc.SERVICE_NAME)
         ? service
-        : CallCredentials.withoutCertificates(
-            ServerInterceptors.intercept(service, new Admission()));
+        : ServerInterceptors.intercept(service, new Admission());
   }
 
   private ServerServiceDefinition onlyLogins() {

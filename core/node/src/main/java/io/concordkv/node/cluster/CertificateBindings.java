@@ -71,6 +71,11 @@ public record CertificateBindings(ShardMap map) {
     return all;
   }
 
+  /// The rows of all claims. In a map without grants, they block each of these certificates.
+  public List<Row> claims() {
+    return map.declarations().of(DEFAULT, CERTIFICATE).stream().map(Declaration::row).toList();
+  }
+
   /// Null: the certificate is neither bound nor blocked.
   public @Nullable Binding find(String certificate) {
     return all().get(certificate);
@@ -94,7 +99,7 @@ public record CertificateBindings(ShardMap map) {
       throw new ConcordException(ErrorCode.KEYSPACE_CLOSING);
     } else if (!keyspace.isTenant()) {
       throw refusal(
-          "default and sharded keyspaces have the users of the cluster. For default, add the certificate name as a user. A sharded keyspace needs a password");
+          "default and sharded keyspaces have the users of the cluster. Add the certificate name as a user of default instead");
     }
     var all = all();
     var known = all.get(certificate);

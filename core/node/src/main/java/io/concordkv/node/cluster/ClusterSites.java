@@ -194,7 +194,7 @@ public final class ClusterSites {
                 : List.of());
   }
 
-  /// The rows that a witness needs to start and remove its replicas.
+  /// The rows that a witness needs to start and remove its replicas, and to refuse tenants.
   public List<Row> rowsForWitness() {
     var all = new ArrayList<>(List.of(map.head()));
     map.keyspaces().forEach(keyspace -> all.add(ShardMapFormat.row(keyspace)));
@@ -202,6 +202,7 @@ public final class ClusterSites {
     map.reserved().forEach(shard -> all.add(ShardMapFormat.row(shard)));
     map.nodes().forEach(node -> all.add(ShardMapFormat.row(node)));
     rows.witnesses.forEach(node -> all.add(SiteRows.witness(node, true)));
+    all.addAll(map.bindings().claims());
     return all;
   }
 }

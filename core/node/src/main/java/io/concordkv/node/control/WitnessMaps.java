@@ -20,7 +20,8 @@ import java.util.TreeMap;
 /// A witness gets no commands, so its own state has no map. Each member with data tells it the
 /// version, and the witness fetches a newer map from one of them. It keeps the map in memory only:
 /// its vote is useless until it reaches a member with data. A witness without labels causes no
-/// frame. The frames are in docs/formats/node-frames.md.
+/// frame, unless the cluster has certificates of tenants. The frames are in
+/// docs/formats/node-frames.md.
 final class WitnessMaps {
   private static final long REPEAT_NANOS = 1_000_000_000;
 
@@ -41,6 +42,9 @@ final class WitnessMaps {
   private long nextQuestionNanos;
   private int rounds;
   private boolean storing;
+
+  /// It stays true, so that witnesses also learn of the removal of the last certificate.
+  private boolean hadTenants;
 
   WitnessMaps(
       Clock clock,
@@ -81,9 +85,12 @@ final class WitnessMaps {
     }
     toldVersion = map.version();
     nextRoundNanos = clock.nanos() + REPEAT_NANOS;
-    for (var node : map.nodes()) {
-      if (isWitness(node.id())) {
-        send(node.id(), FrameKind.MAP_VERSION, new ByteWriter().varint(toldVersion));
+    hadTenants = hadTenants || !map.bindings().isEmpty();
+    for (var member : shards.cluster().members()) {
+      long id = member.id();
+      if (member.witness()
+          && (hadTenants || map.nodes().stream().anyMatch(node -> node.id() == id))) {
+        send(id, FrameKind.MAP_VERSION, new ByteWriter().varint(toldVersion));
       }
     }
     if (!unpublished.isEmpty()) {

@@ -9,6 +9,7 @@ import io.concordkv.proto.v1.SilentMember;
 import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.keyspace.KnownMembers;
 import io.concordkv.server.keyspace.MemberQuestions;
+import io.concordkv.server.keyspace.ShardName;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Status;
 import java.time.Duration;
@@ -157,9 +158,11 @@ public final class MemberSurvey {
     call.whenSent(memory::close);
     var asked = new AskedMember<A>(member, memory);
     var received = call.serverCall();
+    var known = map.get().keyspace(ShardName.parse(keyspace.name()).keyspace());
+    boolean ownUsers = known != null && known.isTenant();
     asked.start(
         questions.open(member.id(), received, asked.options()),
-        questions.headers(member.id(), received, call.headers(), keyspace.name()),
+        questions.headers(member.id(), received, call.headers(), keyspace.name(), ownUsers),
         request);
     return asked;
   }

@@ -13,6 +13,7 @@ import io.concordkv.transport.LoopbackPorts;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.stub.ClientCalls;
+import java.io.IOException;
 import java.net.http.HttpClient;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 final class BindingLifecycleIT {
   private static final String BLOCKED = "was unbound, or its keyspace was dropped";
+  private static final String WITNESS = "this member is a witness";
   private static final String COST = "--bcrypt-cost=4";
 
   @TempDir Path directory;
@@ -214,6 +216,41 @@ final class BindingLifecycleIT {
           .startsWith("200");
       assertThat(cluster.refused("tenant bind team --certificate-name=unlisted"))
           .contains("--client-cert-allowed-cn");
+      // The probes are those of its keyspace: the member's own ones can name other keyspaces.
+      assertThat(atMetrics.request(http, "/health", "", "concord-keyspace", "default"))
+          .startsWith("403");
+    }
+  }
+
+  @Test
+  void a_witness_refuses_keyspaces_at_once_and_tells_tenants_nothing() {
+    try (var cluster = secure("binding-witness", 2, COST).found(1)) {
+      cluster.ok("tenant create team --certificate-name=api");
+      cluster.ok("member add n2 --witness --peer-urls=" + cluster.peerUrl(1));
+      var _ = cluster.startInProcess(1, cluster.all(), "--initial-cluster-state=existing");
+      cluster.member(1).awaitReady(TestCluster.READY);
+      var root = CertifiedClient.at(cluster, 1, "root");
+      var api = CertifiedClient.at(cluster, 1, "api");
+      for (var keyspace : List.of("team", "unknown")) {
+        assertThat(root.put("127.0.0.1", "k", "concord-keyspace", keyspace)).contains(WITNESS);
+      }
+
+      Eventually.until(() -> page(api, "/metrics"), page -> page.contains(WITNESS));
+      assertThat(page(api, "/debug/vars")).contains(WITNESS);
+      assertThat(api.run("member list --consistency=s").err()).contains(WITNESS);
+      assertThat(page(root, "/metrics")).startsWith("200").doesNotContain("team");
+
+      cluster.ok("tenant unbind --certificate-name=api --forget");
+      Eventually.until(() -> page(api, "/debug/vars"), page -> page.startsWith("200"));
+    }
+  }
+
+  /// A change of its binding closes the connection of a client.
+  private static String page(CertifiedClient client, String path) {
+    try {
+      return client.request(HttpClient.Version.HTTP_1_1, path, "");
+    } catch (IOException | InterruptedException e) {
+      return e.toString();
     }
   }
 

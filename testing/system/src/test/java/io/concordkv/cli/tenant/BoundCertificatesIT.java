@@ -33,7 +33,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Two members. The tenant `a` has its only replica on the second one, so the first passes its
-/// calls on. The keyspace `open` admits each client that is not bound.
+/// calls on, and those of the sharded keyspace `parts`. The keyspace `open` admits each client that
+/// is not bound.
 final class BoundCertificatesIT {
   private static final String CONFINED = "the client certificate is bound to one keyspace";
   private static final String BLOCKED = "was unbound, or its keyspace was dropped";
@@ -59,6 +60,7 @@ final class BoundCertificatesIT {
   static void createTenants() {
     NODES.ok("node drain n1");
     NODES.ok("tenant create a --certificate-name=api-a --replicas=1");
+    NODES.ok("keyspace create parts --shards=2 --replicas=1");
     NODES.ok("node accept n1");
     NODES.ok("keyspace alter a --members=n2");
     NODES.ok("keyspace alter a --transactions --root-password=tenant");
@@ -117,6 +119,57 @@ final class BoundCertificatesIT {
     var own = NODES.client(options.withTls(NODES.certificates().settingsOf("api-a")));
     var alarm = AlarmMember.newBuilder().setAlarm(AlarmType.CORRUPT).setMemberID(1).build();
     assertThatThrownBy(() -> own.maintenance().raise(alarm)).hasMessageContaining("cannot raise");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void a_user_of_default_is_that_user_in_a_sharded_keyspace(int member) throws Exception {
+    var name = "shopper" + member;
+    var root = client(member, "root");
+    root.ok("user add " + name + " --no-password");
+    root.ok("role add " + name);
+    root.ok("user grant-role " + name + " " + name);
+    root.ok("--keyspace=parts role grant-permission " + name + " --prefix readwrite cart/");
+    root.ok("--keyspace=parts put owner parts");
+    assertThat(root.ok("--keyspace=parts du")).contains("total");
+    assertThat(root.ok("--keyspace=parts watchers")).doesNotContain("n1", "n2");
+
+    var options = ClientOptions.of(NODES.url(member)).withCallTimeout(TestCluster.READY);
+    var tls = NODES.certificates().settingsOf(name);
+    var shopper = NODES.client(options.withTls(tls).withKeyspace("parts"));
+    try (var watcher = shopper.watch().key("cart/1", 1)) {
+      var _ = shopper.kv().put("cart/1", name);
+      assertThat(watcher.next().getEventsList()).isNotEmpty();
+    }
+    var _ = shopper.lease().revoke(shopper.lease().grant(60).getID());
+    assertThat(client(member, name).ok("--keyspace=parts get cart/ --prefix")).contains(name);
+    for (var denied : List.of(name, "stranger")) {
+      assertThat(client(member, denied).run("--keyspace=parts get owner").err())
+          .contains("permission denied");
+    }
+    for (var mark : List.of("grpcgateway-accept", "concord-passed-on")) {
+      assertThat(root.put(HOST, "k", KEYSPACE, "parts", mark, "")).contains("user name is empty");
+    }
+    assertThat(
+            root.request(HttpClient.Version.HTTP_2, "/v3/kv/put?keyspace=parts", "{'key':'aw=='}"))
+        .contains("user name is empty");
+  }
+
+  @Test
+  void a_bound_or_blocked_certificate_is_not_its_namesake_in_a_sharded_keyspace() {
+    NODES.ok("tenant bind b --certificate-name=namesake");
+    NODES.ok("user add namesake --no-password");
+    NODES.ok("user grant-role namesake root");
+    var members = List.of(client(0, "namesake"), client(1, "namesake"));
+    for (var at : members) {
+      assertThat(at.put(HOST, "k", KEYSPACE, "parts")).contains(CONFINED);
+      assertThat(at.put("parts.kv.example", "k")).contains(CONFINED);
+    }
+    NODES.ok("tenant unbind --certificate-name=namesake");
+    for (var at : members) {
+      Eventually.until(() -> at.put(HOST, "k", KEYSPACE, "parts"), why -> why.contains(BLOCKED));
+    }
+    assertThat(NODES.ok("--keyspace=parts get k")).isEmpty();
   }
 
   @Test
