@@ -12,6 +12,7 @@ import io.concordkv.proto.v1.CheckBindingResponse;
 import io.concordkv.proto.v1.DescribeRequest;
 import io.concordkv.proto.v1.MemberDescription;
 import io.concordkv.proto.v1.MemberSetting;
+import io.concordkv.proto.v1.SilentMember;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -75,7 +76,12 @@ record TenantReadiness(CertificateBinding binding, List<String> endpoints, List<
 
   private static List<MemberDescription> members(ConcordClient cluster, long settingsOf) {
     var request = DescribeRequest.newBuilder().setLimit(1).setSettingsOf(settingsOf).build();
-    return cluster.inspection().describe(request).getMembersList();
+    var described = cluster.inspection().describe(request);
+    // The first call between two members also opens their connection, which can exceed the limit.
+    boolean late =
+        described.getSilentList().stream()
+            .anyMatch(silent -> silent.getReason() == SilentMember.Reason.TIMEOUT);
+    return (late ? cluster.inspection().describe(request) : described).getMembersList();
   }
 
   private static List<String> ofUser(CheckBindingResponse checked, boolean apiServer) {
