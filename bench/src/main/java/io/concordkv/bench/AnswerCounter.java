@@ -8,10 +8,12 @@ final class AnswerCounter {
 
   private final Histogram nanos = new Histogram(MAX_NANOS, 3);
   private boolean counting;
+  private long answers;
   private long errors;
   private String lastError = "";
 
   void answered(long sinceNanos) {
+    answers++;
     if (counting) {
       nanos.recordValue(Math.min(System.nanoTime() - sinceNanos, MAX_NANOS));
     }
@@ -28,6 +30,11 @@ final class AnswerCounter {
 
   Histogram nanos() {
     return nanos;
+  }
+
+  /// All answers, also those of the warm-up.
+  long answers() {
+    return answers;
   }
 
   long errors() {

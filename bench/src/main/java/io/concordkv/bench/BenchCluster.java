@@ -2,6 +2,8 @@ package io.concordkv.bench;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.base.env.RealDirectories;
+import io.concordkv.bench.process.LoopThread;
+import io.concordkv.bench.process.MemberMetrics;
 import io.concordkv.proto.etcdserverpb.ClusterGrpc;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
@@ -10,6 +12,7 @@ import io.concordkv.proto.etcdserverpb.MoveLeaderRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.StatusRequest;
 import io.concordkv.proto.etcdserverpb.StatusResponse;
+import io.concordkv.tls.TlsSettings;
 import io.concordkv.transport.LoopbackPorts;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
@@ -17,11 +20,13 @@ import java.io.UncheckedIOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -29,7 +34,7 @@ import java.util.stream.Stream;
 
 /// One or three nodes of one binary on the loopback interface, with fresh data. The binary takes
 /// etcd's flags.
-public final class BenchCluster implements AutoCloseable {
+public final class BenchCluster implements MeasuredCluster {
   public static final int NODES = 3;
 
   /// The node that [#only] or [#addVoter] adds.
@@ -163,8 +168,33 @@ public final class BenchCluster implements AutoCloseable {
     }
   }
 
+  @Override
+  public String name() {
+    return name;
+  }
+
+  @Override
+  public String prefix() {
+    return "";
+  }
+
+  @Override
   public ClientChannels connect(int clients) {
-    return new ClientChannels(asked, clients, access, token);
+    var endpoints = asked.stream().map(this::url).map(URI::create).toList();
+    return new ClientChannels(endpoints, clients, _ -> ClientChannels.trustAll(), token);
+  }
+
+  @Override
+  public List<MemberMetrics> metrics() {
+    var tls = TlsSettings.DEFAULT.withoutVerification();
+    return clientPorts.subList(0, processes.size()).stream()
+        .map(port -> MemberMetrics.read(URI.create(url(port)), tls))
+        .toList();
+  }
+
+  @Override
+  public Optional<LoopThread> loop(int member) {
+    return LoopThread.find(Path.of("/proc/" + processes.get(member).pid()), "n" + member);
   }
 
   /// From now on, clients are users, if the settings ask for it.
@@ -181,6 +211,7 @@ public final class BenchCluster implements AutoCloseable {
     return asked.stream().map(this::url).collect(Collectors.joining(","));
   }
 
+  @Override
   public List<Long> processIds() {
     return processes.stream().map(Process::pid).toList();
   }

@@ -3,6 +3,7 @@ package io.concordkv.bench;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,8 @@ import org.jspecify.annotations.Nullable;
 ///   if empty
 /// @param access how clients reach the clusters of the workloads
 /// @param json where the figures go as JSON lines, null for standard output
+/// @param existing the running clusters to measure in place of new ones
+/// @param prefix the parent of the keys in existing clusters
 record BenchmarkSettings(
     Path ours,
     @Nullable Path etcd,
@@ -35,7 +38,12 @@ record BenchmarkSettings(
     OptionalInt at,
     ClusterAccess access,
     @Nullable Path json,
-    Path directory) {
+    Path directory,
+    List<ExistingCluster.Address> existing,
+    String prefix) {
+  private static final List<String> ONLY_FOR_NEW_CLUSTERS =
+      List.of("OURS", "ETCD", "BEFORE", "AT", "WITH", "FLAGS", "STEPS");
+
   static BenchmarkSettings from(Map<String, String> environment, Path root) {
     var etcd = value(environment, "ETCD", "");
     var before = value(environment, "BEFORE", "");
@@ -43,6 +51,18 @@ record BenchmarkSettings(
       throw new IllegalArgumentException("a run compares two systems: give ETCD or BEFORE");
     }
     var json = value(environment, "JSON", "");
+    var existing =
+        Stream.of(
+                ExistingCluster.Address.from(environment, "concordkv", "BENCH_"),
+                ExistingCluster.Address.from(environment, "etcd", "BENCH_ETCD_"))
+            .flatMap(Optional::stream)
+            .toList();
+    for (var name : ONLY_FOR_NEW_CLUSTERS) {
+      if (!existing.isEmpty() && !list(environment, name, "").isEmpty()) {
+        throw new IllegalArgumentException(
+            name + " applies to clusters that the load program starts: unset it, or the endpoints");
+      }
+    }
     return new BenchmarkSettings(
         Path.of(value(environment, "OURS", root.resolve("bin/etcd").toString())).toAbsolutePath(),
         etcd.isEmpty() ? null : Path.of(etcd).toAbsolutePath(),
@@ -51,11 +71,9 @@ record BenchmarkSettings(
         number(environment, "SECONDS_PER", 3) * 1000,
         number(environment, "WARMUP", 1) * 1000,
         number(environment, "PREPARE", 20) * 1000,
-        FirstMinute.Step.parse(list(environment, "STEPS", FirstMinute.Step.ALL)),
-        Stream.of(list(environment, "WORKLOADS", ClientWorkload.ALL).split(",", -1))
-            .filter(name -> !name.isEmpty())
-            .map(ClientWorkload::named)
-            .toList(),
+        FirstMinute.Step.parse(
+            list(environment, "STEPS", existing.isEmpty() ? FirstMinute.Step.ALL : "")),
+        workloads(environment, !existing.isEmpty()),
         Stream.of(value(environment, "CLIENTS", "1,100,1000").split(",", -1))
             .map(Integer::valueOf)
             .toList(),
@@ -64,10 +82,30 @@ record BenchmarkSettings(
             : OptionalInt.of((int) number(environment, "AT", 0)),
         ClusterAccess.parse(value(environment, "WITH", "")),
         json.isEmpty() ? null : Path.of(json),
-        Path.of(value(environment, "BENCH_DIR", root.resolve("bench/target/clusters").toString())));
+        Path.of(value(environment, "BENCH_DIR", root.resolve("bench/target/clusters").toString())),
+        existing,
+        value(environment, "BENCH_PREFIX", "concord-bench/"));
   }
 
-  /// The systems to measure, this build first.
+  private static List<ClientWorkload> workloads(Map<String, String> environment, boolean existing) {
+    if (value(environment, "WORKLOADS", "").isEmpty()) {
+      return Stream.of(ClientWorkload.values())
+          .filter(workload -> !existing || workload != ClientWorkload.GRANT)
+          .toList();
+    }
+    var named =
+        Stream.of(list(environment, "WORKLOADS", "").split(",", -1))
+            .filter(name -> !name.isEmpty())
+            .map(ClientWorkload::named)
+            .toList();
+    if (existing && named.contains(ClientWorkload.GRANT)) {
+      throw new IllegalArgumentException(
+          "lease-grant would leave its leases in an existing cluster: remove it from WORKLOADS");
+    }
+    return named;
+  }
+
+  /// The systems to start, this build first.
   List<FirstMinute.Target> targets() {
     var first = new FirstMinute.Target("concordkv", ours);
     if (etcd != null) {

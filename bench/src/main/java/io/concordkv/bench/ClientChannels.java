@@ -17,13 +17,15 @@ import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.URI;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import javax.net.ssl.SSLException;
 
 /// The connections of the clients: one for each up to CONNECTIONS (100), spread evenly over the
@@ -38,21 +40,23 @@ public final class ClientChannels implements AutoCloseable {
   private final MultiThreadIoEventLoopGroup group;
   private final List<ManagedChannel> channels = new ArrayList<>();
 
+  /// @param tls gives the context for the host of an `https` endpoint
   /// @param token identifies a user; empty: none
-  ClientChannels(List<Integer> ports, int clients, ClusterAccess access, String token) {
+  ClientChannels(List<URI> endpoints, int clients, Function<String, SslContext> tls, String token) {
+    var contexts = new HashMap<String, SslContext>();
     group = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
-    int count = Math.max(ports.size(), Math.min(clients, MAX_CHANNELS));
+    int count = Math.max(endpoints.size(), Math.min(clients, MAX_CHANNELS));
     for (int i = 0; i < count; i++) {
-      int port = ports.get(i % ports.size());
+      var endpoint = endpoints.get(i % endpoints.size());
       var builder =
           NettyChannelBuilder.forAddress(
-                  new InetSocketAddress(InetAddress.getLoopbackAddress(), port))
+                  new InetSocketAddress(endpoint.getHost(), endpoint.getPort()))
               .eventLoopGroup(group)
               .channelType(EpollSocketChannel.class)
               .directExecutor()
               .maxInboundMessageSize(MAX_MESSAGE_BYTES);
-      if (access.tls()) {
-        builder.sslContext(trustAll());
+      if (endpoint.getScheme().equals("https")) {
+        builder.sslContext(contexts.computeIfAbsent(endpoint.getHost(), tls));
       } else {
         builder.usePlaintext();
       }
@@ -65,8 +69,8 @@ public final class ClientChannels implements AutoCloseable {
     }
   }
 
-  /// The nodes sign their certificates themselves.
-  private static SslContext trustAll() {
+  /// For nodes that sign their certificates themselves.
+  static SslContext trustAll() {
     try {
       return GrpcSslContexts.forClient().trustManager(InsecureTrustManagerFactory.INSTANCE).build();
     } catch (SSLException e) {
@@ -75,10 +79,10 @@ public final class ClientChannels implements AutoCloseable {
   }
 
   /// Makes one small read on each connection, and waits for all responses.
-  void awaitResponses() {
+  void awaitResponses(String prefix) {
     var read =
         RangeRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8("k"))
+            .setKey(ByteString.copyFromUtf8(prefix + "k"))
             .setSerializable(true)
             .build();
     var responses =

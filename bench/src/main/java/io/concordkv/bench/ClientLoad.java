@@ -1,6 +1,6 @@
 package io.concordkv.bench;
 
-/// A load of many clients. Call all methods on the loop of the [ClientChannels].
+/// A load of many clients. Call its methods on the loop of the [ClientChannels].
 interface ClientLoad {
   /// Starts all clients. Each sends its next request after each answer.
   void start();
@@ -10,4 +10,7 @@ interface ClientLoad {
 
   /// Whether all pending requests have been answered after [#stop()].
   boolean idle();
+
+  /// Removes what the load has created besides keys. Blocks, so call it on another thread.
+  default void release() {}
 }

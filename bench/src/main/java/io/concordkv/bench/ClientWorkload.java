@@ -57,23 +57,25 @@ public enum ClientWorkload {
             () -> new IllegalArgumentException("no workload " + label + "; there are " + ALL));
   }
 
-  /// Clients at this, ready to start. May block.
-  ClientLoad load(ClientChannels channels, AnswerCounter tally, int clients) {
+  /// Returns clients that use keys below `prefix`, ready to start. May block.
+  ClientLoad load(ClientChannels channels, String prefix, AnswerCounter tally, int clients) {
     return switch (this) {
-      case PUT -> unary(channels, tally, clients, KVGrpc.getPutMethod(), ClientWorkload::put);
-      case GET -> unary(channels, tally, clients, KVGrpc.getRangeMethod(), i -> get(i, false));
+      case PUT -> unary(channels, tally, clients, KVGrpc.getPutMethod(), i -> put(prefix, i));
+      case GET ->
+          unary(channels, tally, clients, KVGrpc.getRangeMethod(), i -> get(prefix, i, false));
       case GET_SERIALIZABLE ->
-          unary(channels, tally, clients, KVGrpc.getRangeMethod(), i -> get(i, true));
-      case RANGE -> unary(channels, tally, clients, KVGrpc.getRangeMethod(), ClientWorkload::range);
-      case TXN -> unary(channels, tally, clients, KVGrpc.getTxnMethod(), ClientWorkload::txn);
-      case WATCH -> new WatchLoad(channels, tally, clients, ByteString.copyFromUtf8("seen"), VALUE);
+          unary(channels, tally, clients, KVGrpc.getRangeMethod(), i -> get(prefix, i, true));
+      case RANGE -> unary(channels, tally, clients, KVGrpc.getRangeMethod(), i -> range(prefix, i));
+      case TXN -> unary(channels, tally, clients, KVGrpc.getTxnMethod(), i -> txn(prefix, i));
+      case WATCH ->
+          new WatchLoad(channels, tally, clients, ByteString.copyFromUtf8(prefix + "seen"), VALUE);
       case WATCHED ->
           new WatchedPutLoad(
               channels,
               tally,
               clients,
-              IntStream.range(0, KEYS).mapToObj(ClientWorkload::key).toList(),
-              anyOf(ClientWorkload::put));
+              IntStream.range(0, KEYS).mapToObj(i -> key(prefix, i)).toList(),
+              anyOf(i -> put(prefix, i)));
       case GRANT ->
           unary(channels, tally, clients, LeaseGrpc.getLeaseGrantMethod(), _ -> GRANT_REQUEST);
       case LEASE -> new LeaseLoad(channels, tally, clients);
@@ -82,19 +84,21 @@ public enum ClientWorkload {
 
   /// Writes every key and looks whether requests are answered as they should be, since the loads do
   /// not look at answers.
-  static void prepare(ClientChannels channels) {
+  static void prepare(ClientChannels channels, String prefix) {
     var kv = KVGrpc.newBlockingStub((Channel) channels.get(0));
     for (int number = 0; number < KEYS; ) {
       var many = TxnRequest.newBuilder();
       for (int i = 0; i < 100; i++) {
-        many.addSuccess(RequestOp.newBuilder().setRequestPut(put(number++)));
+        many.addSuccess(RequestOp.newBuilder().setRequestPut(put(prefix, number++)));
       }
       expect(kv.txn(many.build()).getSucceeded(), "keys are written");
     }
-    expect(kv.range(get(7, false)).getKvs(0).getValue().equals(VALUE), "a get finds its value");
-    expect(kv.range(get(7, true)).getKvsCount() == 1, "a serializable get finds its value");
-    expect(kv.range(range(KEYS - 1)).getKvsCount() == RANGE_KEYS, "a range finds its keys");
-    expect(kv.txn(txn(7)).getSucceeded(), "a txn's comparison holds");
+    expect(
+        kv.range(get(prefix, 7, false)).getKvs(0).getValue().equals(VALUE),
+        "a get finds its value");
+    expect(kv.range(get(prefix, 7, true)).getKvsCount() == 1, "a serializable get finds its value");
+    expect(kv.range(range(prefix, KEYS - 1)).getKvsCount() == RANGE_KEYS, "a range finds its keys");
+    expect(kv.txn(txn(prefix, 7)).getSucceeded(), "a txn's comparison holds");
   }
 
   private static void expect(boolean holds, String what) {
@@ -129,35 +133,41 @@ public enum ClientWorkload {
         tally,
         clients,
         KVGrpc.getPutMethod(),
-        () -> numbers.hasNext() ? put(numbers.nextInt()).toByteArray() : null);
+        () -> numbers.hasNext() ? put("", numbers.nextInt()).toByteArray() : null);
   }
 
-  private static ByteString key(int number) {
-    return ByteString.copyFromUtf8("key-%06d".formatted(number));
+  private static ByteString key(String prefix, int number) {
+    return ByteString.copyFromUtf8(prefix + "key-%06d".formatted(number));
   }
 
-  private static PutRequest put(int number) {
-    return PutRequest.newBuilder().setKey(key(number)).setValue(VALUE).build();
+  private static PutRequest put(String prefix, int number) {
+    return PutRequest.newBuilder().setKey(key(prefix, number)).setValue(VALUE).build();
   }
 
-  private static RangeRequest get(int number, boolean serializable) {
-    return RangeRequest.newBuilder().setKey(key(number)).setSerializable(serializable).build();
+  private static RangeRequest get(String prefix, int number, boolean serializable) {
+    return RangeRequest.newBuilder()
+        .setKey(key(prefix, number))
+        .setSerializable(serializable)
+        .build();
   }
 
-  private static RangeRequest range(int number) {
+  private static RangeRequest range(String prefix, int number) {
     int from = Math.min(number, KEYS - RANGE_KEYS);
-    return RangeRequest.newBuilder().setKey(key(from)).setRangeEnd(key(from + RANGE_KEYS)).build();
+    return RangeRequest.newBuilder()
+        .setKey(key(prefix, from))
+        .setRangeEnd(key(prefix, from + RANGE_KEYS))
+        .build();
   }
 
-  private static TxnRequest txn(int number) {
+  private static TxnRequest txn(String prefix, int number) {
     return TxnRequest.newBuilder()
         .addCompare(
             Compare.newBuilder()
-                .setKey(key(number))
+                .setKey(key(prefix, number))
                 .setTarget(Compare.CompareTarget.VERSION)
                 .setResult(Compare.CompareResult.GREATER)
                 .setVersion(0))
-        .addSuccess(RequestOp.newBuilder().setRequestPut(put(number)))
+        .addSuccess(RequestOp.newBuilder().setRequestPut(put(prefix, number)))
         .build();
   }
 

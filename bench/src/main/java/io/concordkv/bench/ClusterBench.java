@@ -1,5 +1,6 @@
 package io.concordkv.bench;
 
+import io.concordkv.bench.report.BenchReport;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -8,12 +9,16 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 
 /// The load program: measures this build and, in the same run with the same clients, an etcd binary
 /// or an earlier build. Both clusters run all the time, one of them idle; in every round each is
-/// measured once, and their order changes from round to round.
+/// measured once, and their order changes from round to round. With endpoints, it measures existing
+/// clusters instead.
 public final class ClusterBench {
   private static final int PREPARING_CLIENTS = 100;
+  private static final int CLEANUP_SECONDS = 120;
 
   private final BenchmarkSettings settings;
   private final PrintStream json;
@@ -68,6 +73,10 @@ public final class ClusterBench {
   }
 
   private void run() {
+    if (!settings.existing().isEmpty()) {
+      measureExisting();
+      return;
+    }
     for (var target : settings.targets()) {
       System.out.println(target.name() + ": " + oneLine(BenchCluster.version(target.binary())));
     }
@@ -80,7 +89,7 @@ public final class ClusterBench {
   }
 
   private void measureFirstMinute() {
-    var first = new FirstMinute(settings.targets(), settings.directory());
+    var first = new FirstMinute(settings.targets(), settings.directory(), settings.access().tls());
     first.run(settings.steps(), settings.rounds());
     System.out.println();
     System.out.println(first.table());
@@ -92,47 +101,99 @@ public final class ClusterBench {
       for (var target : settings.targets()) {
         clusters.add(start(target.name(), target.binary()));
       }
-      for (var cluster : clusters) {
-        try (var channels = cluster.connect(1)) {
-          ClientWorkload.prepare(channels);
-        }
-      }
+      clusters.forEach(ClusterBench::writeKeys);
       clusters.forEach(cluster -> settings.at().ifPresent(cluster::only));
       clusters.forEach(BenchCluster::enableUsers);
-      if (settings.prepareMillis() > 0) {
-        for (var workload : settings.workloads()) {
-          clusters.forEach(cluster ->
-              LoadMeasurement.prepare(
-                  cluster, workload, PREPARING_CLIENTS, settings.prepareMillis()));
-        }
-      }
-      for (var workload : settings.workloads()) {
-        for (int clients : settings.clients()) {
-          measure(clusters, workload, clients);
-        }
-      }
+      measure(clusters);
     } finally {
       clusters.forEach(BenchCluster::close);
     }
+  }
+
+  /// A signal interrupts the measurement, and the process ends after the deletion of the keys.
+  private void measureExisting() {
+    var main = Thread.currentThread();
+    var cleaned = new CountDownLatch(1);
+    Runnable interrupt =
+        () -> {
+          if (cleaned.getCount() > 0) {
+            main.interrupt();
+            BenchWaits.await(() -> {
+              var _ = cleaned.await(CLEANUP_SECONDS, TimeUnit.SECONDS);
+            });
+          }
+        };
+    Runtime.getRuntime().addShutdownHook(new Thread(interrupt));
+    var clusters = new ArrayList<ExistingCluster>();
+    var leftovers = new ArrayList<String>();
+    try {
+      for (var address : settings.existing()) {
+        var cluster = ExistingCluster.open(address, settings.prefix());
+        clusters.add(cluster);
+        System.out.println(
+            cluster.name() + ": " + address.endpoints() + ", keys below " + cluster.prefix());
+      }
+      clusters.forEach(ClusterBench::writeKeys);
+      measure(clusters);
+    } finally {
+      var _ = Thread.interrupted();
+      for (var cluster : clusters) {
+        try {
+          cluster.close();
+        } catch (RuntimeException failure) {
+          System.err.println("bench: " + failure.getMessage());
+          leftovers.add(cluster.name());
+        }
+      }
+      cleaned.countDown();
+    }
+    if (!leftovers.isEmpty()) {
+      throw new IllegalStateException("keys of this run remain in " + leftovers);
+    }
+  }
+
+  private static void writeKeys(MeasuredCluster cluster) {
+    try (var channels = cluster.connect(1)) {
+      ClientWorkload.prepare(channels, cluster.prefix());
+    }
+  }
+
+  private void measure(List<? extends MeasuredCluster> clusters) {
+    if (settings.prepareMillis() > 0) {
+      for (var workload : settings.workloads()) {
+        clusters.forEach(cluster ->
+            LoadMeasurement.prepare(
+                cluster, workload, PREPARING_CLIENTS, settings.prepareMillis()));
+      }
+    }
+    for (var workload : settings.workloads()) {
+      for (int clients : settings.clients()) {
+        measure(clusters, workload, clients);
+      }
+    }
+    var names = clusters.stream().map(MeasuredCluster::name).toList();
     System.out.println();
-    var names = clusters.stream().map(cluster -> cluster.name).toList();
-    System.out.println(report.table(names.getFirst(), names));
+    System.out.println(report.table(names));
+    System.out.println(report.costTable(names));
   }
 
   private BenchCluster start(String name, Path binary) {
     return BenchCluster.start(name, binary, settings.directory().resolve(name), settings.access());
   }
 
-  private void measure(List<BenchCluster> clusters, ClientWorkload workload, int clients) {
+  private void measure(
+      List<? extends MeasuredCluster> clusters, ClientWorkload workload, int clients) {
     for (int round = 0; round <= settings.rounds(); round++) {
       var order = round % 2 == 0 ? clusters : clusters.reversed();
       for (var cluster : order) {
-        keepLeader(cluster);
+        if (cluster instanceof BenchCluster started) {
+          keepLeader(started);
+        }
         var figures =
             LoadMeasurement.take(
                 cluster, workload, clients, settings.warmupMillis(), settings.measureMillis());
         if (round > 0) { // the first one only warms up
-          var cell = new BenchReport.Cell(cluster.name, workload, clients);
+          var cell = new BenchReport.Cell(cluster.name(), workload.label, clients);
           report.add(cell, figures);
           json.println(BenchReport.json(cell, round, figures));
           json.flush();

@@ -87,9 +87,11 @@ final class FirstMinute {
 
   private final List<Target> targets;
   private final Path directory;
+  private final ClusterAccess access;
   private final Map<Figure, Map<String, List<Double>>> figures = new EnumMap<>(Figure.class);
 
-  FirstMinute(List<Target> targets, Path directory) {
+  FirstMinute(List<Target> targets, Path directory, boolean tls) {
+    this.access = new ClusterAccess(tls, false);
     this.targets = targets;
     this.directory = directory;
   }
@@ -123,8 +125,7 @@ final class FirstMinute {
   private BenchCluster start(Target target, int nodes) {
     long from = System.nanoTime();
     var cluster =
-        BenchCluster.launch(
-            target.name, target.binary, directory.resolve("first"), nodes, ClusterAccess.OPEN);
+        BenchCluster.launch(target.name, target.binary, directory.resolve("first"), nodes, access);
     try {
       cluster.awaitHealthy();
       if (nodes > 1) {

@@ -1,8 +1,15 @@
 package io.concordkv.bench;
 
+import io.concordkv.bench.process.LoopThread;
+import io.concordkv.bench.process.MemberMetrics;
 import io.concordkv.bench.process.ServerCpu;
+import io.concordkv.bench.report.LoadFigures;
+import io.concordkv.bench.report.LoadFigures.Cost;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.function.ToDoubleFunction;
 
 /// Takes one figure.
 public final class LoadMeasurement {
@@ -12,43 +19,54 @@ public final class LoadMeasurement {
 
   /// Runs a workload without looking.
   public static void prepare(
-      BenchCluster cluster, ClientWorkload workload, int clients, long millis) {
+      MeasuredCluster cluster, ClientWorkload workload, int clients, long millis) {
     try (var channels = cluster.connect(clients)) {
-      var load = workload.load(channels, new AnswerCounter(), clients);
-      onLoop(channels, load::start);
-      BenchCluster.pause(millis);
-      onLoop(channels, load::stop);
-      drain(channels, load);
+      var load = workload.load(channels, cluster.prefix(), new AnswerCounter(), clients);
+      try {
+        onLoop(channels, load::start);
+        BenchCluster.pause(millis);
+      } finally {
+        stop(channels, load);
+      }
+      load.release();
     }
   }
 
   /// The warm-up starts when every connection has had a response, so no figure has a handshake.
+  ///
+  /// Metrics are read before and after the load, since reading them is work for the servers. So
+  /// their figures include the warm-up.
   static LoadFigures take(
-      BenchCluster cluster,
+      MeasuredCluster cluster,
       ClientWorkload workload,
       int clients,
       long warmupMillis,
       long measureMillis) {
     try (var channels = cluster.connect(clients)) {
-      channels.awaitResponses();
+      channels.awaitResponses(cluster.prefix());
       var tally = new AnswerCounter();
-      var load = workload.load(channels, tally, clients);
-      onLoop(channels, load::start);
-      BenchCluster.pause(warmupMillis);
+      var load = workload.load(channels, cluster.prefix(), tally, clients);
+      var before = cluster.metrics();
+      int leader = leader(before);
+      var loop = leader < 0 ? Optional.<LoopThread>empty() : cluster.loop(leader);
+      Clocks used;
+      try {
+        onLoop(channels, load::start);
+        BenchCluster.pause(warmupMillis);
+        onLoop(channels, () -> tally.count(true));
+        var from = Clocks.read(cluster, loop);
+        BenchCluster.pause(measureMillis);
+        onLoop(channels, () -> tally.count(false));
+        used = Clocks.read(cluster, loop).since(from);
+      } finally {
+        stop(channels, load);
+      }
+      var after = cluster.metrics();
+      load.release();
 
-      onLoop(channels, () -> tally.count(true));
-      long cpu = ServerCpu.micros(cluster.processIds());
-      long from = System.nanoTime();
-      BenchCluster.pause(measureMillis);
-      onLoop(channels, () -> tally.count(false));
-      long elapsed = System.nanoTime() - from;
-      cpu = ServerCpu.micros(cluster.processIds()) - cpu;
-
-      onLoop(channels, load::stop);
-      drain(channels, load);
       if (tally.errors() > 0) {
         System.err.println(
-            cluster.name
+            cluster.name()
                 + " "
                 + workload.label
                 + ": "
@@ -56,11 +74,49 @@ public final class LoadMeasurement {
                 + " x "
                 + tally.lastError());
       }
-      return LoadFigures.of(tally.nanos(), elapsed, cpu, tally.errors());
+      long counted = tally.nanos().getTotalCount();
+      var cost =
+          new Cost(
+              cluster.processIds().isEmpty()
+                  ? Cost.each(
+                      1e6 * growth(before, after, MemberMetrics::cpuSeconds), tally.answers())
+                  : Cost.each((double) used.serverMicros, counted),
+              leader == leader(after) ? Cost.each(used.loopMicros, counted) : Double.NaN,
+              loop.filter(LoopThread::shared).isPresent(),
+              Cost.each(growth(before, after, MemberMetrics::allocatedBytes), tally.answers()));
+      return LoadFigures.of(tally.nanos(), used.nanos, cost, tally.errors());
     }
   }
 
-  private static void drain(ClientChannels channels, ClientLoad load) {
+  private record Clocks(long nanos, long serverMicros, double loopMicros) {
+    static Clocks read(MeasuredCluster cluster, Optional<LoopThread> loop) {
+      return new Clocks(
+          System.nanoTime(),
+          ServerCpu.micros(cluster.processIds()),
+          loop.map(LoopThread::micros).orElse(Double.NaN));
+    }
+
+    Clocks since(Clocks start) {
+      return new Clocks(
+          nanos - start.nanos, serverMicros - start.serverMicros, loopMicros - start.loopMicros);
+    }
+  }
+
+  /// The position of the leader; -1 without one.
+  private static int leader(List<MemberMetrics> members) {
+    return members.stream().map(MemberMetrics::leader).toList().indexOf(true);
+  }
+
+  private static double growth(
+      List<MemberMetrics> before,
+      List<MemberMetrics> after,
+      ToDoubleFunction<MemberMetrics> counter) {
+    return after.stream().mapToDouble(counter).sum() - before.stream().mapToDouble(counter).sum();
+  }
+
+  /// Waits for the pending requests, so that none writes after the deletion of the keys.
+  private static void stop(ClientChannels channels, ClientLoad load) {
+    onLoop(channels, load::stop);
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DRAIN_SECONDS);
     while (!ask(channels, load::idle) && System.nanoTime() - deadline < 0) {
       BenchCluster.pause(5);

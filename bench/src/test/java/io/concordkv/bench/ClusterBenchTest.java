@@ -3,7 +3,12 @@ package io.concordkv.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.concordkv.bench.process.LoopThread;
+import io.concordkv.bench.process.MemberMetrics;
 import io.concordkv.bench.process.ServerCpu;
+import io.concordkv.bench.report.BenchReport;
+import io.concordkv.bench.report.LoadFigures;
+import io.concordkv.bench.report.LoadFigures.Cost;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,26 +31,81 @@ class ClusterBenchTest {
     for (int i = 0; i < 1000; i++) {
       nanos.recordValue(2_000_000);
     }
-    var figures = LoadFigures.of(nanos, 500_000_000, 250_000, 0);
+    var cost = new Cost(Cost.each(250_000, 1000), Cost.each(5, 0), false, Double.NaN);
+    var figures = LoadFigures.of(nanos, 500_000_000, cost, 0);
     assertThat(figures.opsPerSecond()).isEqualTo(2000);
-    assertThat(figures.serverMicros()).isEqualTo(250);
     assertThat(figures.p50Millis()).isBetween(1.99, 2.01);
+    assertThat(BenchReport.json(new BenchReport.Cell("ours", "put", 10), 1, figures))
+        .contains("\"server_cpu_us_per_op\":250.00,\"loop_cpu_us_per_op\":null,");
   }
 
   @Test
-  void the_table_shows_medians_and_ratios() {
+  void the_tables_show_medians_and_ratios() {
     var report = new BenchReport();
     for (double ops : List.of(100.0, 300.0, 1000.0)) {
       report.add(
-          new BenchReport.Cell("ours", ClientWorkload.PUT, 10),
-          new LoadFigures(ops, 1, 2, 50, 9, 0));
+          new BenchReport.Cell("ours", "put", 10),
+          new LoadFigures(ops, 1, 2, new Cost(50, 20, true, 7000), 9, 0));
       report.add(
-          new BenchReport.Cell("etcd", ClientWorkload.PUT, 10),
-          new LoadFigures(200, 1, 2, 200, 9, 1));
+          new BenchReport.Cell("etcd", "put", 10),
+          new LoadFigures(200, 1, 2, new Cost(200, Double.NaN, false, 14_000), 9, 1));
     }
-    assertThat(report.table("ours", List.of("ours", "etcd")).lines())
+    assertThat(report.table(List.of("ours", "etcd")).lines())
         .contains("| put | 10 | ours | 300 | 1.00 | 2.00 | 50.0 |  |  | 0 |")
         .contains("| put | 10 | etcd | 200 | 1.00 | 2.00 | 200.0 | 1.50 | 0.25 | 3 |");
+    assertThat(report.costTable(List.of("ours", "etcd")))
+        .contains("| put | 10 | ours | 20.0 * | 7,000 |  |  |")
+        .contains("| put | 10 | etcd |  | 14,000 |  | 0.50 |")
+        .contains("* This thread also serves the client connections");
+  }
+
+  @Test
+  void the_loop_is_the_thread_of_the_node_or_else_that_of_the_connections(@TempDir Path process)
+      throws IOException {
+    thread(process, 1, "n0-log");
+    assertThat(LoopThread.find(process, "n0")).isEmpty();
+    var connections = thread(process, 2, "concord-io-1-1");
+    assertThat(LoopThread.find(process, "n0")).contains(new LoopThread(connections, true));
+    var own = new LoopThread(thread(process, 3, "n0"), false);
+    assertThat(LoopThread.find(process, "n0")).contains(own);
+    assertThat(own.micros()).isEqualTo(3);
+  }
+
+  private static Path thread(Path process, int id, String name) throws IOException {
+    var thread = Files.createDirectories(process.resolve("task/" + id));
+    Files.writeString(thread.resolve("comm"), name + "\n");
+    Files.writeString(thread.resolve("schedstat"), id + "000 77 5\n");
+    return thread;
+  }
+
+  @Test
+  void the_metrics_of_both_systems_are_read() {
+    assertThat(
+            MemberMetrics.parse(
+                "etcd_server_is_leader 1\nprocess_cpu_seconds_total 2.5\ngo_memstats_alloc_bytes_total 1e+06\n"))
+        .isEqualTo(new MemberMetrics(true, 2.5, 1e6));
+    assertThat(MemberMetrics.parse("concord_heap_allocated_bytes_total 7\n"))
+        .isEqualTo(new MemberMetrics(false, Double.NaN, 7));
+  }
+
+  @Test
+  void existing_clusters_get_no_step_or_workload_that_would_outlast_the_run() {
+    var settings = existing("BENCH_ETCD_ENDPOINTS", "https://a:1,https://b:2");
+    assertThat(settings.existing())
+        .extracting(ExistingCluster.Address::name)
+        .containsExactly("concordkv", "etcd");
+    assertThat(settings.steps()).isEmpty();
+    assertThat(settings.workloads()).isNotEmpty().doesNotContain(ClientWorkload.GRANT);
+    assertThatThrownBy(() -> existing("WORKLOADS", "lease-grant")).hasMessageContaining("leases");
+    assertThatThrownBy(() -> existing("WITH", "auth")).hasMessageContaining("WITH applies to");
+    assertThatThrownBy(() -> existing("BENCH_CACERT", "ca.pem")).hasMessageContaining("https://");
+    assertThatThrownBy(() -> existing("BENCH_USER", "ann")).hasMessageContaining("NAME:PASSWORD");
+    assertThatThrownBy(() -> existing("BENCH_ETCD_ENDPOINTS", "a:1")).hasMessageContaining("URLs");
+  }
+
+  private static BenchmarkSettings existing(String name, String value) {
+    return BenchmarkSettings.from(
+        Map.of("BENCH_ENDPOINTS", "http://127.0.0.1:2379", name, value), Path.of("/checkout"));
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.concordkv.server.metrics;
 
+import com.sun.management.ThreadMXBean;
 import com.sun.management.UnixOperatingSystemMXBean;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -36,6 +37,13 @@ final class ProcessMetrics {
     var heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
     out.gauge("concord_heap_used_bytes", "Used heap of the JVM.", heap.getUsed());
     out.gauge("concord_heap_max_bytes", "Limit of the heap of the JVM.", heap.getMax());
+    if (ManagementFactory.getThreadMXBean() instanceof ThreadMXBean threads
+        && threads.isThreadAllocatedMemorySupported()) {
+      out.counter(
+          "concord_heap_allocated_bytes_total",
+          "Memory allocated on the heap of the JVM.",
+          threads.getTotalThreadAllocatedBytes());
+    }
     long collectionMillis = 0;
     for (var collector : ManagementFactory.getGarbageCollectorMXBeans()) {
       collectionMillis += Math.max(0, collector.getCollectionTime());

@@ -1,0 +1,49 @@
+package io.concordkv.bench.process;
+
+import io.concordkv.tls.TlsContext;
+import io.concordkv.tls.TlsSettings;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
+
+/// Figures from the page `/metrics` of a member of ConcordKV or etcd. A missing figure is NaN.
+///
+/// @param allocatedBytes heap memory that the process has allocated since its start
+public record MemberMetrics(boolean leader, double cpuSeconds, double allocatedBytes) {
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+  /// Reads the page at a client URL. If the member does not serve it there, all figures are NaN.
+  public static MemberMetrics read(URI member, TlsSettings tls) {
+    var builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1);
+    if (member.getScheme().equals("https")) {
+      builder.sslContext(TlsContext.client(tls, member.getHost(), false, _ -> {}).java());
+    }
+    var request = HttpRequest.newBuilder(member.resolve("/metrics")).timeout(TIMEOUT).build();
+    try (var client = builder.build()) {
+      return parse(client.send(request, BodyHandlers.ofString()).body());
+    } catch (IOException unavailable) {
+      return parse("");
+    } catch (InterruptedException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  public static MemberMetrics parse(String page) {
+    double allocated = value(page, "concord_heap_allocated_bytes_total");
+    return new MemberMetrics(
+        value(page, "etcd_server_is_leader") == 1,
+        value(page, "process_cpu_seconds_total"),
+        Double.isNaN(allocated) ? value(page, "go_memstats_alloc_bytes_total") : allocated);
+  }
+
+  private static double value(String page, String name) {
+    return page.lines()
+        .filter(line -> line.startsWith(name + " "))
+        .mapToDouble(line -> Double.parseDouble(line.substring(name.length())))
+        .findFirst()
+        .orElse(Double.NaN);
+  }
+}
