@@ -3,6 +3,9 @@ package io.concordkv.tls;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
@@ -10,13 +13,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import javax.security.auth.x500.X500Principal;
-import org.bouncycastle.asn1.ASN1OctetString;
-import org.bouncycastle.asn1.ASN1String;
-import org.bouncycastle.asn1.x500.X500Name;
-import org.bouncycastle.asn1.x500.style.BCStyle;
-import org.bouncycastle.asn1.x509.Extension;
-import org.bouncycastle.asn1.x509.GeneralName;
-import org.bouncycastle.asn1.x509.GeneralNames;
 
 /// The names in a certificate, compared as Go does: a host must be among the alternative names, the
 /// common name is none of them.
@@ -24,42 +20,36 @@ import org.bouncycastle.asn1.x509.GeneralNames;
 /// @param dns host names, possibly with `*` as the first label
 /// @param addresses IP addresses
 public record CertificateNames(List<String> dns, List<InetAddress> addresses) {
+  static final Der COMMON_NAME = Der.hex(Der.OID, "550403");
+
   public CertificateNames {
     dns = List.copyOf(dns);
     addresses = List.copyOf(addresses);
   }
 
-  /// Returns the alternative names of `certificate`.
+  /// Returns the alternative names of `certificate`. The JDK returns none if it refuses one of
+  /// them.
   static CertificateNames of(X509Certificate certificate) {
-    var names = alternative(certificate);
-    return new CertificateNames(
-        names.stream()
-            .filter(name -> name.getTagNo() == GeneralName.dNSName)
-            .map(name -> name.getName().toString())
-            .toList(),
-        names.stream().flatMap(name -> address(name).stream()).toList());
-  }
-
-  /// Returns the alternative names of all kinds. The JDK returns none if it refuses one of them.
-  static List<GeneralName> alternative(X509Certificate certificate) {
+    var dns = new ArrayList<String>();
+    var addresses = new ArrayList<InetAddress>();
     try {
-      var names =
-          CertificateRules.extension(
-              certificate, Extension.subjectAlternativeName, GeneralNames::getInstance);
-      return names == null ? List.of() : List.of(names.getNames());
-    } catch (CertificateException e) {
+      for (var name : CertificateExtension.ALTERNATIVE_NAMES.items(certificate)) {
+        if (name.tag == CertificateExtension.HOST_NAME) {
+          dns.add(new String(name.content(name.tag), StandardCharsets.ISO_8859_1));
+        } else if (name.tag == CertificateExtension.IP_ADDRESS) {
+          address(name.content(name.tag)).ifPresent(addresses::add);
+        }
+      }
+      return new CertificateNames(dns, addresses);
+    } catch (CertificateException | Der.Mismatch e) {
       // A certificate with unreadable names is valid for no host.
-      return List.of();
+      return new CertificateNames(List.of(), List.of());
     }
   }
 
-  /// Returns nothing for a name of another kind.
-  static Optional<InetAddress> address(GeneralName name) {
+  static Optional<InetAddress> address(byte[] octets) {
     try {
-      return name.getTagNo() == GeneralName.iPAddress
-          ? Optional.of(
-              InetAddress.getByAddress(ASN1OctetString.getInstance(name.getName()).getOctets()))
-          : Optional.empty();
+      return Optional.of(InetAddress.getByAddress(octets));
     } catch (UnknownHostException wrongLength) {
       return Optional.empty();
     }
@@ -99,16 +89,30 @@ public record CertificateNames(List<String> dns, List<InetAddress> addresses) {
 
   /// Returns the last common name in the subject of `certificate`, or an empty string.
   public static String common(X509Certificate certificate) {
-    var found = "";
-    var subject = X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded());
-    for (var part : subject.getRDNs()) {
-      for (var pair : part.getTypesAndValues()) {
-        if (pair.getType().equals(BCStyle.CN) && pair.getValue() instanceof ASN1String text) {
-          found = text.getString();
+    var subject = certificate.getSubjectX500Principal().getEncoded();
+    try {
+      var found = "";
+      for (var part : Der.parse(subject).parts(Der.SEQUENCE)) {
+        for (var attribute : part.parts(Der.SET)) {
+          var pair = attribute.parts(Der.SEQUENCE);
+          Der.expect(pair.size() == 2 && pair.get(0).isOid());
+          found = pair.get(0).equals(COMMON_NAME) ? text(pair.get(1)) : found;
         }
       }
+      return found;
+    } catch (Der.Mismatch | CharacterCodingException unusual) {
+      return UnusualEncodings.commonName(subject);
     }
-    return found;
+  }
+
+  private static String text(Der value) throws Der.Mismatch, CharacterCodingException {
+    var charset =
+        switch (value.tag) {
+          case Der.UTF8_STRING -> StandardCharsets.UTF_8;
+          case Der.PRINTABLE_STRING, Der.IA5_STRING -> StandardCharsets.US_ASCII;
+          default -> throw new Der.Mismatch();
+        };
+    return charset.newDecoder().decode(ByteBuffer.wrap(value.content(value.tag))).toString();
   }
 
   /// Names a certificate in messages.

@@ -17,19 +17,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.function.Function;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import org.bouncycastle.asn1.ASN1ObjectIdentifier;
-import org.bouncycastle.asn1.ASN1OctetString;
-import org.bouncycastle.asn1.x509.BasicConstraints;
-import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
-import org.bouncycastle.asn1.x509.Extension;
-import org.bouncycastle.asn1.x509.GeneralNames;
-import org.bouncycastle.asn1.x509.KeyPurposeId;
-import org.bouncycastle.asn1.x509.KeyUsage;
-import org.bouncycastle.asn1.x509.NameConstraints;
-import org.jspecify.annotations.Nullable;
 
 /// The rules for the certificates of a path.
 ///
@@ -37,25 +24,25 @@ import org.jspecify.annotations.Nullable;
 /// authorities set it too narrowly.
 final class CertificateRules {
   private static final int MIN_KEY_BITS = 1024;
+  private static final String NAME_CONSTRAINTS = "2.5.29.30";
+  private static final String POLICY_CONSTRAINTS = "2.5.29.36";
 
   /// The extensions that may be critical.
   private static final Set<String> KNOWN =
-      Stream.of(
-              Extension.authorityInfoAccess,
-              Extension.authorityKeyIdentifier,
-              Extension.basicConstraints,
-              Extension.certificatePolicies,
-              Extension.cRLDistributionPoints,
-              Extension.extendedKeyUsage,
-              Extension.inhibitAnyPolicy,
-              Extension.keyUsage,
-              Extension.nameConstraints,
-              Extension.policyConstraints,
-              Extension.policyMappings,
-              Extension.subjectAlternativeName,
-              Extension.subjectKeyIdentifier)
-          .map(ASN1ObjectIdentifier::getId)
-          .collect(Collectors.toSet());
+      Set.of(
+          "1.3.6.1.5.5.7.1.1", // authority information access
+          "2.5.29.14", // subject key identifier
+          "2.5.29.15", // key usage
+          "2.5.29.17", // subject alternative name
+          "2.5.29.19", // basic constraints
+          NAME_CONSTRAINTS,
+          "2.5.29.31", // CRL distribution points
+          "2.5.29.32", // certificate policies
+          "2.5.29.33", // policy mappings
+          "2.5.29.35", // authority key identifier
+          POLICY_CONSTRAINTS,
+          "2.5.29.37", // extended key usage
+          "2.5.29.54"); // inhibit anyPolicy
 
   /// The role of the side that presents a certificate.
   enum Use {
@@ -85,13 +72,13 @@ final class CertificateRules {
       }
     }
     // Unreadable names would pass the checks that only compare present ones.
-    extension(certificate, Extension.subjectAlternativeName, GeneralNames::getInstance);
-    var uses = extension(certificate, Extension.extendedKeyUsage, ExtendedKeyUsage::getInstance);
-    var needed = use == Use.CLIENT ? KeyPurposeId.id_kp_clientAuth : KeyPurposeId.id_kp_serverAuth;
-    if (uses != null
-        && uses.size() > 0
-        && !uses.hasKeyPurposeId(needed)
-        && !uses.hasKeyPurposeId(KeyPurposeId.anyExtendedKeyUsage)) {
+    CertificateExtension.ALTERNATIVE_NAMES.items(certificate);
+    var uses = CertificateExtension.EXTENDED_KEY_USAGE.items(certificate);
+    var needed =
+        use == Use.CLIENT ? CertificateExtension.CLIENT_AUTH : CertificateExtension.SERVER_AUTH;
+    if (!uses.isEmpty()
+        && !uses.contains(needed)
+        && !uses.contains(CertificateExtension.ANY_USAGE)) {
       throw refused(
           certificate,
           "is not valid for a %1$s: it needs the extended key usage %1$sAuth"
@@ -104,20 +91,19 @@ final class CertificateRules {
   /// @param trusted whether the path ends at `issuer`
   static void checkIssuer(X509Certificate issuer, boolean trusted, List<X509Certificate> path)
       throws CertificateException {
-    var basic = extension(issuer, Extension.basicConstraints, BasicConstraints::getInstance);
+    var basic = CertificateExtension.basicConstraints(issuer);
     // Version 1 has no extensions. Such a certificate is an authority only if it is a root.
     boolean oldRoot =
         trusted
             && issuer.getVersion() < 3
             && issuer.getSubjectX500Principal().equals(issuer.getIssuerX500Principal());
-    if (basic == null ? !oldRoot : !basic.isCA()) {
+    if (basic == null ? !oldRoot : !basic.authority()) {
       throw refused(issuer, "may not sign others: an authority needs the basic constraint CA:TRUE");
     }
-    var usage = extension(issuer, Extension.keyUsage, KeyUsage::getInstance);
-    if (usage != null && !usage.hasUsages(KeyUsage.keyCertSign)) {
+    if (!CertificateExtension.maySignCertificates(issuer)) {
       throw refused(issuer, "may not sign others: an authority needs the key usage keyCertSign");
     }
-    var length = basic == null ? null : basic.getPathLenConstraint();
+    var length = basic == null ? null : basic.pathLength();
     if (length != null && path.size() - 1 > length.longValue()) {
       throw refused(issuer, "has more authorities below it than its path length, " + length);
     }
@@ -128,17 +114,8 @@ final class CertificateRules {
           "is too weak: keys need at least %d bits, and signatures a better hash than MD5"
               .formatted(MIN_KEY_BITS));
     }
-    var names = extension(issuer, Extension.nameConstraints, NameConstraints::getInstance);
-    if (names != null) {
-      for (var each : path) {
-        var name = PermittedNames.firstViolation(names, each);
-        if (name != null) {
-          throw refused(
-              each,
-              "is for %s, which the name constraints of %s forbid"
-                  .formatted(name, describe(issuer)));
-        }
-      }
+    if (issuer.getExtensionValue(NAME_CONSTRAINTS) != null) {
+      PermittedNames.check(issuer, path);
     }
     if (trusted) {
       checkPolicies(issuer, path);
@@ -159,8 +136,7 @@ final class CertificateRules {
   /// Policies matter only below an authority with policy constraints. The JDK evaluates them.
   private static void checkPolicies(X509Certificate root, List<X509Certificate> path)
       throws CertificateException {
-    var id = Extension.policyConstraints.getId();
-    if (path.stream().allMatch(each -> each.getExtensionValue(id) == null)) {
+    if (path.stream().allMatch(each -> each.getExtensionValue(POLICY_CONSTRAINTS) == null)) {
       return;
     }
     try {
@@ -171,19 +147,6 @@ final class CertificateRules {
           .validate(CertificateFactory.getInstance("X.509").generateCertPath(path), parameters);
     } catch (GeneralSecurityException e) {
       throw refused(path.get(0), "breaks the policy of its authorities: " + e.getMessage());
-    }
-  }
-
-  /// Returns null if the certificate lacks the extension. The getters of the JDK also do so for an
-  /// unreadable one, which would lift its limits.
-  static <T> @Nullable T extension(
-      X509Certificate certificate, ASN1ObjectIdentifier id, Function<byte[], T> parser)
-      throws CertificateException {
-    var value = certificate.getExtensionValue(id.getId());
-    try {
-      return value == null ? null : parser.apply(ASN1OctetString.getInstance(value).getOctets());
-    } catch (RuntimeException e) {
-      throw refused(certificate, "has the unreadable extension " + id);
     }
   }
 

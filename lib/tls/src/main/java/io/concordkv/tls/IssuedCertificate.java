@@ -1,7 +1,8 @@
 package io.concordkv.tls;
 
-import java.io.IOException;
 import java.math.BigInteger;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -10,37 +11,28 @@ import java.security.Signature;
 import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
 import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.Date;
 import java.util.List;
-import org.bouncycastle.asn1.ASN1Encodable;
-import org.bouncycastle.asn1.ASN1Encoding;
-import org.bouncycastle.asn1.ASN1Integer;
-import org.bouncycastle.asn1.DERBitString;
-import org.bouncycastle.asn1.DERSequence;
-import org.bouncycastle.asn1.x500.X500Name;
-import org.bouncycastle.asn1.x500.X500NameBuilder;
-import org.bouncycastle.asn1.x500.style.BCStyle;
-import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
-import org.bouncycastle.asn1.x509.BasicConstraints;
-import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
-import org.bouncycastle.asn1.x509.Extension;
-import org.bouncycastle.asn1.x509.ExtensionsGenerator;
-import org.bouncycastle.asn1.x509.GeneralName;
-import org.bouncycastle.asn1.x509.GeneralNames;
-import org.bouncycastle.asn1.x509.KeyPurposeId;
-import org.bouncycastle.asn1.x509.KeyUsage;
-import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
-import org.bouncycastle.asn1.x509.Time;
-import org.bouncycastle.asn1.x509.V3TBSCertificateGenerator;
-import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /// A new certificate for servers and clients, with its key.
 public record IssuedCertificate(X509Certificate certificate, KeyPair keys) {
   private static final int SERIAL_BITS = 127;
   private static final int LINE = 64;
+  private static final Instant LAST_TIME = Instant.parse("9999-12-31T23:59:59Z");
+  private static final Der ORGANIZATION = Der.hex(Der.OID, "55040a");
+  private static final Der ECDSA_WITH_SHA256 =
+      Der.of(Der.SEQUENCE, Der.hex(Der.OID, "2a8648ce3d040302"));
+
+  /// The key usages `digitalSignature` and `keyEncipherment`.
+  private static final Der KEY_USAGES = Der.hex(Der.BIT_STRING, "05a0");
+
+  /// Also `keyCertSign` and `cRLSign`.
+  private static final Der AUTHORITY_USAGES = Der.hex(Der.BIT_STRING, "01a6");
 
   /// The content of a new certificate.
   ///
@@ -66,68 +58,104 @@ public record IssuedCertificate(X509Certificate certificate, KeyPair keys) {
     try {
       var generator = KeyPairGenerator.getInstance("EC");
       generator.initialize(new ECGenParameterSpec("secp256r1"));
-      var keys = generator.generateKeyPair();
-      var name = new X500NameBuilder(BCStyle.INSTANCE).addRDN(BCStyle.O, request.organization());
-      if (!request.commonName().isEmpty()) {
-        name.addRDN(BCStyle.CN, request.commonName());
-      }
-      var content = new V3TBSCertificateGenerator();
-      content.setSerialNumber(
-          new ASN1Integer(new BigInteger(SERIAL_BITS, new SecureRandom()).add(BigInteger.ONE)));
-      content.setStartDate(new Time(Date.from(request.from())));
-      content.setEndDate(new Time(Date.from(request.to())));
-      content.setSubject(name.build());
-      content.setIssuer(
-          issuer == null
-              ? name.build()
-              : X500Name.getInstance(issuer.certificate.getSubjectX500Principal().getEncoded()));
-      content.setSubjectPublicKeyInfo(
-          SubjectPublicKeyInfo.getInstance(keys.getPublic().getEncoded()));
-      var builder = new ExtensionsGenerator();
-      builder.addExtension(
-          Extension.basicConstraints, true, new BasicConstraints(request.authority()));
-      int uses = KeyUsage.digitalSignature | KeyUsage.keyEncipherment;
-      builder.addExtension(
-          Extension.keyUsage,
-          true,
-          new KeyUsage(
-              request.authority() ? uses | KeyUsage.keyCertSign | KeyUsage.cRLSign : uses));
-      builder.addExtension(
-          Extension.extendedKeyUsage,
-          false,
-          new ExtendedKeyUsage(
-              new KeyPurposeId[] {KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth}));
-      if (!request.hosts().isEmpty()) {
-        builder.addExtension(Extension.subjectAlternativeName, false, names(request.hosts()));
-      }
-      content.setExtensions(builder.generate());
-      return new IssuedCertificate(sign(content, issuer == null ? keys : issuer.keys), keys);
-    } catch (GeneralSecurityException | IOException e) {
+      return issue(request, generator.generateKeyPair(), issuer);
+    } catch (GeneralSecurityException e) {
       throw new TlsException("cannot make a certificate: " + e.getMessage(), e);
     }
   }
 
-  private static X509Certificate sign(V3TBSCertificateGenerator content, KeyPair issuer)
-      throws GeneralSecurityException, IOException {
-    var algorithm = new AlgorithmIdentifier(X9ObjectIdentifiers.ecdsa_with_SHA256);
-    content.setSignature(algorithm);
-    var unsigned = content.generateTBSCertificate();
-    var signer = Signature.getInstance("SHA256withECDSA");
-    signer.initSign(issuer.getPrivate());
-    signer.update(unsigned.getEncoded(ASN1Encoding.DER));
-    ASN1Encodable[] parts = {unsigned, algorithm, new DERBitString(signer.sign())};
-    return LenientParsers.parse(new DERSequence(parts).getEncoded(ASN1Encoding.DER));
+  /// Issues a certificate for `keys`.
+  ///
+  /// @param issuer null: the certificate signs itself. The signing key must be an EC key
+  public static IssuedCertificate issue(
+      Request request, KeyPair keys, @Nullable IssuedCertificate issuer) {
+    try {
+      var subject = subject(request);
+      var content =
+          Der.of(
+              Der.SEQUENCE,
+              Der.of(Der.EXPLICIT, Der.integer(BigInteger.TWO)), // version 3
+              Der.integer(new BigInteger(SERIAL_BITS, new SecureRandom()).add(BigInteger.ONE)),
+              ECDSA_WITH_SHA256,
+              issuer == null
+                  ? subject
+                  : Der.parse(issuer.certificate.getSubjectX500Principal().getEncoded()),
+              Der.of(Der.SEQUENCE, time(request.from()), time(request.to())),
+              subject,
+              Der.parse(keys.getPublic().getEncoded()),
+              Der.of(Der.EXPLICIT + 3, extensions(request)));
+      return new IssuedCertificate(sign(content, issuer == null ? keys : issuer.keys), keys);
+    } catch (GeneralSecurityException | Der.Mismatch e) {
+      throw new TlsException("cannot make a certificate: " + e.getMessage(), e);
+    }
   }
 
-  private static GeneralNames names(List<String> hosts) {
-    var names = new ArrayList<GeneralName>();
-    for (var host : hosts.stream().distinct().toList()) {
-      names.add(
-          CertificateNames.literal(host)
-              .map(address -> new GeneralName(GeneralName.iPAddress, address.getHostAddress()))
-              .orElseGet(() -> new GeneralName(GeneralName.dNSName, host)));
+  private static Der subject(Request request) {
+    var organization = attribute(ORGANIZATION, request.organization());
+    return request.commonName().isEmpty()
+        ? Der.of(Der.SEQUENCE, organization)
+        : Der.of(
+            Der.SEQUENCE,
+            organization,
+            attribute(CertificateNames.COMMON_NAME, request.commonName()));
+  }
+
+  private static Der attribute(Der type, String value) {
+    var text = new Der(Der.UTF8_STRING, value.getBytes(StandardCharsets.UTF_8));
+    return Der.of(Der.SET, Der.of(Der.SEQUENCE, type, text));
+  }
+
+  /// RFC 5280, section 4.1.2.5: the years 1950 to 2049 have two digits.
+  private static Der time(Instant instant) {
+    var time = (instant.isAfter(LAST_TIME) ? LAST_TIME : instant).atOffset(ZoneOffset.UTC);
+    boolean brief = time.getYear() >= 1950 && time.getYear() < 2050;
+    var text = DateTimeFormatter.ofPattern("uuuuMMddHHmmss'Z'", Locale.ROOT).format(time);
+    return new Der(
+        brief ? Der.UTC_TIME : Der.GENERALIZED_TIME,
+        text.substring(brief ? 2 : 0).getBytes(StandardCharsets.US_ASCII));
+  }
+
+  private static Der extensions(Request request) {
+    var all = new ArrayList<Der>();
+    all.add(
+        CertificateExtension.BASIC_CONSTRAINTS.with(
+            true,
+            request.authority()
+                ? Der.of(Der.SEQUENCE, Der.hex(Der.BOOLEAN, "ff"))
+                : Der.of(Der.SEQUENCE)));
+    all.add(
+        CertificateExtension.KEY_USAGE.with(
+            true, request.authority() ? AUTHORITY_USAGES : KEY_USAGES));
+    all.add(
+        CertificateExtension.EXTENDED_KEY_USAGE.with(
+            false,
+            Der.of(
+                Der.SEQUENCE, CertificateExtension.SERVER_AUTH, CertificateExtension.CLIENT_AUTH)));
+    if (!request.hosts().isEmpty()) {
+      var names = request.hosts().stream().distinct().map(IssuedCertificate::name);
+      all.add(
+          CertificateExtension.ALTERNATIVE_NAMES.with(
+              false, Der.of(Der.SEQUENCE, names.toArray(Der[]::new))));
     }
-    return new GeneralNames(names.toArray(GeneralName[]::new));
+    return Der.of(Der.SEQUENCE, all.toArray(Der[]::new));
+  }
+
+  private static Der name(String host) {
+    return CertificateNames.literal(host)
+        .map(address -> new Der(CertificateExtension.IP_ADDRESS, address.getAddress()))
+        .orElseGet(() ->
+            new Der(CertificateExtension.HOST_NAME, host.getBytes(StandardCharsets.ISO_8859_1)));
+  }
+
+  private static X509Certificate sign(Der content, KeyPair issuer) throws GeneralSecurityException {
+    var signer = Signature.getInstance("SHA256withECDSA");
+    signer.initSign(issuer.getPrivate());
+    signer.update(content.encoded());
+    var signature = signer.sign();
+    // The first byte counts the unused bits.
+    var bits = ByteBuffer.allocate(1 + signature.length).put(1, signature).array();
+    return LenientParsers.parse(
+        Der.of(Der.SEQUENCE, content, ECDSA_WITH_SHA256, new Der(Der.BIT_STRING, bits)).encoded());
   }
 
   /// Returns the certificate as a block of a PEM file.

@@ -4,9 +4,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.security.GeneralSecurityException;
-import java.security.KeyFactory;
 import java.security.Provider;
-import java.security.PublicKey;
 import java.security.Security;
 import java.security.cert.CRL;
 import java.security.cert.CRLException;
@@ -16,11 +14,9 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.CertificateFactorySpi;
 import java.security.cert.X509Certificate;
-import java.security.spec.X509EncodedKeySpec;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
-import org.bouncycastle.asn1.ASN1InputStream;
 
 /// Makes the handshake of the JDK accept input that Go accepts. The JDK has no setting for a single
 /// context, so both changes hold for the whole process. A client is a part of another program, and
@@ -36,13 +32,25 @@ final class LenientParsers {
   /// Parses the certificate of a file. If the JDK refuses it, its handshakes would fail, too: then
   /// the process [accepts more certificates][#acceptMoreCertificates].
   static X509Certificate parse(byte[] der) throws CertificateException {
-    var parsed =
-        new Factory(CertificateFactory.getInstance(X509))
-            .engineGenerateCertificate(new ByteArrayInputStream(der));
-    if (parsed instanceof LenientCertificate) {
+    var factory = CertificateFactory.getInstance(X509);
+    try {
+      return (X509Certificate) factory.generateCertificate(new ByteArrayInputStream(der));
+    } catch (CertificateException refused) {
+      var parsed = leniently(new ByteArrayInputStream(der), refused);
       acceptMoreCertificates();
+      return parsed;
     }
-    return (X509Certificate) parsed;
+  }
+
+  /// @param refused the verdict of the JDK, which stands if Bouncy Castle fails, too
+  private static X509Certificate leniently(InputStream in, CertificateException refused)
+      throws CertificateException {
+    try {
+      return UnusualEncodings.certificate(in);
+    } catch (GeneralSecurityException | IOException | RuntimeException e) {
+      refused.addSuppressed(e);
+      throw refused;
+    }
   }
 
   /// Makes servers ignore two extensions at which the JDK would end a handshake:
@@ -106,13 +114,7 @@ final class LenientParsers {
         return strict.generateCertificate(bytes);
       } catch (CertificateException refused) {
         bytes.reset();
-        try (var der = new ASN1InputStream(bytes)) {
-          return new LenientCertificate(
-              org.bouncycastle.asn1.x509.Certificate.getInstance(der.readObject()));
-        } catch (GeneralSecurityException | IOException | RuntimeException e) {
-          refused.addSuppressed(e);
-          throw refused;
-        }
+        return leniently(bytes, refused);
       }
     }
 
@@ -152,31 +154,6 @@ final class LenientParsers {
     @Override
     public Iterator<String> engineGetCertPathEncodings() {
       return strict.getCertPathEncodings();
-    }
-  }
-
-  /// A certificate of Bouncy Castle with a key of the JDK, which the handshake needs.
-  @SuppressWarnings({"deprecation", "serial", "unchecked"}) // Its successor is not public.
-  private static final class LenientCertificate
-      extends org.bouncycastle.jce.provider.X509CertificateObject {
-    private final PublicKey key;
-
-    LenientCertificate(org.bouncycastle.asn1.x509.Certificate parsed)
-        throws GeneralSecurityException, IOException {
-      super(parsed);
-      var info = parsed.getSubjectPublicKeyInfo();
-      key =
-          KeyFactory.getInstance(PrivateKeyFile.algorithm(info.getAlgorithm().getAlgorithm()))
-              .generatePublic(new X509EncodedKeySpec(info.getEncoded()));
-      // These fields are parsed at their first use. A damaged one must fail here.
-      var unused =
-          List.of(
-              getSubjectX500Principal(), getIssuerX500Principal(), getNotBefore(), getNotAfter());
-    }
-
-    @Override
-    public PublicKey getPublicKey() {
-      return key;
     }
   }
 }

@@ -1,16 +1,22 @@
 package io.concordkv.tls;
 
+import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.bouncycastle.asn1.ASN1ObjectIdentifier;
 import org.bouncycastle.asn1.ASN1OctetString;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x500.style.IETFUtils;
+import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
 import org.bouncycastle.asn1.x509.GeneralSubtree;
 import org.bouncycastle.asn1.x509.NameConstraints;
 import org.jspecify.annotations.Nullable;
@@ -23,9 +29,42 @@ final class PermittedNames {
 
   private PermittedNames() {}
 
+  /// Checks the names of all certificates of `path` against the constraints of `issuer`.
+  static void check(X509Certificate issuer, List<X509Certificate> path)
+      throws CertificateException {
+    var constraints = extension(issuer, Extension.nameConstraints, NameConstraints::getInstance);
+    for (var each : path) {
+      var name = constraints == null ? null : firstViolation(constraints, each);
+      if (name != null) {
+        throw CertificateRules.refused(
+            each,
+            "is for %s, which the name constraints of %s forbid"
+                .formatted(name, CertificateNames.describe(issuer)));
+      }
+    }
+  }
+
+  /// Returns null if the certificate lacks the extension.
+  private static <T> @Nullable T extension(
+      X509Certificate certificate, ASN1ObjectIdentifier id, Function<byte[], T> parser)
+      throws CertificateException {
+    var value = certificate.getExtensionValue(id.getId());
+    try {
+      return value == null ? null : parser.apply(ASN1OctetString.getInstance(value).getOctets());
+    } catch (RuntimeException e) {
+      throw CertificateExtension.unreadable(certificate, id.getId());
+    }
+  }
+
   /// Returns the first name that is excluded or not permitted, or null if there is none.
-  static @Nullable String firstViolation(NameConstraints constraints, X509Certificate certificate) {
-    var names = new ArrayList<>(CertificateNames.alternative(certificate));
+  private static @Nullable String firstViolation(
+      NameConstraints constraints, X509Certificate certificate) throws CertificateException {
+    var names = new ArrayList<GeneralName>();
+    var alternative =
+        extension(certificate, Extension.subjectAlternativeName, GeneralNames::getInstance);
+    if (alternative != null) {
+      names.addAll(List.of(alternative.getNames()));
+    }
     var subject = X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded());
     if (subject.size() > 0) {
       names.add(new GeneralName(subject));
@@ -35,7 +74,9 @@ final class PermittedNames {
       var excluded = ofKind(name, constraints.getExcludedSubtrees());
       if (!(permitted.isEmpty() || permitted.stream().anyMatch(tree -> covers(tree, name, false)))
           || excluded.stream().anyMatch(tree -> covers(tree, name, true))) {
-        return CertificateNames.address(name)
+        return Optional.of(name)
+            .filter(each -> each.getTagNo() == GeneralName.iPAddress)
+            .flatMap(each -> CertificateNames.address(octets(each)))
             .map(address -> address.getHostAddress())
             .orElseGet(() -> name.getName().toString());
       }

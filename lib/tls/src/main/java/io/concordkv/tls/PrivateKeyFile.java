@@ -1,26 +1,21 @@
 package io.concordkv.tls;
 
 import java.io.IOException;
+import java.math.BigInteger;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.PrivateKey;
 import java.security.spec.PKCS8EncodedKeySpec;
-import java.util.List;
-import org.bouncycastle.asn1.ASN1Encoding;
-import org.bouncycastle.asn1.ASN1ObjectIdentifier;
-import org.bouncycastle.asn1.DERNull;
-import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
-import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
-import org.bouncycastle.asn1.pkcs.RSAPrivateKey;
-import org.bouncycastle.asn1.sec.ECPrivateKey;
-import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
-import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
+import java.util.Arrays;
 
 /// Reads the first private key of a PEM file: PKCS#8, PKCS#1 (RSA) or SEC 1 (EC). The content
 /// decides, not the name of the block, as in Go.
 final class PrivateKeyFile {
-  /// Ed25519 and Ed448, from RFC 8410.
-  private static final List<String> EDWARDS_CURVES = List.of("1.3.101.112", "1.3.101.113");
+  private static final Der RSA = Der.hex(Der.OID, "2a864886f70d010101");
+  private static final Der RSA_PSS = Der.hex(Der.OID, "2a864886f70d01010a");
+  private static final Der EC = Der.hex(Der.OID, "2a8648ce3d0201");
+  private static final Der ED25519 = Der.hex(Der.OID, "2b6570");
+  private static final Der ED448 = Der.hex(Der.OID, "2b6571");
 
   private PrivateKeyFile() {}
 
@@ -39,9 +34,7 @@ final class PrivateKeyFile {
               .formatted(file.path()));
     }
     try {
-      var info = info(block.get().der());
-      return KeyFactory.getInstance(algorithm(info.getPrivateKeyAlgorithm().getAlgorithm()))
-          .generatePrivate(new PKCS8EncodedKeySpec(info.getEncoded(ASN1Encoding.DER)));
+      return decode(block.get().der());
     } catch (GeneralSecurityException | IOException | RuntimeException e) {
       throw new TlsException(
           "the private key in %s is damaged or of an unsupported kind (%s). RSA, EC (P-256, P-384, P-521) and Ed25519 work"
@@ -50,43 +43,44 @@ final class PrivateKeyFile {
     }
   }
 
-  private static PrivateKeyInfo info(byte[] der) throws IOException {
-    for (Form form : List.<Form>of(PrivateKeyInfo::getInstance, PrivateKeyFile::rsa)) {
-      try {
-        return form.parse(der);
-      } catch (IllegalArgumentException | ClassCastException | IllegalStateException e) {
-        // The next form follows.
-      }
+  private static PrivateKey decode(byte[] der) throws GeneralSecurityException, IOException {
+    try {
+      var info = pkcs8(Der.parse(der));
+      var id = info.parts(Der.SEQUENCE).get(1).parts(Der.SEQUENCE);
+      Der.expect(!id.isEmpty());
+      return KeyFactory.getInstance(algorithm(id.get(0).encoded()))
+          .generatePrivate(new PKCS8EncodedKeySpec(info.encoded()));
+    } catch (Der.Mismatch | GeneralSecurityException unusual) {
+      return UnusualEncodings.privateKey(der);
     }
-    return ec(der);
   }
 
-  private interface Form {
-    PrivateKeyInfo parse(byte[] der) throws IOException;
+  /// Returns the key in the only form that the JDK reads. The second field tells the forms apart.
+  private static Der pkcs8(Der key) throws Der.Mismatch {
+    var fields = key.parts(Der.SEQUENCE);
+    Der.expect(fields.size() >= 3);
+    return switch (fields.get(1).tag) {
+      case Der.INTEGER -> wrap(key, RSA, Der.of(Der.NULL));
+      case Der.OCTET_STRING -> wrap(key, EC, Der.parse(fields.get(2).content(Der.EXPLICIT)));
+      default -> key;
+    };
   }
 
-  private static PrivateKeyInfo rsa(byte[] der) throws IOException {
-    var algorithm = new AlgorithmIdentifier(PKCSObjectIdentifiers.rsaEncryption, DERNull.INSTANCE);
-    return new PrivateKeyInfo(algorithm, RSAPrivateKey.getInstance(der));
+  private static Der wrap(Der key, Der algorithm, Der parameters) {
+    return Der.of(
+        Der.SEQUENCE,
+        Der.integer(BigInteger.ZERO),
+        Der.of(Der.SEQUENCE, algorithm, parameters),
+        new Der(Der.OCTET_STRING, key.encoded()));
   }
 
-  private static PrivateKeyInfo ec(byte[] der) throws IOException {
-    var key = ECPrivateKey.getInstance(der);
-    var curve = key.getParametersObject();
-    if (curve == null) {
-      throw new IOException("its curve is missing");
-    }
-    return new PrivateKeyInfo(
-        new AlgorithmIdentifier(X9ObjectIdentifiers.id_ecPublicKey, curve), key);
-  }
-
-  /// Returns the name of the `KeyFactory` for a kind of keys.
-  static String algorithm(ASN1ObjectIdentifier id) {
-    if (id.equals(X9ObjectIdentifiers.id_ecPublicKey)) {
+  /// Returns the name of the `KeyFactory` for the encoded identifier of an algorithm.
+  static String algorithm(byte[] id) {
+    if (Arrays.equals(id, EC.encoded())) {
       return "EC";
-    } else if (id.equals(PKCSObjectIdentifiers.id_RSASSA_PSS)) {
+    } else if (Arrays.equals(id, RSA_PSS.encoded())) {
       return "RSASSA-PSS";
-    } else if (EDWARDS_CURVES.contains(id.getId())) {
+    } else if (Arrays.equals(id, ED25519.encoded()) || Arrays.equals(id, ED448.encoded())) {
       return "EdDSA";
     }
     return "RSA";

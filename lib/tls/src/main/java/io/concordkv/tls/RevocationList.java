@@ -1,12 +1,16 @@
 package io.concordkv.tls;
 
+import java.io.ByteArrayInputStream;
 import java.math.BigInteger;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509CRL;
+import java.security.cert.X509CRLEntry;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.bouncycastle.asn1.x509.CertificateList;
 
 /// The serial numbers of revoked certificates. As in etcd, neither the issuer nor the date of the
 /// list is compared.
@@ -36,13 +40,25 @@ record RevocationList(Set<BigInteger> serials) {
 
   private static List<BigInteger> serials(PemFile file, byte[] der) {
     try {
-      // The JDK refuses the list of an authority without a subject.
-      return Stream.of(CertificateList.getInstance(der).getRevokedCertificates())
-          .map(entry -> entry.getUserCertificate().getValue())
-          .toList();
+      return serials(der);
     } catch (RuntimeException e) {
       throw new TlsException(
           "the revocation list in %s is damaged: %s".formatted(file.path(), e.getMessage()), e);
+    }
+  }
+
+  private static List<BigInteger> serials(byte[] der) {
+    try {
+      // The JDK would ignore a second list after the first one.
+      Der.expect(Der.parse(der).tag == Der.SEQUENCE);
+      var list = CertificateFactory.getInstance("X.509").generateCRL(new ByteArrayInputStream(der));
+      return Stream.ofNullable(((X509CRL) list).getRevokedCertificates())
+          .flatMap(Set::stream)
+          .map(X509CRLEntry::getSerialNumber)
+          .toList();
+    } catch (Der.Mismatch | GeneralSecurityException | RuntimeException unusual) {
+      // The JDK refuses the list of an authority without a subject.
+      return UnusualEncodings.revoked(der);
     }
   }
 

@@ -1,11 +1,14 @@
 package io.concordkv.tls;
 
+import java.math.BigInteger;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.Principal;
 import java.security.PrivateKey;
 import java.security.Signature;
 import java.security.cert.X509Certificate;
+import java.security.interfaces.RSAPrivateCrtKey;
+import java.security.interfaces.RSAPublicKey;
 import java.util.List;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
@@ -50,6 +53,11 @@ final class TlsIdentity extends X509ExtendedKeyManager {
   }
 
   private static boolean belongs(PrivateKey key, X509Certificate certificate) {
+    if (key instanceof RSAPrivateCrtKey own
+        && certificate.getPublicKey() instanceof RSAPublicKey shown
+        && isPair(own, shown)) {
+      return true;
+    }
     var algorithm =
         switch (key.getAlgorithm()) {
           case "EC" -> "SHA256withECDSA";
@@ -68,6 +76,26 @@ final class TlsIdentity extends X509ExtendedKeyManager {
     } catch (GeneralSecurityException e) {
       return false;
     }
+  }
+
+  /// Checks the numbers that a signature uses (RFC 8017, section 3.2). In a new JVM, the signature
+  /// itself would take 100 ms.
+  private static boolean isPair(RSAPrivateCrtKey key, RSAPublicKey shown) {
+    var p = key.getPrimeP();
+    var q = key.getPrimeQ();
+    var exponent = shown.getPublicExponent();
+    return key.getAlgorithm().equals("RSA")
+        && shown.getAlgorithm().equals("RSA")
+        && key.getModulus().equals(shown.getModulus())
+        && key.getPublicExponent().equals(exponent)
+        && p.multiply(q).equals(key.getModulus())
+        && areInverse(exponent, key.getPrimeExponentP(), p.subtract(BigInteger.ONE))
+        && areInverse(exponent, key.getPrimeExponentQ(), q.subtract(BigInteger.ONE))
+        && areInverse(q, key.getCrtCoefficient(), p);
+  }
+
+  private static boolean areInverse(BigInteger a, BigInteger b, BigInteger modulus) {
+    return modulus.signum() > 0 && a.multiply(b).mod(modulus).equals(BigInteger.ONE);
   }
 
   X509Certificate certificate() {

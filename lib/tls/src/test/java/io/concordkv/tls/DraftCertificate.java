@@ -84,6 +84,12 @@ final class DraftCertificate {
     }
   }
 
+  /// Adds an extension whose value may be malformed.
+  DraftCertificate with(ASN1ObjectIdentifier id, byte[] value) {
+    extensions.addExtension(id, false, value);
+    return this;
+  }
+
   DraftCertificate names(GeneralName... names) {
     return with(Extension.subjectAlternativeName, false, new GeneralNames(names));
   }
