@@ -102,7 +102,9 @@ public final class Accepted {
     }
     var incoming = new Incoming(this, config, host::post, inbox, source);
     open.add(incoming);
-    var _ = host.after(config.timeout(), incoming::expire);
+    source.afterTls(() -> {
+      var _ = host.after(config.timeout(), incoming::expire);
+    });
     return incoming;
   }
 

@@ -18,6 +18,11 @@ public final class Incoming {
     /// Stops or resumes reading.
     void pause(boolean paused);
 
+    /// As [Line#afterTls].
+    default void afterTls(Runnable task) {
+      task.run();
+    }
+
     /// The address of the peer, for messages.
     String remote();
 

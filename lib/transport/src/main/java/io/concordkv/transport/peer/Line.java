@@ -20,6 +20,12 @@ public interface Line {
   /// Stops or resumes reading the reverse direction of a dialed connection.
   default void pause(boolean paused) {}
 
+  /// Runs `task` when the TLS handshake has ended, which has a time limit of its own. Without TLS,
+  /// or if the wire cannot tell, it runs at once.
+  default void afterTls(Runnable task) {
+    task.run();
+  }
+
   /// Closes the connection. [Events#ended] is still called.
   void close();
 

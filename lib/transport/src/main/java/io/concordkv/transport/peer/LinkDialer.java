@@ -208,6 +208,10 @@ final class LinkDialer {
 
     void start() {
       line = transport.wire().dial(target, hello, this);
+      line.afterTls(this::awaitAnswer);
+    }
+
+    private void awaitAnswer() {
       var _ =
           host.after(
               config.timeout(),

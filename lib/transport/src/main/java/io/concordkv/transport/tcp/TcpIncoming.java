@@ -133,6 +133,11 @@ final class TcpIncoming extends ByteToMessageDecoder implements Incoming.Source 
   }
 
   @Override
+  public void afterTls(Runnable task) {
+    TcpWire.afterTls(channel, task);
+  }
+
+  @Override
   public void pause(boolean paused) {
     channel.config().setAutoRead(!paused);
   }

@@ -88,6 +88,11 @@ final class TcpLine extends ByteToMessageDecoder implements Line {
   }
 
   @Override
+  public void afterTls(Runnable task) {
+    TcpWire.afterTls(channel, task);
+  }
+
+  @Override
   public void pause(boolean paused) {
     channel.config().setAutoRead(!paused);
   }

@@ -14,6 +14,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.WriteBufferWaterMark;
+import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -80,6 +81,17 @@ public final class TcpWire implements Wire {
             .option(ChannelOption.WRITE_BUFFER_WATER_MARK, UNSENT_BYTES);
     sockets.dialOptions(config.timeout(), bootstrap::option);
     return TcpLine.dial(bootstrap, sockets, address, tls, hello, events);
+  }
+
+  /// As [Line#afterTls]. On a busy machine, the first handshakes of a JVM can take seconds. A new
+  /// dial would only add to that work.
+  static void afterTls(Channel channel, Runnable task) {
+    var tls = channel.pipeline().get(SslHandler.class);
+    if (tls == null) {
+      task.run();
+    } else {
+      var _ = tls.handshakeFuture().addListener(_ -> task.run());
+    }
   }
 
   @Override
