@@ -3,10 +3,12 @@ package io.concordkv.node.maintenance;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.env.Env;
 import io.concordkv.node.api.BackgroundLimits;
+import io.concordkv.node.api.KnownLeader;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.requests.PendingWrites;
 import io.concordkv.node.requests.ShardComponent;
 import io.concordkv.node.shard.ShardStateMachine;
+import io.concordkv.storage.engine.lsm.LsmFootprint;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
@@ -15,12 +17,19 @@ import java.util.function.BooleanSupplier;
 ///
 /// The leader compacts the history according to its settings, and deletes compacted revisions in
 /// steps with pauses. Any node may request an early flush point: if its log is pinned by a state
-/// that is not durable, or for a snapshot.
+/// that is not durable, or for a snapshot. The leader sets one when the shard falls idle, so that a
+/// restart has little to replay.
 public final class ReplicatedMaintenance implements ShardComponent {
   private static final Duration PAUSE = Duration.ofMillis(10);
 
   /// Time after which a disconnected node flushes alone.
   private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+  /// Time without an entry after which a shard is idle.
+  private static final Duration IDLE = Duration.ofSeconds(5);
+
+  /// The replay of a smaller memtable costs less than one more table does.
+  private static final long IDLE_FLUSH_BYTES = 2 << 20;
 
   private final Env env;
   private final ShardStateMachine shard;
@@ -32,6 +41,9 @@ public final class ReplicatedMaintenance implements ShardComponent {
   private boolean requestingFlushPoint;
   private boolean waiting;
   private long waitingSince;
+  private boolean leads;
+  private long seenIndex;
+  private long seenSince;
   private boolean closed;
 
   /// @param witness whether this node is a witness, which receives no commands
@@ -53,6 +65,30 @@ public final class ReplicatedMaintenance implements ShardComponent {
     compaction.sweep();
     purge();
     requestFlushPoint();
+    flushWhenIdle();
+  }
+
+  @Override
+  public void lead(KnownLeader now) {
+    leads = now.here();
+  }
+
+  private void flushWhenIdle() {
+    long now = env.clock().nanos();
+    long applied = shard.applied().last().index();
+    if (applied != seenIndex) {
+      seenIndex = applied;
+      seenSince = now;
+    } else if (leads
+        && !closed
+        && !requestingFlushPoint
+        && now - seenSince >= IDLE.toNanos()
+        && new LsmFootprint(shard.engine()).activeBytes() >= IDLE_FLUSH_BYTES) {
+      seenSince = now;
+      requestingFlushPoint = true;
+      writes.submitAsLeader(
+          new Command.SetFlushPoint(), () -> requestingFlushPoint = false, this::failed);
+    }
   }
 
   @Override
