@@ -3,6 +3,7 @@ package io.concordkv.cli.process;
 import io.concordkv.base.env.RealDirectories;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.process.ServerCommand.Start;
+import io.concordkv.cli.training.TrainingCertificates;
 import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -10,10 +11,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -49,16 +52,29 @@ public final class TrainingRun {
   /// Runs three members under a realistic load, stops them, and restarts them with their data.
   private static void rehearse(Path directory) throws IOException, InterruptedException {
     var _ = DirectoryProblem.of(directory);
-    var members = members(directory);
+    var members = members(directory, "http", _ -> List.of());
     var endpoints =
         members.stream()
-            .map(
-                start -> start.options().advertiseClient().getFirst().substring("http://".length()))
-            .toList();
-    serve(members, () -> client("train-load", endpoints, ""));
+            .map(start -> endpoint(start).substring("http://".length()))
+            .collect(Collectors.joining(","));
+    serve(members, () -> client(List.of("train-load", endpoints), ""));
     var record = System.getenv().getOrDefault("CONCORD_TRAIN_COMMANDS_OPTS", "");
-    serve(members, () -> client("train-commands", endpoints, record));
+    serve(members, () -> client(List.of("train-commands", endpoints), record));
+    rehearseTls(directory.resolve("secure"));
     CompilerPriority.lower();
+  }
+
+  /// Starts three members with mutual TLS, and sends one call.
+  private static void rehearseTls(Path directory) throws IOException, InterruptedException {
+    var certificates = TrainingCertificates.write(directory);
+    var members = members(directory, "https", certificates::serverFlags);
+    var get = new ArrayList<>(List.of("get", "a", "--endpoints=" + endpoint(members.getFirst())));
+    get.addAll(certificates.clientFlags());
+    serve(members, () -> client(get, ""));
+  }
+
+  private static String endpoint(Start member) {
+    return member.options().advertiseClient().getFirst();
   }
 
   /// Starts all members, runs the work when they are ready, and stops them.
@@ -82,27 +98,33 @@ public final class TrainingRun {
     void run() throws IOException, InterruptedException;
   }
 
-  private static List<Start> members(Path directory) throws IOException {
-    var ports = LoopbackPorts.free(2 * MEMBERS);
+  /// @param more gives the further flags of a member
+  private static List<Start> members(
+      Path directory, String scheme, IntFunction<List<String>> more) {
+    var urls =
+        LoopbackPorts.free(2 * MEMBERS).stream()
+            .map(port -> scheme + "://127.0.0.1:" + port)
+            .toList();
     var cluster =
         IntStream.range(0, MEMBERS)
-            .mapToObj(i -> "n" + i + "=" + url(ports.get(MEMBERS + i)))
+            .mapToObj(i -> "n" + i + "=" + urls.get(MEMBERS + i))
             .collect(Collectors.joining(","));
-    return IntStream.range(0, MEMBERS)
-        .mapToObj(i ->
-            ServerCommand.server()
-                .read(
-                    List.of(
-                        "--name=n" + i,
-                        "--data-dir=" + directory.resolve("n" + i),
-                        "--snapshot-count=" + SNAPSHOT_ENTRIES,
-                        "--listen-client-urls=" + url(ports.get(i)),
-                        "--advertise-client-urls=" + url(ports.get(i)),
-                        "--listen-peer-urls=" + url(ports.get(MEMBERS + i)),
-                        "--initial-advertise-peer-urls=" + url(ports.get(MEMBERS + i)),
-                        "--initial-cluster=" + cluster),
-                    unsetVariables()))
-        .toList();
+    var members = new ArrayList<Start>();
+    for (int i = 0; i < MEMBERS; i++) {
+      var flags = new ArrayList<>(more.apply(i));
+      Collections.addAll(
+          flags,
+          "--name=n" + i,
+          "--data-dir=" + directory.resolve("n" + i),
+          "--snapshot-count=" + SNAPSHOT_ENTRIES,
+          "--listen-client-urls=" + urls.get(i),
+          "--advertise-client-urls=" + urls.get(i),
+          "--listen-peer-urls=" + urls.get(MEMBERS + i),
+          "--initial-advertise-peer-urls=" + urls.get(MEMBERS + i),
+          "--initial-cluster=" + cluster);
+      members.add(ServerCommand.server().read(flags, unsetVariables()));
+    }
+    return members;
   }
 
   /// The environment without the settings of servers.
@@ -113,17 +135,14 @@ public final class TrainingRun {
         .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
   }
 
-  private static String url(int port) {
-    return "http://127.0.0.1:" + port;
-  }
-
   /// Runs clients in another process, because the cache of servers has no classes of clients.
   ///
   /// @param javaOptions instead of the options that record this process
-  private static void client(String command, List<String> endpoints, String javaOptions)
+  private static void client(List<String> arguments, String javaOptions)
       throws IOException, InterruptedException {
-    var launcher = System.getProperty("concord.launcher", "");
-    var builder = new ProcessBuilder(launcher, command, String.join(",", endpoints)).inheritIO();
+    var command = new ArrayList<>(arguments);
+    command.addFirst(System.getProperty("concord.launcher", ""));
+    var builder = new ProcessBuilder(command).inheritIO();
     builder.environment().put("CONCORD_JAVA_OPTS", javaOptions);
     var clients = builder.start();
     if (!clients.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS)) {
