@@ -191,7 +191,12 @@ public final class ClusterBench {
         }
         var figures =
             LoadMeasurement.take(
-                cluster, workload, clients, settings.warmupMillis(), settings.measureMillis());
+                cluster,
+                cluster::metrics,
+                workload,
+                clients,
+                settings.warmupMillis(),
+                settings.measureMillis());
         if (round > 0) { // the first one only warms up
           var cell = new BenchReport.Cell(cluster.name(), workload.label, clients);
           report.add(cell, figures);

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
 /// Takes one figure.
@@ -32,12 +33,23 @@ public final class LoadMeasurement {
     }
   }
 
-  /// The warm-up starts when every connection has had a response, so no figure has a handshake.
-  ///
-  /// Metrics are read before and after the load, since reading them is work for the servers. So
-  /// their figures include the warm-up.
+  /// Reads no metrics, which would be a large part of the work of new nodes.
   static LoadFigures take(
       MeasuredCluster cluster,
+      ClientWorkload workload,
+      int clients,
+      long warmupMillis,
+      long measureMillis) {
+    return take(cluster, List::of, workload, clients, warmupMillis, measureMillis);
+  }
+
+  /// The warm-up starts when every connection has had a response, so no figure has a handshake.
+  ///
+  /// The metrics are read before and after the load, so their figures include the warm-up. A
+  /// reading is work for the servers. Two readings in a row measure it, and it is subtracted.
+  static LoadFigures take(
+      MeasuredCluster cluster,
+      Supplier<List<MemberMetrics>> metrics,
       ClientWorkload workload,
       int clients,
       long warmupMillis,
@@ -46,7 +58,8 @@ public final class LoadMeasurement {
       channels.awaitResponses(cluster.prefix());
       var tally = new AnswerCounter();
       var load = workload.load(channels, cluster.prefix(), tally, clients);
-      var before = cluster.metrics();
+      var first = metrics.get();
+      var before = metrics.get();
       int leader = leader(before);
       var loop = leader < 0 ? Optional.<LoopThread>empty() : cluster.loop(leader);
       Clocks used;
@@ -61,7 +74,7 @@ public final class LoadMeasurement {
       } finally {
         stop(channels, load);
       }
-      var after = cluster.metrics();
+      var after = metrics.get();
       load.release();
 
       if (tally.errors() > 0) {
@@ -74,16 +87,16 @@ public final class LoadMeasurement {
                 + " x "
                 + tally.lastError());
       }
+      var readings = new Readings(first, before, after);
       long counted = tally.nanos().getTotalCount();
       var cost =
           new Cost(
               cluster.processIds().isEmpty()
-                  ? Cost.each(
-                      1e6 * growth(before, after, MemberMetrics::cpuSeconds), tally.answers())
+                  ? Cost.each(1e6 * readings.growth(MemberMetrics::cpuSeconds), tally.answers())
                   : Cost.each((double) used.serverMicros, counted),
               leader == leader(after) ? Cost.each(used.loopMicros, counted) : Double.NaN,
               loop.filter(LoopThread::shared).isPresent(),
-              Cost.each(growth(before, after, MemberMetrics::allocatedBytes), tally.answers()));
+              Cost.each(readings.growth(MemberMetrics::allocatedBytes), tally.answers()));
       return LoadFigures.of(tally.nanos(), used.nanos, cost, tally.errors());
     }
   }
@@ -107,11 +120,16 @@ public final class LoadMeasurement {
     return members.stream().map(MemberMetrics::leader).toList().indexOf(true);
   }
 
-  private static double growth(
-      List<MemberMetrics> before,
-      List<MemberMetrics> after,
-      ToDoubleFunction<MemberMetrics> counter) {
-    return after.stream().mapToDouble(counter).sum() - before.stream().mapToDouble(counter).sum();
+  /// Two readings of all members before a load, and one after it.
+  record Readings(
+      List<MemberMetrics> first, List<MemberMetrics> before, List<MemberMetrics> after) {
+    /// The growth of a counter by the load alone.
+    double growth(ToDoubleFunction<MemberMetrics> counter) {
+      double start = before.stream().mapToDouble(counter).sum();
+      double reading = start - first.stream().mapToDouble(counter).sum();
+      double load = after.stream().mapToDouble(counter).sum() - start - reading;
+      return load > 0 ? load : Double.NaN;
+    }
   }
 
   /// Waits for the pending requests, so that none writes after the deletion of the keys.

@@ -89,6 +89,16 @@ class ClusterBenchTest {
   }
 
   @Test
+  void the_cost_of_reading_the_metrics_is_not_that_of_the_load() {
+    var readings =
+        new LoadMeasurement.Readings(
+            List.of(new MemberMetrics(true, 1, 100)),
+            List.of(new MemberMetrics(true, 1, 130)),
+            List.of(new MemberMetrics(true, 1, 660)));
+    assertThat(readings.growth(MemberMetrics::allocatedBytes)).isEqualTo(500);
+  }
+
+  @Test
   void existing_clusters_get_no_step_or_workload_that_would_outlast_the_run() {
     var settings = existing("BENCH_ETCD_ENDPOINTS", "https://a:1,https://b:2");
     assertThat(settings.existing())
