@@ -3,7 +3,7 @@ package io.concordkv.bench;
 import com.google.protobuf.ByteString;
 import io.concordkv.base.env.RealDirectories;
 import io.concordkv.bench.process.LoopThread;
-import io.concordkv.bench.process.MemberMetrics;
+import io.concordkv.bench.process.ScrapedMetrics;
 import io.concordkv.proto.etcdserverpb.ClusterGrpc;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
@@ -185,10 +185,10 @@ public final class BenchCluster implements MeasuredCluster {
   }
 
   @Override
-  public List<MemberMetrics> metrics() {
+  public List<ScrapedMetrics> metrics() {
     var tls = TlsSettings.DEFAULT.withoutVerification();
     return clientPorts.subList(0, processes.size()).stream()
-        .map(port -> MemberMetrics.read(URI.create(url(port)), tls))
+        .map(port -> ScrapedMetrics.read(URI.create(url(port)), tls))
         .toList();
   }
 

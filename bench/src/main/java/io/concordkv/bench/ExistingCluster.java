@@ -2,7 +2,7 @@ package io.concordkv.bench;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.bench.process.LoopThread;
-import io.concordkv.bench.process.MemberMetrics;
+import io.concordkv.bench.process.ScrapedMetrics;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;
 import io.concordkv.proto.etcdserverpb.AuthenticateRequest;
 import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
@@ -142,8 +142,8 @@ final class ExistingCluster implements MeasuredCluster {
   }
 
   @Override
-  public List<MemberMetrics> metrics() {
-    return address.endpoints.stream().map(url -> MemberMetrics.read(url, address.tls)).toList();
+  public List<ScrapedMetrics> metrics() {
+    return address.endpoints.stream().map(url -> ScrapedMetrics.read(url, address.tls)).toList();
   }
 
   @Override

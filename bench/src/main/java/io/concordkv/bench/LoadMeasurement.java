@@ -1,7 +1,7 @@
 package io.concordkv.bench;
 
 import io.concordkv.bench.process.LoopThread;
-import io.concordkv.bench.process.MemberMetrics;
+import io.concordkv.bench.process.ScrapedMetrics;
 import io.concordkv.bench.process.ServerCpu;
 import io.concordkv.bench.report.LoadFigures;
 import io.concordkv.bench.report.LoadFigures.Cost;
@@ -49,7 +49,7 @@ public final class LoadMeasurement {
   /// reading is work for the servers. Two readings in a row measure it, and it is subtracted.
   static LoadFigures take(
       MeasuredCluster cluster,
-      Supplier<List<MemberMetrics>> metrics,
+      Supplier<List<ScrapedMetrics>> metrics,
       ClientWorkload workload,
       int clients,
       long warmupMillis,
@@ -92,11 +92,11 @@ public final class LoadMeasurement {
       var cost =
           new Cost(
               cluster.processIds().isEmpty()
-                  ? Cost.each(1e6 * readings.growth(MemberMetrics::cpuSeconds), tally.answers())
+                  ? Cost.each(1e6 * readings.growth(ScrapedMetrics::cpuSeconds), tally.answers())
                   : Cost.each((double) used.serverMicros, counted),
               leader == leader(after) ? Cost.each(used.loopMicros, counted) : Double.NaN,
               loop.filter(LoopThread::shared).isPresent(),
-              Cost.each(readings.growth(MemberMetrics::allocatedBytes), tally.answers()));
+              Cost.each(readings.growth(ScrapedMetrics::allocatedBytes), tally.answers()));
       return LoadFigures.of(tally.nanos(), used.nanos, cost, tally.errors());
     }
   }
@@ -116,15 +116,15 @@ public final class LoadMeasurement {
   }
 
   /// The position of the leader; -1 without one.
-  private static int leader(List<MemberMetrics> members) {
-    return members.stream().map(MemberMetrics::leader).toList().indexOf(true);
+  private static int leader(List<ScrapedMetrics> members) {
+    return members.stream().map(ScrapedMetrics::leader).toList().indexOf(true);
   }
 
   /// Two readings of all members before a load, and one after it.
   record Readings(
-      List<MemberMetrics> first, List<MemberMetrics> before, List<MemberMetrics> after) {
+      List<ScrapedMetrics> first, List<ScrapedMetrics> before, List<ScrapedMetrics> after) {
     /// The growth of a counter by the load alone.
-    double growth(ToDoubleFunction<MemberMetrics> counter) {
+    double growth(ToDoubleFunction<ScrapedMetrics> counter) {
       double start = before.stream().mapToDouble(counter).sum();
       double reading = start - first.stream().mapToDouble(counter).sum();
       double load = after.stream().mapToDouble(counter).sum() - start - reading;

@@ -1,7 +1,7 @@
 package io.concordkv.bench;
 
 import io.concordkv.bench.process.LoopThread;
-import io.concordkv.bench.process.MemberMetrics;
+import io.concordkv.bench.process.ScrapedMetrics;
 import java.util.List;
 import java.util.Optional;
 
@@ -19,7 +19,7 @@ public interface MeasuredCluster extends AutoCloseable {
   List<Long> processIds();
 
   /// Reads the metrics of each member.
-  List<MemberMetrics> metrics();
+  List<ScrapedMetrics> metrics();
 
   /// The thread of the loop of a member, by its position in [#metrics()].
   Optional<LoopThread> loop(int member);

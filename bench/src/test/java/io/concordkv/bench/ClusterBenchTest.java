@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.bench.process.LoopThread;
-import io.concordkv.bench.process.MemberMetrics;
+import io.concordkv.bench.process.ScrapedMetrics;
 import io.concordkv.bench.process.ServerCpu;
 import io.concordkv.bench.report.BenchReport;
 import io.concordkv.bench.report.LoadFigures;
@@ -81,21 +81,21 @@ class ClusterBenchTest {
   @Test
   void the_metrics_of_both_systems_are_read() {
     assertThat(
-            MemberMetrics.parse(
+            ScrapedMetrics.parse(
                 "etcd_server_is_leader 1\nprocess_cpu_seconds_total 2.5\ngo_memstats_alloc_bytes_total 1e+06\n"))
-        .isEqualTo(new MemberMetrics(true, 2.5, 1e6));
-    assertThat(MemberMetrics.parse("concord_heap_allocated_bytes_total 7\n"))
-        .isEqualTo(new MemberMetrics(false, Double.NaN, 7));
+        .isEqualTo(new ScrapedMetrics(true, 2.5, 1e6));
+    assertThat(ScrapedMetrics.parse("concord_heap_allocated_bytes_total 7\n"))
+        .isEqualTo(new ScrapedMetrics(false, Double.NaN, 7));
   }
 
   @Test
   void the_cost_of_reading_the_metrics_is_not_that_of_the_load() {
     var readings =
         new LoadMeasurement.Readings(
-            List.of(new MemberMetrics(true, 1, 100)),
-            List.of(new MemberMetrics(true, 1, 130)),
-            List.of(new MemberMetrics(true, 1, 660)));
-    assertThat(readings.growth(MemberMetrics::allocatedBytes)).isEqualTo(500);
+            List.of(new ScrapedMetrics(true, 1, 100)),
+            List.of(new ScrapedMetrics(true, 1, 130)),
+            List.of(new ScrapedMetrics(true, 1, 660)));
+    assertThat(readings.growth(ScrapedMetrics::allocatedBytes)).isEqualTo(500);
   }
 
   @Test

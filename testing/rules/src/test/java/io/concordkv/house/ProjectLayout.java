@@ -91,6 +91,7 @@ record ProjectLayout(String root) {
         List.of(
             "proto",
             "client",
+            "tls",
             "base",
             "raft",
             "storage",

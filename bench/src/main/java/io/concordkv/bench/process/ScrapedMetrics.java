@@ -12,11 +12,11 @@ import java.time.Duration;
 /// Figures from the page `/metrics` of a member of ConcordKV or etcd. A missing figure is NaN.
 ///
 /// @param allocatedBytes heap memory that the process has allocated since its start
-public record MemberMetrics(boolean leader, double cpuSeconds, double allocatedBytes) {
+public record ScrapedMetrics(boolean leader, double cpuSeconds, double allocatedBytes) {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   /// Reads the page at a client URL. If the member does not serve it there, all figures are NaN.
-  public static MemberMetrics read(URI member, TlsSettings tls) {
+  public static ScrapedMetrics read(URI member, TlsSettings tls) {
     var builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1);
     if (member.getScheme().equals("https")) {
       builder.sslContext(TlsContext.client(tls, member.getHost(), false, _ -> {}).java());
@@ -31,9 +31,9 @@ public record MemberMetrics(boolean leader, double cpuSeconds, double allocatedB
     }
   }
 
-  public static MemberMetrics parse(String page) {
+  public static ScrapedMetrics parse(String page) {
     double allocated = value(page, "concord_heap_allocated_bytes_total");
-    return new MemberMetrics(
+    return new ScrapedMetrics(
         value(page, "etcd_server_is_leader") == 1,
         value(page, "process_cpu_seconds_total"),
         Double.isNaN(allocated) ? value(page, "go_memstats_alloc_bytes_total") : allocated);
