@@ -17,9 +17,11 @@ import java.nio.ByteOrder;
 /// 2. After 64 positions without a match skip ever more positions, since the input hardly repeats.
 /// 3. Extend a match as far as it goes, write one sequence, and go on behind it.
 ///
-/// The loop takes four positions from one load of eight bytes, and the hash table is a local array
-/// of constant length, so that the JIT compiler drops its bounds checks. Both together make it
-/// about as fast as the native library. Keep the loop in one method: split, it is slower.
+/// The loop takes four positions from one load of eight bytes, which makes it about as fast as the
+/// native library. Keep the loop in one method: split, it is slower.
+///
+/// The hash table is larger than most inputs. So a writer of many blocks keeps one instance, which
+/// serves one thread at a time.
 public final class Lz4BlockCompressor {
   private static final VarHandle INT =
       MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
@@ -46,7 +48,10 @@ public final class Lz4BlockCompressor {
   /// The step grows by one every 64 attempts.
   private static final int SKIP_SHIFT = 6;
 
-  private Lz4BlockCompressor() {}
+  /// A copy clears the table quickly even before the JIT compiler has optimized this class.
+  private static final int[] EMPTY_TABLE = new int[1 << HASH_BITS];
+
+  private final int[] table = new int[1 << HASH_BITS];
 
   /// The largest size that `length` bytes can have when compressed.
   public static int maxCompressedBytes(int length) {
@@ -58,7 +63,17 @@ public final class Lz4BlockCompressor {
   ///
   /// @return the compressed size in bytes
   public static int compress(byte[] source, int offset, int length, byte[] target, int at) {
-    var positions = new int[1 << HASH_BITS];
+    return compress(new int[1 << HASH_BITS], source, offset, length, target, at);
+  }
+
+  /// As [#compress(byte[], int, int, byte[], int)], with the same output and without an allocation.
+  public int compressNext(byte[] source, int offset, int length, byte[] target, int at) {
+    System.arraycopy(EMPTY_TABLE, 0, table, 0, table.length);
+    return compress(table, source, offset, length, target, at);
+  }
+
+  private static int compress(
+      int[] positions, byte[] source, int offset, int length, byte[] target, int at) {
     int end = offset + length;
     int lastStart = end - MATCH_START_MARGIN;
     int literalStart = offset;

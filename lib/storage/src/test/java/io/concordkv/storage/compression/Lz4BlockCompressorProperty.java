@@ -40,6 +40,21 @@ final class Lz4BlockCompressorProperty {
   }
 
   @Test
+  void earlier_blocks_of_an_instance_do_not_change_its_output() {
+    var compressor = new Lz4BlockCompressor();
+    Gen.check(
+        50,
+        gen -> {
+          var block = block(gen, gen.below(5_000));
+          var target = new byte[Lz4BlockCompressor.maxCompressedBytes(block.length)];
+
+          int size = compressor.compressNext(block, 0, block.length, target, 0);
+
+          assertThat(Arrays.copyOf(target, size)).isEqualTo(compressed(block));
+        });
+  }
+
+  @Test
   void repeated_data_becomes_about_as_small_as_with_the_reference_compressor() {
     Gen.check(
         50,

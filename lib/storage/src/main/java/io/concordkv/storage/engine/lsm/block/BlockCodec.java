@@ -6,7 +6,6 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.util.Arrays;
 import java.util.zip.CRC32C;
 import net.jpountz.lz4.LZ4Exception;
 import org.jspecify.annotations.Nullable;
@@ -33,29 +32,50 @@ public final class BlockCodec {
 
   /// The encoded `block` with its trailer, for `position` in the file `table`.
   public ByteBuffer pack(Bytes block, boolean compress, long table, long position) {
-    int length = block.length();
-    if (compress && packer != null) {
-      var stored = new byte[4 + packer.mostOf(length) + TRAILER_BYTES];
-      int body = 4 + packer.pack(block.sharedArray(), block.sharedOffset(), length, stored, 4);
-      if (body <= length - length / 8) {
-        INT.set(stored, 0, length);
-        return trailer(stored, body, compression, table, position);
-      }
-    }
-    var stored = new byte[length + TRAILER_BYTES];
-    block.copyTo(stored, 0);
-    return trailer(stored, length, Compression.NONE, table, position);
+    var stored = new byte[maxPackedBytes(block.length())];
+    return ByteBuffer.wrap(stored, 0, pack(block, compress, table, position, stored, 0));
   }
 
-  private static ByteBuffer trailer(
-      byte[] stored, int body, Compression type, long table, long position) {
-    stored[body] = (byte) type.code;
-    INT.set(stored, body + 1, crc(stored, 0, body + 1, table, position));
-    return ByteBuffer.wrap(stored, 0, body + TRAILER_BYTES);
+  /// The space that the encoding of a block of `length` bytes needs.
+  public int maxPackedBytes(int length) {
+    return (packer == null ? length : Math.max(length, 4 + packer.mostOf(length))) + TRAILER_BYTES;
+  }
+
+  /// Encodes `block` into `target` from `at` on, where [#maxPackedBytes] must fit.
+  ///
+  /// @return the encoded size in bytes
+  public int pack(Bytes block, boolean compress, long table, long position, byte[] target, int at) {
+    int length = block.length();
+    int body = length;
+    var type = Compression.NONE;
+    if (compress && packer != null) {
+      int packed =
+          4 + packer.pack(block.sharedArray(), block.sharedOffset(), length, target, at + 4);
+      if (packed <= length - length / 8) {
+        INT.set(target, at, length);
+        body = packed;
+        type = compression;
+      }
+    }
+    if (type == Compression.NONE) {
+      block.copyTo(target, at);
+    }
+    target[at + body] = (byte) type.code;
+    INT.set(target, at + body + 1, crc(target, at, body + 1, table, position));
+    return body + TRAILER_BYTES;
   }
 
   /// The decoded block; null if it is damaged.
   public static byte @Nullable [] unpack(byte[] stored, long table, long position) {
+    var block = unpackShared(stored, table, position);
+    if (block == null) {
+      return null;
+    }
+    return block.sharedArray() == stored ? block.toArray() : block.sharedArray();
+  }
+
+  /// As [#unpack], but an uncompressed block is a slice of `stored`, and takes its ownership.
+  public static @Nullable Bytes unpackShared(byte[] stored, long table, long position) {
     int body = stored.length - TRAILER_BYTES;
     if (body < 0) {
       return null;
@@ -68,9 +88,11 @@ public final class BlockCodec {
     if (compression == null) {
       return null;
     }
-    return compression == Compression.NONE
-        ? Arrays.copyOf(stored, body)
-        : decompress(compression, stored, body);
+    if (compression == Compression.NONE) {
+      return Bytes.wrap(stored, 0, body);
+    }
+    var block = decompress(compression, stored, body);
+    return block == null ? null : Bytes.wrap(block);
   }
 
   /// The CRC-32C of the bytes, the file id and the position. So a block at the wrong place is

@@ -111,7 +111,7 @@ public enum Compression {
 
       @Override
       public int pack(byte[] source, int offset, int length, byte[] target, int at) {
-        return compressor.compress(source, offset, length, target, at, target.length - at);
+        return compressor.compress(source, offset, length, target, at, mostOf(length));
       }
     };
   }
@@ -122,6 +122,8 @@ public enum Compression {
   }
 
   private static final class Lz4Packer implements Packer {
+    private final Lz4BlockCompressor compressor = new Lz4BlockCompressor();
+
     @Override
     public int mostOf(int length) {
       return Lz4BlockCompressor.maxCompressedBytes(length);
@@ -129,7 +131,7 @@ public enum Compression {
 
     @Override
     public int pack(byte[] source, int offset, int length, byte[] target, int at) {
-      return Lz4BlockCompressor.compress(source, offset, length, target, at);
+      return compressor.compressNext(source, offset, length, target, at);
     }
   }
 }

@@ -1,25 +1,22 @@
 package io.concordkv.storage.engine.lsm.table;
 
+import io.concordkv.base.Bytes;
 import io.concordkv.base.env.StoredFile;
+import io.concordkv.storage.engine.lsm.block.BlockCodec;
+import io.concordkv.storage.engine.lsm.block.BlockHandle;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Arrays;
 
-/// Appends to a new file in large writes. Used by one thread at a time.
+/// Appends to a new file in large writes. Blocks are encoded directly into one buffer, because a
+/// file makes a system call for each buffer. Used by one thread at a time.
 final class FileAppender {
-  /// The size of the write buffer.
+  /// Limit of the write buffer. A larger block is written alone.
   private static final int WRITE_BYTES = 256 << 10;
 
-  private static final int MAX_HELD_BYTES = 8 * WRITE_BYTES;
-
   private final StoredFile file;
-  private final List<ByteBuffer> pending = new ArrayList<>();
-  private long pendingBytes;
-
-  /// The memory of the pending buffers. That of a compressed block has its original size.
-  private long heldBytes;
-
-  private long position;
+  private byte[] buffer = new byte[4096];
+  private int buffered;
+  private long written;
 
   FileAppender(StoredFile file) {
     this.file = file;
@@ -27,23 +24,29 @@ final class FileAppender {
 
   /// The size of the file, including buffered bytes.
   long position() {
-    return position;
+    return written + buffered;
   }
 
-  /// Keeps `bytes` until they are written. The caller must not change them.
-  void append(ByteBuffer bytes) {
-    pending.add(bytes);
-    pendingBytes += bytes.remaining();
-    position += bytes.remaining();
-    heldBytes += bytes.capacity();
-    if (pendingBytes >= WRITE_BYTES || heldBytes >= MAX_HELD_BYTES) {
-      write();
+  /// Encodes a block of the file `id`, and returns its location.
+  BlockHandle append(BlockCodec codec, Bytes block, boolean compress, long id) {
+    long start = position();
+    int most = codec.maxPackedBytes(block.length());
+    if (most > WRITE_BYTES) {
+      flush();
+      write(codec.pack(block, compress, id, start));
+    } else {
+      reserve(most);
+      buffered += codec.pack(block, compress, id, start, buffer, buffered);
     }
+    return new BlockHandle(start, (int) (position() - start));
   }
 
-  /// Writes the rest, makes the file durable, but not its name in the directory, and closes it.
-  void finish() {
-    write();
+  /// Appends `footer`, makes the file durable, but not its name in the directory, and closes it.
+  void finish(Bytes footer) {
+    reserve(footer.length());
+    footer.copyTo(buffer, buffered);
+    buffered += footer.length();
+    flush();
     file.sync();
     file.close();
   }
@@ -53,10 +56,25 @@ final class FileAppender {
     file.close();
   }
 
-  private void write() {
-    file.write(position - pendingBytes, pending.toArray(ByteBuffer[]::new));
-    pending.clear();
-    pendingBytes = 0;
-    heldBytes = 0;
+  private void reserve(int bytes) {
+    if (buffered + bytes > WRITE_BYTES) {
+      flush();
+    }
+    if (buffered + bytes > buffer.length) {
+      buffer = Arrays.copyOf(buffer, Math.clamp(4L * buffer.length, buffered + bytes, WRITE_BYTES));
+    }
+  }
+
+  private void flush() {
+    if (buffered > 0) {
+      write(ByteBuffer.wrap(buffer, 0, buffered));
+      buffered = 0;
+    }
+  }
+
+  private void write(ByteBuffer bytes) {
+    int length = bytes.remaining();
+    file.write(written, bytes);
+    written += length;
   }
 }

@@ -10,6 +10,7 @@ import io.concordkv.storage.engine.lsm.block.BlockHandle;
 import io.concordkv.storage.engine.lsm.block.BlockLinks;
 import io.concordkv.storage.engine.run.BloomFilter;
 import java.nio.ByteBuffer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// The properties and blocks of a table, from the cache or from the file. Thread-safe. Remembers
@@ -203,6 +204,16 @@ final class TableBlocks {
 
   /// Loads a block of the file `id` with `size` bytes.
   static byte[] load(StoredFile file, long id, long size, BlockHandle handle) {
+    return load(file, size, handle, stored -> BlockCodec.unpack(stored, id, handle.offset()));
+  }
+
+  /// As [#load(StoredFile, long, long, BlockHandle)], without a copy of an uncompressed value.
+  static Bytes loadValue(StoredFile file, long id, long size, BlockHandle handle) {
+    return load(file, size, handle, stored -> BlockCodec.unpackShared(stored, id, handle.offset()));
+  }
+
+  private static <T> T load(
+      StoredFile file, long size, BlockHandle handle, Function<byte[], @Nullable T> unpack) {
     long offset = handle.offset();
     int length = handle.length();
     if (offset < 0 || length < 0 || offset > size - length) {
@@ -210,7 +221,7 @@ final class TableBlocks {
     }
     var stored = new byte[length];
     int read = file.read(offset, ByteBuffer.wrap(stored));
-    var data = read == length ? BlockCodec.unpack(stored, id, offset) : null;
+    var data = read == length ? unpack.apply(stored) : null;
     if (data == null) {
       throw TableFormat.damaged(file.path(), offset, "the block's checksum does not match");
     }

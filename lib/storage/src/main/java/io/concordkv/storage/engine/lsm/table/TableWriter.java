@@ -230,8 +230,7 @@ public final class TableWriter {
     var properties =
         TableProperties.write(entries, tombstones, mark, bounds, largest, parts, prefixes);
     var propertiesAt = append(properties, false);
-    footer(filterAt, indexAt, propertiesAt);
-    file.finish();
+    file.finish(footer(filterAt, indexAt, propertiesAt));
     var extent = TableProperties.extent(ranges, open);
     return new TableInfo(
         id,
@@ -329,13 +328,10 @@ public final class TableWriter {
   }
 
   private BlockHandle append(Bytes block, boolean compress) {
-    var stored = codec.pack(block, compress, id, file.position());
-    var handle = new BlockHandle(file.position(), stored.remaining());
-    file.append(stored);
-    return handle;
+    return file.append(codec, block, compress, id);
   }
 
-  private void footer(BlockHandle filterAt, BlockHandle indexAt, BlockHandle propertiesAt) {
+  private Bytes footer(BlockHandle filterAt, BlockHandle indexAt, BlockHandle propertiesAt) {
     var footer =
         new ByteWriter(TableFormat.FOOTER_BYTES)
             .u64(filterAt.offset())
@@ -350,13 +346,11 @@ public final class TableWriter {
     int crc =
         BlockCodec.crc(
             footer.sharedArray(), footer.sharedOffset(), footer.length(), id, file.position());
-    file.append(
-        new ByteWriter(TableFormat.FOOTER_BYTES)
-            .raw(footer)
-            .u32(crc)
-            .u32(0)
-            .u64(TableFormat.MAGIC)
-            .finish()
-            .toByteBuffer());
+    return new ByteWriter(TableFormat.FOOTER_BYTES)
+        .raw(footer)
+        .u32(crc)
+        .u32(0)
+        .u64(TableFormat.MAGIC)
+        .finish();
   }
 }

@@ -66,13 +66,13 @@ public final class ValueFile {
 
   /// Reads a value.
   Bytes read(ValueReference reference) {
-    return Bytes.wrap(load(new BlockHandle(reference.offset(), reference.length())));
+    return load(new BlockHandle(reference.offset(), reference.length()));
   }
 
   /// The locations of all values, in the order of their writes. Reads no values.
   public List<ValueReference> references() {
     var lengths = footer().lengths();
-    var in = new ByteReader(Bytes.wrap(load(lengths)));
+    var in = new ByteReader(load(lengths));
     var found = new ArrayList<ValueReference>();
     long at = 0;
     for (long left = in.varint(); left > 0; left--) {
@@ -151,8 +151,8 @@ public final class ValueFile {
     return known;
   }
 
-  private byte[] load(BlockHandle handle) {
+  private Bytes load(BlockHandle handle) {
     var _ = footer();
-    return file.read(open -> TableBlocks.load(open, id, bytes, handle));
+    return file.read(open -> TableBlocks.loadValue(open, id, bytes, handle));
   }
 }

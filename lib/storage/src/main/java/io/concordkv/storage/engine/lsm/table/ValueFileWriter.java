@@ -4,7 +4,6 @@ import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.storage.engine.lsm.block.BlockCodec;
-import io.concordkv.storage.engine.lsm.block.BlockHandle;
 import io.concordkv.storage.engine.lsm.block.Compression;
 import io.concordkv.storage.engine.run.ValueReference;
 
@@ -32,11 +31,10 @@ public final class ValueFileWriter {
   }
 
   public ValueReference add(Bytes value) {
-    var stored = codec.pack(value, true, id, file.position());
-    var reference = new ValueReference(id, file.position(), stored.remaining());
+    var stored = file.append(codec, value, true, id);
+    var reference = new ValueReference(id, stored.offset(), stored.length());
     lengths.varint(reference.length());
     count++;
-    file.append(stored);
     return reference;
   }
 
@@ -47,13 +45,9 @@ public final class ValueFileWriter {
 
   /// Completes the file and makes it durable, but not its name in the directory. Returns the size.
   public long finish() {
-    long lengthsAt = file.position();
     var block = new ByteWriter(lengths.size() + 9).varint(count).raw(lengths.finish()).finish();
-    var stored = codec.pack(block, false, id, lengthsAt);
-    var footer = new ValueFileFormat.Footer(new BlockHandle(lengthsAt, stored.remaining()));
-    file.append(stored);
-    file.append(footer.encoded(id, file.position()).toByteBuffer());
-    file.finish();
+    var footer = new ValueFileFormat.Footer(file.append(codec, block, false, id));
+    file.finish(footer.encoded(id, file.position()));
     return file.position();
   }
 

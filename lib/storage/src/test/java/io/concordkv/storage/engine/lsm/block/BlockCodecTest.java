@@ -27,6 +27,7 @@ final class BlockCodecTest {
             var block = gen.oneIn(3) ? noise(gen) : repetitive(gen);
             var stored = bytes(codec.pack(block, true, 7, 100));
             assertThat(BlockCodec.unpack(stored, 7, 100)).isEqualTo(block.toArray());
+            assertThat((Object) BlockCodec.unpackShared(stored, 7, 100)).isEqualTo(block);
           }
         });
   }
