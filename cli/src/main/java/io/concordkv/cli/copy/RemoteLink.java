@@ -1,6 +1,5 @@
 package io.concordkv.cli.copy;
 
-import com.google.protobuf.UnsafeByteOperations;
 import io.concordkv.backup.journal.Completion;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
@@ -11,6 +10,7 @@ import io.concordkv.client.ConcordClient;
 import io.concordkv.node.copy.ClusterCall;
 import io.concordkv.node.copy.ClusterLink;
 import io.concordkv.proto.v1.JournalRequest;
+import io.concordkv.server.wire.ByteStrings;
 import java.util.Comparator;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -26,9 +26,7 @@ public record RemoteLink(ConcordClient client, Scheduler loop) implements Cluste
     var message =
         JournalRequest.newBuilder()
             .setCall(call.name())
-            .setPayload(
-                UnsafeByteOperations.unsafeWrap(
-                    request.sharedArray(), request.sharedOffset(), request.length()))
+            .setPayload(ByteStrings.of(request))
             .build();
     var _ =
         CompletableFuture.completedFuture(message)
@@ -36,7 +34,7 @@ public record RemoteLink(ConcordClient client, Scheduler loop) implements Cluste
             .whenComplete((answer, failure) ->
                 loop.post(() -> {
                   if (failure == null) {
-                    reply.done(Bytes.wrap(answer.getPayload().toByteArray()));
+                    reply.done(ByteStrings.of(answer.getPayload()));
                   } else {
                     reply.failed(error(failure));
                   }

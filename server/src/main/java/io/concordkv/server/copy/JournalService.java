@@ -1,6 +1,5 @@
 package io.concordkv.server.copy;
 
-import com.google.protobuf.UnsafeByteOperations;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.Node;
@@ -17,6 +16,7 @@ import io.concordkv.server.feature.ServerFeature;
 import io.concordkv.server.feature.ServiceScope;
 import io.concordkv.server.spec.MethodScope;
 import io.concordkv.server.spec.MethodSpec;
+import io.concordkv.server.wire.ByteStrings;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import java.util.function.Function;
@@ -62,13 +62,8 @@ public final class JournalService implements ServerFeature {
                 () -> CopyErrors.of(ErrorCode.BAD_JOURNAL_CALL, "this method has no such call"));
     Reply<Bytes> reply =
         call.handle(answer ->
-            call.answer(
-                JournalResponse.newBuilder()
-                    .setPayload(
-                        UnsafeByteOperations.unsafeWrap(
-                            answer.sharedArray(), answer.sharedOffset(), answer.length()))
-                    .build()));
-    var payload = Bytes.wrap(request.getPayload().toByteArray());
+            call.answer(JournalResponse.newBuilder().setPayload(ByteStrings.of(answer)).build()));
+    var payload = ByteStrings.of(request.getPayload());
     // No replica checks the user again, and this member may have missed a change of users.
     node.defaultShard()
         .access()

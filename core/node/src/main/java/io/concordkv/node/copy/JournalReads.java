@@ -128,6 +128,18 @@ final class JournalReads {
         reply);
   }
 
+  /// Counts the pieces of a base at the start of `range`. Throws if that is impossible now.
+  void countPieces(KeyRange range, int most, Completion<Integer> reply) {
+    requireState();
+    work(
+        Lane.READ,
+        () -> {
+          var view = state.engine().view();
+          return () -> JournalKeys.countPieces(view, range, most);
+        },
+        reply);
+  }
+
   void hash(long revision, Completion<Bytes> reply) {
     requireState();
     work(

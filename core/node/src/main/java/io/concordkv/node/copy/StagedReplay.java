@@ -15,17 +15,24 @@ import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.node.requests.ShardContext;
 import io.concordkv.node.shard.ShardStateMachine;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /// Proposes the staged items of a shard up to the cut, at its leader. On the loop.
 ///
 /// A command carries its items or names one piece, so each entry remains one write of the engine.
+/// The leader only counts the pieces that continue a base, since each replica reads them anyway.
 /// After a failure, the replay rests until the next request.
 final class StagedReplay {
   private static final Duration PATIENCE = Duration.ofSeconds(1);
   private static final Duration PAUSE = Duration.ofMillis(20);
   private static final int MAX_COMMANDS = 256;
+
+  /// Pieces share a write of the log. Other entries of the shard wait until they are loaded.
+  private static final int MAX_PIECES = 8;
 
   private final ShardContext shard;
   private final ShardJournal journal;
@@ -72,50 +79,85 @@ final class StagedReplay {
       answer();
       return;
     }
-    var read =
-        Completion.<List<JournalItem>>of(
-            items -> {
+    var range = JournalKeys.staged(first, limit);
+    Runnable withItems =
+        () ->
+            this.<List<JournalItem>>read(
+                seen,
+                reply -> reads.items(range, reply),
+                items -> propose(first, commands(first, items)));
+    if (!journal.isLoading() || !namesPieces()) {
+      withItems.run();
+      return;
+    }
+    this.<Integer>read(
+        seen,
+        reply -> reads.countPieces(range, MAX_PIECES, reply),
+        pieces -> {
+          if (pieces == 0) {
+            withItems.run();
+          } else {
+            propose(
+                first,
+                LongStream.range(first, first + pieces)
+                    .<JournalCommand>mapToObj(JournalCommand.LoadPiece::new)
+                    .toList());
+          }
+        });
+  }
+
+  /// Starts again if another job has changed the staged items since the stamp `seen`.
+  private <T> void read(long seen, Consumer<Completion<T>> reading, Consumer<T> then) {
+    var reply =
+        Completion.<T>of(
+            result -> {
               if (journal.stamp() == seen) {
-                propose(first, items);
+                then.accept(result);
               } else {
                 next();
               }
             },
             _ -> running = false);
-    CallPayloads.attempt(read, () -> reads.items(JournalKeys.staged(first, limit), read));
+    CallPayloads.attempt(reply, () -> reading.accept(reply));
   }
 
-  private void propose(long first, List<JournalItem> items) {
+  private void propose(long first, List<JournalCommand> commands) {
     proposed = 1;
     overloaded = false;
-    for (int from = 0, commands = 0;
-        from < items.size() && commands < MAX_COMMANDS && !overloaded;
-        commands++) {
-      int to = from;
-      while (to < items.size() && isSmall(items.get(to))) {
-        to++;
-      }
-      to = Math.max(to, from + 1);
+    for (int i = 0; i < commands.size() && !overloaded; i++) {
       proposed++;
       shard
           .writes()
           .submitAsLeader(
-              command(first + from, items.subList(from, to)),
+              commands.get(i),
               () -> ended(first),
               error -> {
                 overloaded |= error.code() == ErrorCode.TOO_MANY_REQUESTS;
                 ended(first);
               });
-      from = to;
     }
     ended(first);
   }
 
-  private JournalCommand command(long first, List<JournalItem> items) {
-    return items.getFirst() instanceof JournalItem.BasePiece
-            && shard.state().tables().uses(ClusterFeature.HISTORIES)
-        ? new JournalCommand.LoadPiece(first)
-        : new JournalCommand.Replay(first, items);
+  private List<JournalCommand> commands(long first, List<JournalItem> items) {
+    var commands = new ArrayList<JournalCommand>();
+    for (int from = 0; from < items.size() && commands.size() < MAX_COMMANDS; ) {
+      int to = from;
+      while (to < items.size() && isSmall(items.get(to))) {
+        to++;
+      }
+      to = Math.max(to, from + 1);
+      commands.add(
+          items.get(from) instanceof JournalItem.BasePiece && namesPieces()
+              ? new JournalCommand.LoadPiece(first + from)
+              : new JournalCommand.Replay(first + from, items.subList(from, to)));
+      from = to;
+    }
+    return commands;
+  }
+
+  private boolean namesPieces() {
+    return shard.state().tables().uses(ClusterFeature.HISTORIES);
   }
 
   private static boolean isSmall(JournalItem item) {

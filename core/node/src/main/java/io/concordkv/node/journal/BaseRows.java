@@ -25,12 +25,15 @@ import java.util.stream.Stream;
 /// A shard may restart amid a base. So each row comes after the rows that its reader relies on: the
 /// revision and the leases precede the keys.
 public final class BaseRows {
+  private static final KeyRange VERSIONS = ofKeyspace(1);
+  private static final KeyRange HISTORY = ofKeyspace(2);
+
   private static final List<KeyRange> RANGES =
       Stream.of(
               StoredAuth.ROWS,
               List.of(ofKeyspace(6), ofKeyspace(3)),
               TransactionKeys.COPIED,
-              List.of(ofKeyspace(1), ofKeyspace(2)))
+              List.of(VERSIONS, HISTORY))
           .flatMap(List::stream)
           .toList();
 
@@ -38,6 +41,9 @@ public final class BaseRows {
 
   /// Enough for the flags and the three numbers before the value of a version.
   private static final int VERSION_HEAD_BYTES = 32;
+
+  /// Room for the two lengths of the last row of a piece, which its limit does not count.
+  private static final int LENGTHS_BYTES = 20;
 
   /// @param next the first key of the next piece; empty: this is the last piece
   public record Page(JournalItem.BasePiece piece, Bytes next) {}
@@ -55,7 +61,8 @@ public final class BaseRows {
   /// @param from empty for the first piece
   public static Page read(
       View view, long position, long memoryBytes, long number, Bytes from, int mostBytes) {
-    var out = new ByteWriter(4096).varint(memoryBytes);
+    // Most shards have one small piece. A further one is usually full.
+    var out = new ByteWriter(number == 0 ? 4096 : mostBytes + LENGTHS_BYTES).varint(memoryBytes);
     int emptySize = out.size();
     var decided = new ArrayList<Bytes>();
     var next = Bytes.EMPTY;
@@ -93,11 +100,14 @@ public final class BaseRows {
     var sizes = new LongSummaryStatistics();
     forEach(
         piece,
-        (key, value) ->
+        (key, value) -> {
+          if (!isOfKeys(key)) {
             sizes.accept(
                 RowRelations.leaseBytes(key)
                     + StoredAuth.memoryBytes(key, value)
-                    + TransactionKeys.memoryBytes(key, value)));
+                    + TransactionKeys.memoryBytes(key, value));
+          }
+        });
     return sizes.getSum();
   }
 
@@ -121,7 +131,9 @@ public final class BaseRows {
     forEach(
         piece,
         (key, value) -> {
-          if (withUsers || StoredAuth.describe(key) == null) {
+          if (isOfKeys(key)) {
+            batch.put(key, value);
+          } else if (withUsers || StoredAuth.describe(key) == null) {
             batch.put(TransactionKeys.imported(key, value, index), value);
           }
         });
@@ -129,12 +141,11 @@ public final class BaseRows {
 
   /// The piece with only the first bytes of the value of each version.
   static JournalItem.BasePiece withShortValues(JournalItem.BasePiece piece) {
-    var versions = ofKeyspace(1);
     var out = new ByteWriter().varint(memoryBytes(piece));
     forEach(
         piece,
         (key, value) -> {
-          boolean cut = value.length() > VERSION_HEAD_BYTES && versions.contains(key);
+          boolean cut = value.length() > VERSION_HEAD_BYTES && VERSIONS.contains(key);
           out.bytes(key).bytes(cut ? value.slice(0, VERSION_HEAD_BYTES) : value);
         });
     return new JournalItem.BasePiece(
@@ -143,8 +154,8 @@ public final class BaseRows {
 
   /// Deletes the keys and their history.
   public static void discardKeys(WriteBatch batch) {
-    batch.deleteRange(ofKeyspace(1));
-    batch.deleteRange(ofKeyspace(2));
+    batch.deleteRange(VERSIONS);
+    batch.deleteRange(HISTORY);
   }
 
   /// Fails with a [CorruptionError] if a row is unreadable or belongs to no base.
@@ -153,7 +164,9 @@ public final class BaseRows {
   }
 
   private static void check(Bytes key, Bytes value) {
-    if (RANGES.reversed().stream().noneMatch(range -> range.contains(key))) {
+    if (isOfKeys(key)) {
+      RowRelations.checkRow(key, value);
+    } else if (RANGES.stream().noneMatch(range -> range.contains(key))) {
       throw new CorruptionError("a base has a row of another table");
     } else if (TransactionKeys.ALL.contains(key)) {
       TransactionKeys.check(key, value);
@@ -162,6 +175,11 @@ public final class BaseRows {
     } else {
       RowRelations.checkRow(key, value);
     }
+  }
+
+  /// Nearly all rows are versions or history, so they are recognized first.
+  private static boolean isOfKeys(Bytes key) {
+    return key.startsWith(VERSIONS.from()) || key.startsWith(HISTORY.from());
   }
 
   static void forEach(JournalItem.BasePiece piece, BiConsumer<Bytes, Bytes> row) {

@@ -74,6 +74,19 @@ public final class JournalKeys {
     }
   }
 
+  /// Counts the pieces of a base at the start of `range`, up to `most`, without reading their rows.
+  /// Blocks, and closes `view`.
+  public static int countPieces(View view, KeyRange range, int most) {
+    int pieces = 0;
+    try (view;
+        var cursor = view.scanOnce(range, Order.ASCENDING)) {
+      while (pieces < most && cursor.next() && JournalItem.isPiece(cursor.valueHead())) {
+        pieces++;
+      }
+    }
+    return pieces;
+  }
+
   /// Reads the first items in `range`: one, or at most `mostBytes`. Blocks, and closes `view`.
   public static List<JournalItem> read(View view, KeyRange range, int mostBytes) {
     var items = new ArrayList<JournalItem>();

@@ -76,6 +76,11 @@ public sealed interface JournalItem {
         };
   }
 
+  /// Whether an encoded item is a [BasePiece]. Its first byte suffices.
+  static boolean isPiece(Bytes encoded) {
+    return !encoded.isEmpty() && encoded.at(0) == 2;
+  }
+
   default Bytes encode() {
     var out = new ByteWriter(sizeBytes());
     write(out);

@@ -237,12 +237,11 @@ public final class ChainWriter {
   private void flush() {
     var name = inventory.dataName(run, objects++);
     var plain = content.finish();
-    // A full object is usually followed by another one.
-    content =
-        plain.length() < objectBytes
-            ? new ByteWriter()
-            : new ByteWriter(objectBytes + objectBytes / 4);
     var stored = repository.write(name, plain);
+    // A full object is usually followed by another one.
+    int capacity = plain.length() < objectBytes ? 0 : objectBytes + objectBytes / 4;
+    content = plain.sharedArray().length == capacity ? content : new ByteWriter(capacity);
+    content.clear();
     data.add(
         new BackupIndex.Data(
             name, BlockSeal.digest(stored), plain.length(), firstMillis, new ShardPositions(last)));

@@ -19,14 +19,16 @@ import io.concordkv.node.api.NodeConfig;
 import io.concordkv.sim.standby.SimSite;
 import io.concordkv.testkit.Simulation;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// The bytes that a restore of `default` writes, and the trial without values that saves a part of
-/// them.
+/// The bytes that a restore of `default` reads and writes, and the trial without values that saves
+/// a part of them.
 class RestoreCostTest {
   private static final int VALUE_BYTES = 2000;
 
@@ -35,9 +37,11 @@ class RestoreCostTest {
   private OperatedCluster target = start("target");
 
   private OperatedCluster start(String name) {
-    var cluster =
-        new OperatedCluster(
-            simulation, name, 1, NodeConfig.builder().wal(SimSite.SMALL_LOG).build());
+    return start(name, NodeConfig.builder());
+  }
+
+  private OperatedCluster start(String name, NodeConfig.Builder config) {
+    var cluster = new OperatedCluster(simulation, name, 1, config.wal(SimSite.SMALL_LOG).build());
     cluster.site.start();
     simulation.runFor(Duration.ofSeconds(3));
     return cluster;
@@ -104,6 +108,29 @@ class RestoreCostTest {
     long written = disk.writtenBytes() - before;
     assertThat(pairs(target)).hasSize(keys + 1).isEqualTo(pairs(source));
     return written / (double) (keys * VALUE_BYTES);
+  }
+
+  @Test
+  void staged_pieces_are_read_once() {
+    int keys = 2500;
+    var point = save(keys, Compare.Target.VERSION);
+    // Frequent flushes bring the staged pieces into value files.
+    var flushing = start("flushing", NodeConfig.builder().snapshotEntries(2));
+    var reads = new ArrayList<String>();
+    simulation
+        .disk("flushing0")
+        .watch((path, position, bytes) -> {
+          if (path.endsWith(".values") && bytes > 100 * VALUE_BYTES) {
+            reads.add(path + " at " + position);
+          }
+        });
+
+    flushing.restore(source.target, point, RestoreSink.Scope.EMPTY_CLUSTER, true);
+
+    assertThat(pairs(flushing)).hasSize(keys + 1).isEqualTo(pairs(source));
+    int pieces = new TreeSet<>(reads).size();
+    assertThat(pieces).isGreaterThan(8);
+    assertThat(reads).as("only the first piece is read twice").hasSizeLessThanOrEqualTo(pieces + 2);
   }
 
   @Test

@@ -130,6 +130,17 @@ final class LauncherIT {
   }
 
   @ParameterizedTest
+  @CsvSource({"-Xmx100m, true", "-Xmx32m, false", "-Xmn8m, false"})
+  void a_restore_has_a_large_young_generation_unless_the_user_decides(
+      String options, boolean large) {
+    var variables = Map.of("CONCORD_JAVA_OPTS", options + " -XX:+PrintCommandLineFlags");
+
+    var said = run(variables, "concord", "backup", "restore", "--help").succeeded();
+
+    assertThat(said.contains("-XX:NewSize=" + (48 << 20) + " ")).as(said).isEqualTo(large);
+  }
+
+  @ParameterizedTest
   @CsvSource({"-XX:MaxRAM=1000m, 400", "-XX:MaxRAMPercentage=10 -XX:MaxRAM=4000m, 400"})
   void a_server_takes_more_of_a_container_unless_the_user_decides(
       String options, long heapMebibytes) {
