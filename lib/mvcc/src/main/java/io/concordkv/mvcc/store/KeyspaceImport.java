@@ -8,7 +8,6 @@ import io.concordkv.mvcc.KeyValue;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.MvccOptions;
 import io.concordkv.mvcc.index.LiveEntry;
-import io.concordkv.mvcc.index.LiveIndex;
 import io.concordkv.mvcc.lease.LeaseTable;
 import io.concordkv.mvcc.lease.StoredLease;
 import io.concordkv.mvcc.store.KeyspaceFormat.Meta;
@@ -175,6 +174,10 @@ public final class KeyspaceImport {
   public static final class RowRelations {
     private static final long MIXER = 0x9E3779B97F4A7C15L;
 
+    /// The least memory that a base states for a live key beyond its length. It is part of the
+    /// format: stored backups state it, and replicas of all releases must reach the same verdict.
+    private static final int STATED_KEY_BYTES = 84;
+
     private final View view;
     private final KeyspaceFormat format;
 
@@ -223,7 +226,7 @@ public final class KeyspaceImport {
                   ? Version.TOMBSTONE
                   : format.readVersion(versions.valueHead());
           long lease = live.lease();
-          liveBytes += live.tombstone() ? 0 : LiveIndex.KEY_BYTES + at.key().length();
+          liveBytes += live.tombstone() ? 0 : STATED_KEY_BYTES + at.key().length();
           liveBytes += lease == 0 ? 0 : LeaseTable.memoryBytes(at.key());
           if (at.main() < 1
               || at.main() > revision
