@@ -43,9 +43,10 @@ sources := pom.xml $(call sources-of,proto lib core features server plugins clie
 maven-memory = -XX:+UseSerialGC -Xms768m -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m
 # Maven's own libraries would cause warnings about Unsafe.
 maven-options = $(maven-memory) --sun-misc-unsafe-memory-access=allow
+commit = $$(git describe --always --dirty --abbrev=12 --exclude='*' 2>/dev/null || echo unknown)
 # Maven with a suitable JDK, or one clear message if there is none.
 maven = JAVA_HOME=$$(bin/find-jdk) && MAVEN_OPTS="$${MAVEN_OPTS-$(maven-options)}" && export JAVA_HOME MAVEN_OPTS && \
-  $(MVN) -B -ntp
+  $(MVN) -B -ntp -Dbuild.commit=$(commit)
 # Packages with the options $(1), and prints a line for each module, and all warnings and errors.
 # Maven ends with codes for the terminal, and without a line end.
 package-with = { $(maven) -T 2 -Dstyle.color=never $(1) package; printf '\nexit %s\n' $$?; } | \
@@ -122,10 +123,15 @@ $(starter): $(jar) $(call sources-of,clients/junit clients/spring)
 	@$(call package,clients/spring)
 	@touch $@
 
-dist: $(starter) ## pack the programs into two archives in target: one with a Java runtime, and one for all platforms
+# A commit changes no source file, so the jar may name an earlier one.
+stamp: $(jar)
+	@[ "$$(cat cli/target/classes/META-INF/concordkv/commit)" = "$(commit)" ] || $(call package,:cli)
+
+dist: stamp $(starter) ## pack two archives into target, with and without a Java runtime, and their checksums and bill of materials
+	@$(maven) -q -Pbom -pl $(shipped) -am cyclonedx:makeAggregateBom
 	@packaging/dist.sh
 
-deb: $(starter) ## make a Debian package with a systemd service; RUNTIME=own includes Java
+deb: stamp $(starter) ## make a Debian package with a systemd service; RUNTIME=own includes Java
 	@packaging/deb.sh '$(RUNTIME)'
 
 install: ## install the Java modules in the local Maven repository, with sources and Javadoc
@@ -365,6 +371,9 @@ differential: cache $(bench-jar) ## compare the answers to REQUESTS=10000 genera
 
 bench: cache $(bench-jar) ## measure a cluster; ETCD=path compares it with that etcd binary
 	@ETCD='$(ETCD)' ROUNDS='$(ROUNDS)' bench/run.sh
+
+bench-report: stamp cache $(bench-jar) ## measure again beside ETCD=path, and write docs/benchmarks.md and the chart; only some: PARTS='cluster backups'
+	@ETCD='$(ETCD)' bench/report.sh $(PARTS)
 
 chart: $(bench-jar) ## draw the chart of the README from RUN=file, the output of `make bench` with ETCD=path
 	@$(java) $(bench) io.concordkv.bench.chart.RatioChart '$(RUN)' docs/images/beside-etcd.svg

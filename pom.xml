@@ -53,6 +53,8 @@
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
+    <!-- The Makefile sets it. -->
+    <build.commit>unknown</build.commit>
 
     <grpc.version>1.85.1</grpc.version>
     <grpc.generator.version>1.83.1</grpc.generator.version>
@@ -428,6 +430,26 @@
                 </configuration>
               </execution>
             </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- `make dist` lists the dependencies of the shipped modules. Those of the console have the scope `provided`. -->
+      <id>bom</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+            <version>2.9.3</version>
+            <inherited>false</inherited>
+            <configuration>
+              <projectType>application</projectType>
+              <outputFormat>json</outputFormat>
+              <outputReactorProjects>false</outputReactorProjects>
+              <skipAttach>true</skipAttach>
+            </configuration>
           </plugin>
         </plugins>
       </build>

@@ -84,6 +84,10 @@
 
   <build>
     <finalName>concord</finalName>
+    <resources>
+      <resource><directory>src/main/resources</directory></resource>
+      <resource><directory>src/main/filtered</directory><filtering>true</filtering></resource>
+    </resources>
     <plugins>
       <plugin>
         <!-- The launchers start this jar: the class path stands in its manifest, in a fixed order,

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Tries the programs of examples/failover as a new user does, in an empty directory: first with nothing but the archive
 # of `make dist`, then with nothing but the Git URL of the last commit. Before that, it tries the archive with a runtime
-# where no other Java can be found. $1 may be `runtime`, `archive` or `repository` for one of the three.
+# where no other Java can be found. $1 may be `records`, `runtime`, `archive` or `repository` for one part.
 set -eu
 root=$(CDPATH='' cd -- "$(dirname -- "$0")/.." && pwd -P)
 java=$("$root/bin/find-jdk")/bin/java
@@ -142,6 +142,23 @@ with_runtime() {
   end_processes
 }
 
+# The archive can be audited: it has the right checksum, names its commit, and lists its libraries.
+with_records() {
+  echo "test-package: checksums, commit and bill of materials"
+  mkdir "$work/records"
+  cd "$work/records"
+  (cd "$root/target" && sha256sum --check --quiet "concordkv-$version.sha256") || fail "a checksum is wrong"
+  tar xzf "$root/target/concordkv-$version.tar.gz"
+  home=$(echo "$PWD"/concordkv-*)
+  "$home/bin/concord" version | grep -q "^Git commit: $(git -C "$root" rev-parse --short=12 HEAD)" || fail "the archive names another commit"
+  python3 "$root/packaging/check_bom.py" "$home" || fail "the bill of materials differs from the jars"
+
+  echo changed >>"$(echo "$home"/lib/guava-*.jar)"
+  rm "$home"/lib/gson-*.jar
+  : >"$home/lib/extra-1.jar"
+  [ "$(python3 "$root/packaging/check_bom.py" "$home" 2>&1 | wc -l)" -eq 3 ] || fail "a changed, a missing or an extra jar is not noticed"
+}
+
 with_archive() {
   enter archive "the archive"
   tar xzf "$root/target/concordkv-$version.tar.gz"
@@ -183,7 +200,7 @@ with_repository() {
   try_programs
 }
 
-for part in ${1:-runtime archive repository}; do
+for part in ${1:-records runtime archive repository}; do
   "with_$part"
 done
 echo "test-package: passed"

@@ -1,8 +1,9 @@
 #!/bin/sh
 # Packs the built programs into target/concordkv-VERSION.tar.gz, and with a Java runtime into
 # target/concordkv-VERSION-SYSTEM-PROCESSOR.tar.gz, and the Helm chart into target/concordkv-chart-VERSION.tgz.
+# target/concordkv-VERSION.sha256 has the checksums of these files and of the bill of materials.
 # With the argument `tree DIR` it only makes the new directory DIR
-# with the content of the first one, except for the Maven repository, whose modules are built after the programs.
+# with the content of the first one, except for the Maven repository and the bill of materials, which are built after the programs.
 set -eu
 root=$(CDPATH='' cd -- "$(dirname -- "$0")/.." && pwd -P)
 cd "$root"
@@ -31,7 +32,7 @@ for library in $libraries; do
 done
 cp -R plugins/target/shipped "$tree/plugins"
 cp -R bin deploy "$tree/"
-cp LICENSE CHANGELOG.md packaging/README.md config.example.env "$tree/"
+cp LICENSE CHANGELOG.md SECURITY.md packaging/README.md config.example.env "$tree/"
 mkdir "$tree/conf"
 cp conf/*.yaml "$tree/conf/"
 
@@ -99,6 +100,8 @@ if [ "${1:-}" = tree ]; then
 fi
 
 packaging/maven.sh "$tree/maven"
+install -m 644 target/bom.json "$tree/bom.cdx.json"
+cp target/bom.json "target/$name.cdx.json"
 
 # Equal input gives an equal archive: sorted names, the time of the commit, no user names.
 time=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || date +%s)}
@@ -122,3 +125,7 @@ chmod -R u=rwX,go=rX "$tree/runtime"
 name=$name-$(uname -s | tr '[:upper:]' '[:lower:]')-$(uname -m)
 mv "$tree" "$work/$name"
 pack "$name"
+
+base=concordkv-$version
+(cd target && sha256sum "$base.tar.gz" "$name.tar.gz" "concordkv-chart-$version.tgz" "$base.cdx.json" >"$base.sha256")
+echo "made target/$base.cdx.json and target/$base.sha256"

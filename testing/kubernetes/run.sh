@@ -31,9 +31,10 @@ if ! cmp -s "$root/clients/python/requirements-test.txt" "$work/python/installed
 fi
 
 if [ "$*" = lint ]; then
-  ruff check --no-cache
-  ruff format --no-cache --check
+  ruff check --no-cache --config pyproject.toml . "$root/packaging"
+  ruff format --no-cache --config pyproject.toml --check . "$root/packaging"/*.py
   mypy --cache-dir "$work/mypy"
+  mypy --cache-dir "$work/mypy" "$root/packaging"/*.py
   exec pytest -q test_rendering.py
 fi
 

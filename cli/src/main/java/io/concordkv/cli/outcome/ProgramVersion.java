@@ -1,5 +1,6 @@
 package io.concordkv.cli.outcome;
 
+import io.concordkv.server.wire.ProgramBuild;
 import picocli.CommandLine.IVersionProvider;
 
 /// The version of the supported API and the version of this program.
@@ -9,12 +10,11 @@ public final class ProgramVersion implements IVersionProvider {
 
   /// The version of this program, which the build writes.
   public static String own() {
-    var version = ProgramVersion.class.getPackage().getImplementationVersion();
-    return version == null ? "development" : version;
+    return ProgramBuild.VERSION;
   }
 
   @Override
   public String[] getVersion() {
-    return new String[] {"concord " + own(), "API version: " + API};
+    return new String[] {"concord " + own(), "API version: " + API, "Git commit: " + ProgramBuild.COMMIT};
   }
 }

@@ -1,5 +1,6 @@
 package io.concordkv.cli.process;
 
+import io.concordkv.server.wire.ProgramBuild;
 import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.base.crypt.EncryptedFileSystem;
 import io.concordkv.base.env.Env;
@@ -123,12 +124,12 @@ public final class RunningServer implements AutoCloseable {
       ForcedCluster.make(directory);
     }
     LOG.info(
-        "starting version={} api={} name={} data-dir={} pid={}",
+        "starting version={} api={} name={} data-dir={} pid={} commit={}",
         ProgramVersion.own(),
         ProgramVersion.API,
         options.name(),
         options.dataDir(),
-        ProcessHandle.current().pid());
+        ProcessHandle.current().pid(), ProgramBuild.COMMIT);
     var running = new RunningServer(IoLoop.open(connectionThreads(), fatal));
     try {
       running.open(options, fatal, why -> running.expel(why, options, expelled));

@@ -1,5 +1,6 @@
 package io.concordkv.cli.process;
 
+import io.concordkv.server.wire.ProgramBuild;
 import io.concordkv.cli.config.ConfigException;
 import io.concordkv.cli.config.EncryptionSettings;
 import io.concordkv.cli.config.ServerSetting;
@@ -43,6 +44,7 @@ public record ServerCommand(String name, List<String> prefixes, String dataDir, 
       System.out.println("etcd Version: " + ProgramVersion.API);
       System.out.println("ConcordKV Version: " + ProgramVersion.own());
       System.out.println("Format Version: " + ClusterFeature.FORMAT_VERSION);
+      System.out.println("Git SHA: " + ProgramBuild.COMMIT);
       return ExitCode.OK.number();
     }
     if (has(arguments, "help") || arguments.contains("-h")) {

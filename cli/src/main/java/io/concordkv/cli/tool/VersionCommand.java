@@ -1,5 +1,6 @@
 package io.concordkv.cli.tool;
 
+import io.concordkv.server.wire.ProgramBuild;
 import io.concordkv.cli.command.ClientCommand;
 import io.concordkv.cli.outcome.ProgramVersion;
 import picocli.CommandLine.Command;
@@ -14,5 +15,6 @@ public final class VersionCommand extends ClientCommand {
         .line(
             "API version: " + ProgramVersion.API.substring(0, ProgramVersion.API.lastIndexOf('.')));
     out().line("concord version: " + ProgramVersion.own());
+    out().line("Git commit: " + ProgramBuild.COMMIT);
   }
 }

@@ -38,6 +38,7 @@ class DocumentsTest {
       Set.of("target", "node_modules", "build", "dist", "data");
   private static final Pattern TARGET = Pattern.compile("(?m)(?:^|`)make ([a-z][a-z-]*)");
   private static final Pattern TESTS = Pattern.compile("(?:-Dtest|CLASS)='?([\\w*,#]+)");
+  private static final Pattern TEST_METHOD = Pattern.compile("`(\\w+#\\w+)`");
 
   @Test
   void links_lead_to_files_and_headings() {
@@ -120,6 +121,27 @@ class DocumentsTest {
             .filter(name -> classes.stream().noneMatch(glob(name).asMatchPredicate()))
             .forEach(name -> missing.add(file + ": " + name)));
     assertThat(missing).isEmpty();
+  }
+
+  @Test
+  void each_claim_of_the_threat_model_names_tests_that_exist() {
+    var claims =
+        read(ROOT.resolve("SECURITY.md"))
+            .lines()
+            .dropWhile(line -> !line.startsWith("| attacker"))
+            .skip(2)
+            .takeWhile(line -> line.startsWith("|"))
+            .toList();
+    assertThat(claims).isNotEmpty().allMatch(claim -> TEST_METHOD.matcher(claim).find());
+    var files = sources();
+    assertThat(matches(TEST_METHOD, String.join("\n", claims)))
+        .allMatch(
+            test -> {
+              var parts = test.split("#", 2);
+              return files.stream()
+                  .filter(file -> file.endsWith(parts[0] + ".java"))
+                  .anyMatch(file -> read(file).contains("void " + parts[1] + "("));
+            });
   }
 
   /// Returns the lines of all blocks of code, without their comments.

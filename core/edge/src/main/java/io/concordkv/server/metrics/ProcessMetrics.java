@@ -1,5 +1,6 @@
 package io.concordkv.server.metrics;
 
+import io.concordkv.server.wire.ProgramBuild;
 import com.sun.management.ThreadMXBean;
 import com.sun.management.UnixOperatingSystemMXBean;
 import java.io.IOException;
@@ -35,6 +36,7 @@ final class ProcessMetrics {
         ManagementFactory.getRuntimeMXBean().getStartTime() / MILLIS_PER_SECOND);
     memory(out);
     var heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
+    out.gauge("concord_build_info", "Version and Git commit of this program.", 1, "commit", ProgramBuild.COMMIT, "version", ProgramBuild.VERSION);
     out.gauge("concord_heap_used_bytes", "Used heap of the JVM.", heap.getUsed());
     out.gauge("concord_heap_max_bytes", "Limit of the heap of the JVM.", heap.getMax());
     if (ManagementFactory.getThreadMXBean() instanceof ThreadMXBean threads

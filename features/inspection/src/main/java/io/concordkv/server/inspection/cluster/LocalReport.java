@@ -1,5 +1,6 @@
 package io.concordkv.server.inspection.cluster;
 
+import io.concordkv.server.wire.ProgramBuild;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.mvcc.Span;
@@ -31,9 +32,6 @@ import java.util.stream.Collectors;
 /// The part of one member in `Describe`: its report and its replicas. Any thread may call it.
 public final class LocalReport {
   /// The release of this server.
-  static final String VERSION =
-      Objects.requireNonNullElse(
-          LocalReport.class.getPackage().getImplementationVersion(), "development");
 
   /// A client can raise alarms of any type.
   private static final int MAX_ALARMS = 16;
@@ -98,7 +96,7 @@ public final class LocalReport {
     var runtime = Runtime.getRuntime();
     var report =
         sampled.toBuilder()
-            .setVersion(VERSION + "+format." + ClusterFeature.FORMAT_VERSION)
+            .setVersion(ProgramBuild.VERSION + "+format." + ClusterFeature.FORMAT_VERSION + ".commit." + ProgramBuild.COMMIT)
             .setUptimeSeconds(TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos))
             .setTimeMillis(System.currentTimeMillis())
             .setAutoCompaction(!(node.retention() instanceof HistoryRetention.All))

@@ -4,6 +4,7 @@ import static io.concordkv.server.auth.CallPermission.CONTENT;
 import static io.concordkv.server.spec.MethodTrait.CHECKS_KEYS;
 import static io.concordkv.server.spec.ServingMembers.WITH_DATA;
 
+import io.concordkv.server.wire.ProgramBuild;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.HostedShard;
@@ -123,7 +124,7 @@ public final class SessionCalls implements InspectionCalls {
         .setShards(known.isSharded() ? cluster.shardMap().shardsOf(known.id()).size() : 0)
         .setTransactions(known.settings().transactions())
         .setMemberId(node.id())
-        .setVersion(LocalReport.VERSION)
+        .setVersion(ProgramBuild.VERSION)
         .addAllFeatures(features)
         .build();
   }

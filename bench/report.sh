@@ -1,0 +1,53 @@
+#!/bin/sh
+# Measures the parts of docs/benchmarks.md that the arguments name, or all, and writes the results into that page.
+# The results of a part stand between the lines `<!-- results: NAME -->` and `<!-- end -->`. They are the output of
+# the last block of shell commands before them, so the page shows exactly what has run.
+set -eu
+cd "$(dirname -- "$0")/.."
+page=docs/benchmarks.md
+known=$(sed -n 's/^<!-- results: \(.*\) -->$/\1/p' "$page" | xargs)
+fail() { echo "bench-report: $1" >&2; exit 1; }
+
+[ -x "${ETCD:-}" ] || fail "name the program of etcd with ETCD=path"
+for part; do
+  case " $known " in *" $part "*) ;; *) fail "there is no part $part: choose from $known" ;; esac
+done
+
+commands() {
+  awk -v mark="<!-- results: $1 -->" '
+    /^```sh$/ { block = ""; inside = 1; next }
+    /^```$/ { inside = 0 }
+    inside { block = block $0 "\n" }
+    $0 == mark { printf "%s", block; exit }' "$page"
+}
+
+# Keeps the tables of an output, and puts its other lines into blocks of text.
+as_markdown() {
+  awk '
+    { kind = /^\|/ ? "table" : NF ? "text" : "" }
+    kind != last && last == "text" { print "```" }
+    kind != last && kind != "" { print (kind == "text" ? "\n```text" : "") }
+    NF { print }
+    { last = kind }
+    END { if (last == "text") print "```" }' "$1"
+}
+
+# The commands must not inherit the variables of `make bench-report` as overrides.
+unset MAKEFLAGS MAKELEVEL
+export ETCD JSON=/dev/null
+commit=$(bin/concord version | sed -n 's/^Git commit: //p')
+processor=$(sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -n 1)
+mkdir -p target/bench
+for part in ${*:-$known}; do
+  echo "measuring $part ..."
+  out=target/bench/$part
+  sh -ec "$(commands "$part")" >"$out" || fail "$part has failed, and its figures are unchanged: see $out"
+  [ -s "$out" ] || fail "$part has printed nothing"
+  { echo "Measured with commit $commit on $(nproc) cores of ${processor:-an unknown processor}:" && as_markdown "$out"; } >"$out.md"
+  awk -v mark="<!-- results: $part -->" -v file="$out.md" '
+    $0 == "<!-- end -->" { old = 0 }
+    !old { print }
+    $0 == mark { old = 1; while ((getline line <file) > 0) print line; print "" }' "$page" >"$out.page"
+  cp "$out.page" "$page"
+  [ "$part" != cluster ] || make chart RUN="$out"
+done

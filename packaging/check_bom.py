@@ -1,0 +1,34 @@
+"""Compares the bill of materials of an unpacked archive with its jars. The argument is the directory."""
+
+import hashlib
+import json
+import sys
+from pathlib import Path
+
+# The build rewrites the classes of this library, so its jar differs from the published one.
+REWRITTEN = "picocli"
+# These packages are in the bundle of the console, or build it.
+NPM_GROUPS = ("org.webjars.npm", "org.mvnpm")
+
+
+def differences(home: Path) -> list[str]:
+    components = json.loads((home / "bom.cdx.json").read_text(encoding="utf-8"))["components"]
+    shipped = {jar.name: jar for jar in home.glob("lib/*.jar")} | {jar.name: jar for jar in home.glob("plugins/*/*.jar")}
+    found = [] if shipped else ["the archive has no jars"]
+    for component in components:
+        name, group = component["name"], component["group"]
+        if group.startswith(NPM_GROUPS) or component["purl"].endswith("type=pom"):
+            continue
+        file = f"{name}-{component['version']}.jar"
+        jar = home / "concord.jar" if (group, name) == ("io.concordkv", "cli") else shipped.pop(file, None)
+        if jar is None:
+            found.append(f"{file} is listed, but not shipped")
+        elif group != "io.concordkv" and name != REWRITTEN:
+            digest = {"alg": "SHA-256", "content": hashlib.sha256(jar.read_bytes()).hexdigest()}
+            if digest not in component["hashes"]:
+                found.append(f"{file} has another checksum")
+    return found + [f"{file} is shipped, but not listed" for file in sorted(shipped)]
+
+
+if __name__ == "__main__":
+    sys.exit("\n".join(differences(Path(sys.argv[1]))) or None)
