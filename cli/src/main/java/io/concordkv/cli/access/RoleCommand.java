@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
 /// Manages roles and their permissions.
 @Command(
     name = "role",
-    description = "Manage roles and their permissions",
+    description = "Manage roles and their permissions (RBAC)",
     subcommands = {
       RoleCommand.Add.class,
       RoleCommand.Delete.class,
@@ -35,7 +35,7 @@ public final class RoleCommand {
     }
   }
 
-  @Command(name = "delete", description = "Delete a role and take it from its users: name")
+  @Command(name = "delete", description = "Delete a role and revoke it from its users: name")
   static final class Delete extends AccessCommand {
     @Override
     public void run() {
@@ -104,7 +104,7 @@ public final class RoleCommand {
       name = "grant-permission",
       customSynopsis =
           "concord role grant-permission role read|write|readwrite key [end] [options]",
-      description = "Let a role read or write a key or a range")
+      description = "Grant a role read or write access to a key or range")
   static final class GrantPermission extends PermissionCommand {
     private static final String USAGE =
         "role grant command requires role name, permission type, and key [endkey] as its argument";
@@ -145,7 +145,7 @@ public final class RoleCommand {
   @Command(
       name = "revoke-permission",
       customSynopsis = "concord role revoke-permission role key [end] [options]",
-      description = "Take the permission for a key or a range from a role")
+      description = "Revoke a role's permission for a key or range")
   static final class RevokePermission extends PermissionCommand {
     private static final String USAGE =
         "role revoke-permission command requires role name and key [endkey] as its argument";

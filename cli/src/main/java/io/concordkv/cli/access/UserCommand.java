@@ -38,7 +38,7 @@ public final class UserCommand {
   @Command(
       name = "add",
       customSynopsis = "concord user add name[:password] [options]",
-      description = "Create a user; without a password on the command line, it is asked for")
+      description = "Create a user; prompts for the password if none is given")
   static final class Add extends PasswordCommand {
     @Option(
         names = "--new-user-password",
@@ -48,7 +48,7 @@ public final class UserCommand {
 
     @Option(
         names = "--no-password",
-        description = "create a user who can only identify with a certificate")
+        description = "create a user who can authenticate only with a certificate")
     private boolean without;
 
     @Override
@@ -134,7 +134,7 @@ public final class UserCommand {
     }
   }
 
-  @Command(name = "grant-role", description = "Give a role to a user: user role")
+  @Command(name = "grant-role", description = "Grant a role to a user: user role")
   static final class GrantRole extends AccessCommand {
     @Override
     public void run() {
@@ -149,7 +149,7 @@ public final class UserCommand {
     }
   }
 
-  @Command(name = "revoke-role", description = "Take a role from a user: user role")
+  @Command(name = "revoke-role", description = "Revoke a role from a user: user role")
   static final class RevokeRole extends AccessCommand {
     @Override
     public void run() {

@@ -5,7 +5,7 @@ import picocli.CommandLine.Command;
 /// The parent of the commands for backups of a cluster.
 @Command(
     name = "backup",
-    description = "Save and restore all keyspaces, also on a schedule and to any point in time",
+    description = "Back up and restore keyspaces, with schedules and point-in-time recovery",
     footer = {"", "A repository is a directory, or s3://BUCKET/PREFIX[?endpoint=URL&region=NAME]."},
     subcommands = {
       SaveBackupCommand.class,

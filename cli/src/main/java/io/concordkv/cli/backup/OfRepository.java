@@ -38,7 +38,7 @@ abstract class OfRepository extends OfBackups {
           "the keys of an encrypted repository (default: CONCORD_BACKUP_KEY_FILE, then the keys in CONCORD_ENCRYPTION_KEY_FILE or _COMMAND)")
   private String keyFile = "";
 
-  @Option(names = "--plain", description = "use no encryption, although keys exist")
+  @Option(names = "--plain", description = "do not use encryption, even if keys are configured")
   boolean plain;
 
   abstract void runOn(Repository repository) throws IOException;

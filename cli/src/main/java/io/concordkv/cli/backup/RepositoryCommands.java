@@ -131,7 +131,7 @@ final class RepositoryCommands {
     @Option(
         names = "--replay",
         description =
-            "also restore the newest state into a temporary node below TMPDIR, and compare the hashes of the source")
+            "also restore the latest state into a temporary node under TMPDIR, and compare it with the source's hashes")
     private boolean replay;
 
     @Override
@@ -233,7 +233,7 @@ final class RepositoryCommands {
   @Command(
       name = "prune",
       description = {
-        "Delete the backups that no time of the retained period needs",
+        "Delete the backups that the retention period no longer needs",
         "The newest backup always stays."
       })
   static final class Prune extends OfRepository {
@@ -241,7 +241,7 @@ final class RepositoryCommands {
         names = "--keep",
         required = true,
         paramLabel = "PERIOD",
-        description = "the retained period, such as 7d")
+        description = "the retention period, such as 7d")
     private String keep = "";
 
     @Option(names = "--dry-run", description = "only print the backups that would be deleted")

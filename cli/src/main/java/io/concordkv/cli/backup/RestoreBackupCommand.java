@@ -64,7 +64,7 @@ final class RestoreBackupCommand extends OfRepository {
       description = "restore the keyspace under this new name, with its history")
   private @Nullable String as;
 
-  @Option(names = "--replace", description = "replace the present keyspace of the same name")
+  @Option(names = "--replace", description = "replace the existing keyspace of the same name")
   private boolean replace;
 
   @Option(

@@ -34,8 +34,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "save",
     description = {
-      "Save all keyspaces with their users, leases and settings",
-      "The cluster keeps serving. The backup has each transaction completely or not at all."
+      "Back up all keyspaces with their users, leases and settings",
+      "The cluster stays online. The backup never contains a partial transaction."
     })
 final class SaveBackupCommand extends OfRepository {
   private static final int OBJECT_BYTES = 4 << 20;
@@ -48,14 +48,14 @@ final class SaveBackupCommand extends OfRepository {
   @Option(
       names = "--yes",
       description =
-          "agree that older releases cannot open the cluster's data after its first backup")
+          "confirm that older releases cannot open the cluster's data after its first backup")
   private boolean yes;
 
   @Option(
       names = "--skip-keyspace",
       split = ",",
       paramLabel = "NAME",
-      description = "leave out a keyspace, such as one without a quorum")
+      description = "skip a keyspace, such as one without a quorum")
   private List<String> skipped = new ArrayList<>();
 
   @Option(

@@ -39,20 +39,17 @@ final class ScheduleCommands {
   @Command(
       name = "schedule",
       description = {
-        "Let the cluster make backups to a target, or change its schedule",
-        "The first backup starts at once. A change keeps the values of absent options."
+        "Create or change the backup schedule for a target",
+        "The first backup starts immediately. Omitted options keep their current values."
       })
   static final class Schedule extends OfTarget {
     @Option(
         names = "--every",
         paramLabel = "PERIOD",
-        description = "time between two full backups (default: 24h)")
+        description = "interval between full backups (default: 24h)")
     private @Nullable String every;
 
-    @Option(
-        names = "--keep",
-        paramLabel = "PERIOD",
-        description = "the period that stays restorable (default: 7d)")
+    @Option(names = "--keep", paramLabel = "PERIOD", description = "retention period (default: 7d)")
     private @Nullable String keep;
 
     @Option(
@@ -63,7 +60,7 @@ final class ScheduleCommands {
     @Option(
         names = "--upload-every",
         paramLabel = "PERIOD",
-        description = "time between two uploads of changes (default: 10s)")
+        description = "interval between uploads of changes (default: 10s)")
     private @Nullable String upload;
 
     @Option(names = "--now", description = "start a full backup at once")
@@ -73,7 +70,7 @@ final class ScheduleCommands {
         names = "--prove-every",
         paramLabel = "PERIOD",
         description =
-            "time between two restores into a temporary node on the leader; 0: none (default: 0)")
+            "interval between test restores into a temporary node on the leader; 0: none (default: 0)")
     private @Nullable String prove;
 
     @Option(
@@ -85,7 +82,7 @@ final class ScheduleCommands {
     @Option(
         names = "--yes",
         description =
-            "agree that older releases cannot open the cluster's data after its first backup")
+            "confirm that older releases cannot open the cluster's data after its first backup")
     private boolean yes;
 
     @Override
@@ -150,7 +147,7 @@ final class ScheduleCommands {
     }
   }
 
-  @Command(name = "unschedule", description = "End a schedule. Its backups stay")
+  @Command(name = "unschedule", description = "Remove a schedule, but keep its backups")
   static final class Unschedule extends OfTarget {
     @Override
     public void run() {
@@ -170,7 +167,7 @@ final class ScheduleCommands {
         names = "--wait",
         paramLabel = "PERIOD",
         description =
-            "first wait at most this long until all schedules have saved the present state")
+            "first wait at most this long until all schedules have saved the current state")
     private @Nullable String wait;
 
     @Override

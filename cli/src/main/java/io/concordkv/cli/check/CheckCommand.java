@@ -121,7 +121,7 @@ public final class CheckCommand {
 
   @Command(
       name = "perf",
-      description = "Write for a minute: is the cluster fast enough for a size of load?")
+      description = "Write for a minute to test whether the cluster sustains a given load")
   static final class Perf extends Measurement {
     private static final int SECONDS = 60;
 
@@ -182,7 +182,7 @@ public final class CheckCommand {
 
   @Command(
       name = "datascale",
-      description = "Write many pairs: how much memory does the first endpoint need for them?")
+      description = "Write many keys to measure the memory use of the first endpoint")
   static final class DataScale extends Measurement {
     @Option(names = "--prefix", paramLabel = "prefix", description = "prefix of the written keys")
     private String prefix = "/etcdctl-check-datascale/";

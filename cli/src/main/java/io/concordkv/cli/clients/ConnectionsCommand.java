@@ -16,7 +16,7 @@ import picocli.CommandLine.Parameters;
     name = "connections",
     description = "List the connections of clients to all members",
     subcommands = ConnectionsCommand.Close.class,
-    footer = {"", "`from` names a member that passes calls of its clients on."})
+    footer = {"", "`from` names a member that forwards its clients' requests."})
 public final class ConnectionsCommand extends ListCommand {
   /// Connections belong to the cluster, whatever `--keyspace` selects.
   private static final String DEFAULT = "default";

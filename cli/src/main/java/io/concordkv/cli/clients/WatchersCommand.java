@@ -132,7 +132,7 @@ public final class WatchersCommand extends ListCommand {
 
   @Command(
       name = "cancel",
-      description = "End a watch",
+      description = "Cancel a watch",
       footer = {"", "Its client is told the reason, and may watch again."})
   static final class Cancel extends ClientCommand {
     @Parameters(paramLabel = "ID", description = "As `concord watchers` prints it")

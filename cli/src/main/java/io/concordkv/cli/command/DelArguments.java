@@ -19,7 +19,7 @@ final class DelArguments {
   @Option(names = "--from-key", description = "delete this key and all greater ones")
   boolean fromKey;
 
-  @Option(names = "--prev-kv", description = "print the deleted pairs")
+  @Option(names = "--prev-kv", description = "print the deleted key-value pairs")
   boolean previous;
 
   @Option(names = "--range", description = "no effect, accepted for compatibility with etcdctl")

@@ -52,7 +52,7 @@ final class EtcdctlOptions {
       names = "--max-request-bytes",
       scope = ScopeType.INHERIT,
       paramLabel = "bytes",
-      description = "limit of the servers for a request; only a migration needs it")
+      description = "the servers' request size limit; only migrations need it")
   long maxRequestBytes;
 
   void addTo(List<String> arguments) {

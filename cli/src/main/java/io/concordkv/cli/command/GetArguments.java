@@ -42,19 +42,19 @@ final class GetArguments {
   @Option(names = "--stream", description = "no effect, accepted for compatibility with etcdctl")
   void stream(boolean ignored) {}
 
-  @Option(names = "--keys-only", description = "print no values")
+  @Option(names = "--keys-only", description = "omit the values")
   boolean keysOnly;
 
   @Option(names = "--count-only", description = "print only the number of keys")
   boolean countOnly;
 
-  @Option(names = "--print-value-only", description = "print no keys (format simple only)")
+  @Option(names = "--print-value-only", description = "omit the keys (simple format only)")
   boolean valuesOnly;
 
   @Option(
       names = "--consistency",
       paramLabel = "l|s",
-      description = "l: linearizable; s: serializable, local data that may be outdated")
+      description = "l: linearizable; s: serializable, local data that may be stale")
   String consistency = "l";
 
   @Option(

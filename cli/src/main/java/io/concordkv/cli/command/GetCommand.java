@@ -15,7 +15,7 @@ final class GetCommand extends ClientCommand {
   @Option(
       names = "--max-staleness",
       paramLabel = "5s",
-      description = "accept data of this age, which the nearest member can return by itself")
+      description = "accept data this stale, so that the nearest member can serve it locally")
   private @Nullable String maxStaleness;
 
   @Override

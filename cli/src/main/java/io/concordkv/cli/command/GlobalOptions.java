@@ -44,21 +44,21 @@ public final class GlobalOptions {
       names = "--command-timeout",
       scope = ScopeType.INHERIT,
       paramLabel = "5s",
-      description = "time limit of a command, except watch")
+      description = "command timeout; does not apply to watch")
   @Nullable String commandTimeout;
 
   @Option(
       names = "--dial-timeout",
       scope = ScopeType.INHERIT,
       paramLabel = "2s",
-      description = "time limit for connecting (default: the command timeout)")
+      description = "connection timeout (default: the command timeout)")
   @Nullable String dialTimeout;
 
   @Option(
       names = "--user",
       scope = ScopeType.INHERIT,
       paramLabel = "name[:password]",
-      description = "user of the cluster; asks for the password if none is given")
+      description = "user name; prompts for the password if none is given")
   @Nullable String user;
 
   @Option(
@@ -72,14 +72,14 @@ public final class GlobalOptions {
       names = "--auth-jwt-token",
       scope = ScopeType.INHERIT,
       paramLabel = "token",
-      description = "signed token in place of a user and password")
+      description = "JWT to use instead of a user and password")
   @Nullable String token;
 
   @Option(
       names = "--keyspace",
       scope = ScopeType.INHERIT,
       paramLabel = "name",
-      description = "keyspace of the command (default: that of the endpoints)")
+      description = "keyspace to use (default: the one that the endpoints select)")
   @Nullable String keyspace;
 
   @Mixin final TlsFlags tls = new TlsFlags();

@@ -43,7 +43,7 @@ final class MemberCommand {
     @Option(
         names = "--consistency",
         paramLabel = "l|s",
-        description = "l: linearizable; s: local data that may be outdated")
+        description = "l: linearizable; s: local data that may be stale")
     private String consistency = "l";
 
     @Override
@@ -196,7 +196,7 @@ final class MemberCommand {
   @Command(
       name = "shrink",
       description = {
-        "Remove the members with the last names, until COUNT are left",
+        "Scale down to COUNT members, removing those whose names sort last",
         "Their replicas first move to the others. The command can be repeated."
       })
   static final class Shrink extends ClientCommand {

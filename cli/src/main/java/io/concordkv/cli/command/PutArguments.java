@@ -24,13 +24,13 @@ final class PutArguments {
   @Option(names = "--lease", paramLabel = "hex id", description = "attach the key to this lease")
   String lease = "0";
 
-  @Option(names = "--prev-kv", description = "print the previous pair")
+  @Option(names = "--prev-kv", description = "print the previous key-value pair")
   boolean previous;
 
-  @Option(names = "--ignore-value", description = "keep the present value")
+  @Option(names = "--ignore-value", description = "keep the current value")
   boolean ignoreValue;
 
-  @Option(names = "--ignore-lease", description = "keep the present lease")
+  @Option(names = "--ignore-lease", description = "keep the current lease")
   boolean ignoreLease;
 
   PutRequest request(@Nullable InputStream in) {

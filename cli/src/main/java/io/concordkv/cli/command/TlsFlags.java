@@ -14,21 +14,21 @@ public final class TlsFlags {
       names = "--cacert",
       scope = ScopeType.INHERIT,
       paramLabel = "file",
-      description = "PEM file with the authorities of the servers")
+      description = "PEM file with the CA certificates for verifying servers")
   @Nullable String cacert;
 
   @Option(
       names = "--cert",
       scope = ScopeType.INHERIT,
       paramLabel = "file",
-      description = "PEM file with the certificate of this client")
+      description = "PEM file with the client certificate")
   @Nullable String cert;
 
   @Option(
       names = "--key",
       scope = ScopeType.INHERIT,
       paramLabel = "file",
-      description = "PEM file with its key")
+      description = "PEM file with its private key")
   @Nullable String key;
 
   @Option(

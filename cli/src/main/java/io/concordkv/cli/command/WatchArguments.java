@@ -24,7 +24,7 @@ final class WatchArguments {
       description = "first revision to print (default: the next one)")
   private long revision;
 
-  @Option(names = "--prev-kv", description = "print the previous pairs, too")
+  @Option(names = "--prev-kv", description = "also print the previous key-value pairs")
   private boolean previous;
 
   @Option(names = "--progress-notify", description = "request periodic progress notifications")

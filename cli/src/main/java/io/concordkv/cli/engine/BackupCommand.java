@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "backup",
     mixinStandardHelpOptions = true,
-    description = "Back up an embedded store that no program has open",
+    description = "Back up a closed embedded store",
     footer = {
       "",
       "A backup is a copy in a directory of its own. It is valid once it is complete; to "

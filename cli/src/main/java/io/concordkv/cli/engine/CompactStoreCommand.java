@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "compact",
     mixinStandardHelpOptions = true,
-    description = "Reclaim disk space of an embedded store that no program has open",
+    description = "Reclaim disk space of a closed embedded store",
     footer = {
       "",
       "This removes overwritten and deleted data, and log records that the engine has "

@@ -19,10 +19,10 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "ingest",
     mixinStandardHelpOptions = true,
-    description = "Add prepared tables to an embedded store that no program has open",
+    description = "Add prepared tables to a closed embedded store",
     footer = {
       "",
-      "The command adds all tables in one atomic commit, newer than the present data. It "
+      "The command adds all tables in one atomic commit, newer than the existing data. It "
           + "needs the engine lsm.",
       "A program writes such files with PreparedTable. It adds them to a store that it "
           + "has open with ConcordDb.ingest."

@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "migrate",
     mixinStandardHelpOptions = true,
-    description = "Move an embedded store that no program has open to another engine",
+    description = "Move a closed embedded store to another engine",
     footer = {
       "",
       "An interruption leaves the store complete, in the old engine: repeat the command.",
@@ -35,7 +35,7 @@ final class MigrateCommand implements Callable<Integer> {
       names = "--from",
       required = true,
       paramLabel = "ENGINE",
-      description = "the present engine")
+      description = "the current engine")
   private String from = "";
 
   @Option(names = "--to", required = true, paramLabel = "ENGINE", description = "the new engine")
@@ -44,7 +44,7 @@ final class MigrateCommand implements Callable<Integer> {
   @Option(
       names = "--from-setting",
       paramLabel = "NAME=VALUE",
-      description = "a setting of the present engine")
+      description = "a setting of the current engine")
   private Map<String, String> fromSettings = new TreeMap<>();
 
   @Option(

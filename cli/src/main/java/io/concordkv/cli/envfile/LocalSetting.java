@@ -14,12 +14,13 @@ public enum LocalSetting {
   SERVER_STANDBY("true: a primary and a standby cluster, each with 1 to 4 nodes (1)"),
   SERVER_ROUND_TRIP("milliseconds of a round trip between these sites (80)"),
   SERVER_HOST("name or address of this machine at which the nodes listen (127.0.0.1)"),
-  SERVER_MAX_WAL_ENTRIES("log entries after which a node writes its state and may cut its log"),
-  SERVER_SNAPSHOT_INTERVAL("log entries, not time, between two writes of the state"),
+  SERVER_MAX_WAL_ENTRIES(
+      "maximum log entries before a node flushes its state and may truncate its log"),
+  SERVER_SNAPSHOT_INTERVAL("log entries, not time: the --snapshot-count of each node"),
   SERVER_DATA_BASE_PATH("directory for the data and logs of all nodes (.cluster)"),
   SERVER_WAL_SUBDIR("subdirectory of it for the write-ahead logs (default: wal of each node)"),
-  SERVER_RAFT_STATE_FILE("no file here: wal/ of a node has its term and vote"),
-  SERVER_SNAPSHOT_FILE("no file here: state/ of a node has its state"),
+  SERVER_RAFT_STATE_FILE("no effect: a node stores its term and vote in wal/"),
+  SERVER_SNAPSHOT_FILE("no effect: a node stores its state in state/"),
   CLIENT_SERVERS("client addresses for the command line, separated by commas"),
   CLIENT_HISTORY_DIR("directory of the history of concord shell"),
   CLIENT_HISTORY_FILE("file name of this history");

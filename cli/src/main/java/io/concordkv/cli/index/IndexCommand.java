@@ -14,7 +14,7 @@ import picocli.CommandLine.Option;
 /// Declares and queries indexes.
 @Command(
     name = "index",
-    description = "Find keys by words, fields and places, and compute statistics",
+    description = "Manage and query indexes: full-text search, geo queries and aggregations",
     subcommands = {
       IndexCommand.Create.class,
       IndexSearchCommand.class,

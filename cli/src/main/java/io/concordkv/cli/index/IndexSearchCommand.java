@@ -40,7 +40,7 @@ final class IndexSearchCommand extends OfIndexQuery {
   @Option(names = "--highlight", description = "print the matching passages instead of the values")
   boolean highlight;
 
-  @Option(names = "--keys-only", description = "print no values")
+  @Option(names = "--keys-only", description = "omit the values")
   boolean keysOnly;
 
   @Option(

@@ -47,7 +47,9 @@ abstract class OfIndexQuery extends OfIndex {
   @Option(names = "--prefix", description = "only keys with this prefix")
   String prefix = "";
 
-  @Option(names = "--serializable", description = "need no quorum; may miss the latest writes")
+  @Option(
+      names = "--serializable",
+      description = "read without a quorum; may miss the latest writes")
   boolean serializable;
 
   @Option(

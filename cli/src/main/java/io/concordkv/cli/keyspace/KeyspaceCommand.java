@@ -81,7 +81,7 @@ public final class KeyspaceCommand {
         names = "--quota-bytes",
         paramLabel = "BYTES",
         description = {
-          "limit of the stored data; 0: the setting of the members.",
+          "storage quota; 0: the members' --quota-backend-bytes.",
           "Each shard has an equal part of the limit"
         })
     private @Nullable Long quotaBytes;
@@ -130,8 +130,8 @@ public final class KeyspaceCommand {
         names = "--by",
         paramLabel = "hash|hash:tag|hash:N",
         description = {
-          "what decides on the shard of a key: the hash of the key, of its {tag}, or of its first",
-          "N path parts. Keys with the same tag or path share a shard, and so a transaction of etcd"
+          "how keys map to shards: the hash of the key, of its {tag}, or of its first",
+          "N path parts. Keys with the same tag or path share a shard, so one etcd transaction can cover them"
         })
     private @Nullable String by;
 
@@ -205,7 +205,7 @@ public final class KeyspaceCommand {
 
   @Command(
       name = "describe",
-      description = "Print the settings, use, alarms and members of a keyspace: NAME")
+      description = "Print the settings, usage, alarms and members of a keyspace: NAME")
   static final class Describe extends OfOne {
     @Override
     public void run() {

@@ -30,7 +30,7 @@ public final class ShardCommand {
     }
   }
 
-  @Command(name = "move", description = "Move a replica during service: SHARD FROM TO")
+  @Command(name = "move", description = "Move a replica online: SHARD FROM TO")
   static final class MoveReplica extends OfPlacement {
     @Override
     public void run() {
@@ -42,7 +42,7 @@ public final class ShardCommand {
     }
   }
 
-  @Command(name = "split", description = "Replace a shard by two halves during service: SHARD")
+  @Command(name = "split", description = "Split a shard in two, online: SHARD")
   static final class Split extends OfPlacement {
     @Option(names = "--no-wait", description = "return as soon as the split has begun")
     private boolean noWait;

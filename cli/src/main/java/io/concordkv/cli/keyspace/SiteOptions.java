@@ -21,7 +21,7 @@ final class SiteOptions {
   @Option(
       names = "--leader-in",
       paramLabel = "NAME,...",
-      description = "datacenters of the leaders, the best one first; empty: any")
+      description = "preferred datacenters for leaders, in order; empty: any")
   private @Nullable String leaderIn;
 
   void addTo(KeyspaceSettings.Builder settings) {

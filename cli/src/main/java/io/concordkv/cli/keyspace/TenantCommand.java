@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
 /// Binds client certificates to keyspaces.
 @Command(
     name = "tenant",
-    description = "Give a client certificate a keyspace of its own, as for a Kubernetes API server",
+    description = "Onboard a tenant, such as a Kubernetes API server, by client certificate",
     footer = {"", "concord keyspace drop NAME   deletes a tenant, and blocks its certificates"},
     subcommands = {
       TenantCommand.Create.class,
@@ -101,7 +101,7 @@ public final class TenantCommand {
     @Option(
         names = "--quota-bytes",
         paramLabel = "BYTES",
-        description = "limit of the stored data; 0: the setting of the members")
+        description = "storage quota; 0: the members' --quota-backend-bytes")
     private @Nullable Long quotaBytes;
 
     @Option(
@@ -160,7 +160,7 @@ public final class TenantCommand {
     @Option(
         names = "--as-user",
         paramLabel = "USER",
-        description = "the user of the keyspace that the certificate proves; default: root")
+        description = "the keyspace user that the certificate authenticates as; default: root")
     private String user = "root";
 
     @Override
@@ -171,7 +171,7 @@ public final class TenantCommand {
     }
   }
 
-  @Command(name = "unbind", description = "Block a bound certificate, and end its connections")
+  @Command(name = "unbind", description = "Block a bound certificate, and close its connections")
   static final class Unbind extends KeyspaceCommand.OfKeyspaces {
     @Mixin final CertificateOption certificate = new CertificateOption();
 

@@ -37,8 +37,8 @@ public final class TenantOptions {
       fallbackValue = ASK,
       paramLabel = "PASSWORD",
       description = {
-        "set the password of the keyspace's root, enable authentication, and end all tokens.",
-        "Without a value, it is asked for; -: one line of standard input"
+        "set the password of the keyspace's root, enable authentication, and revoke all tokens.",
+        "Prompts if no value is given; -: one line of standard input"
       })
   private @Nullable String rootPassword;
 

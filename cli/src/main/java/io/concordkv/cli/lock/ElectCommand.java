@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "elect",
     description = {
-      "Become the leader of an election and stay it until Ctrl-C.",
+      "Campaign in an election, and hold the leadership until Ctrl-C.",
       "With --listen: print the leader and each change."
     })
 public final class ElectCommand extends ClientCommand {
@@ -30,7 +30,7 @@ public final class ElectCommand extends ClientCommand {
 
   @Option(
       names = {"-l", "--listen"},
-      description = "print the leaders; take no part")
+      description = "observe the leaders without campaigning")
   private boolean listen;
 
   @Override

@@ -11,9 +11,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /// Defragments members one after the other, so that the others can serve.
-@Command(
-    name = "defrag",
-    description = "Let each endpoint return free space of its files to the disk")
+@Command(name = "defrag", description = "Release unused file space at each endpoint")
 public final class DefragCommand extends ClientCommand {
   /// Time limit for one member if the user gives none. Large files take minutes.
   private static final Duration PATIENCE = Duration.ofHours(1);

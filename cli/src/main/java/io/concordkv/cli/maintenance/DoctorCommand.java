@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
     name = "doctor",
     description = {
       "Check the cluster, and print each problem with its cause and remedy",
-      "It needs no quorum. The exit code is 1 for a serious finding."
+      "Works without a quorum. Exits with 1 for a serious finding."
     })
 public final class DoctorCommand extends ClientCommand {
   @Option(
@@ -40,7 +40,7 @@ public final class DoctorCommand extends ClientCommand {
       names = "--waive",
       split = ",",
       paramLabel = "CHECK",
-      description = "with --production: leave out these checks, such as standby")
+      description = "with --production: skip these checks, such as standby")
   private List<String> waive = List.of();
 
   @Override

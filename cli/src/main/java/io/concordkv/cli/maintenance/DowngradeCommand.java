@@ -57,7 +57,7 @@ public final class DowngradeCommand {
     }
   }
 
-  @Command(name = "cancel", description = "Cancel the present downgrade")
+  @Command(name = "cancel", description = "Cancel the current downgrade")
   static final class Cancel extends DowngradeStep {
     @Override
     public void run() {

@@ -183,7 +183,7 @@ public final class EndpointCommand {
       name = "hashkv",
       description = {
         "Print the hash of the keys of one keyspace at each endpoint",
-        "It compares nothing. Hashes are equal at an equal revision, and omit users and leases."
+        "Compare the hashes yourself: they match at the same revision, and omit users and leases."
       })
   static final class HashKv extends Question {
     @Option(

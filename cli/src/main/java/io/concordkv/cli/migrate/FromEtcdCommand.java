@@ -120,7 +120,7 @@ final class FromEtcdCommand implements Callable<Integer> {
   @Option(
       names = "--quiet-period",
       paramLabel = "10s",
-      description = "with --finish: the time for which etcd must get no write (default: 10s)")
+      description = "with --finish: how long etcd must receive no writes (default: 10s)")
   private String quietPeriod = "10s";
 
   @Option(

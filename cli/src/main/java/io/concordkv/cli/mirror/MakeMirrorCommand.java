@@ -68,16 +68,16 @@ public final class MakeMirrorCommand extends ClientCommand {
   @Option(
       names = "--dest-cacert",
       paramLabel = "file",
-      description = "PEM file with the authorities of the destination")
+      description = "PEM file with the CA certificates of the destination")
   private String authorities = "";
 
   @Option(
       names = "--dest-cert",
       paramLabel = "file",
-      description = "PEM file with the certificate of this client for the destination")
+      description = "PEM file with the client certificate for the destination")
   private String certificate = "";
 
-  @Option(names = "--dest-key", paramLabel = "file", description = "PEM file with its key")
+  @Option(names = "--dest-key", paramLabel = "file", description = "PEM file with its private key")
   private String key = "";
 
   @Option(

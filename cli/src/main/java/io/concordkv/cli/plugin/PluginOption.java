@@ -17,7 +17,7 @@ public final class PluginOption {
       names = "--plugin-dir",
       paramLabel = "DIRECTORY",
       scope = ScopeType.INHERIT,
-      description = "directory with a folder for each further plugin (CONCORD_PLUGIN_DIR)")
+      description = "directory of additional plugins (CONCORD_PLUGIN_DIR)")
   private String directory = "";
 
   /// The shipped plugins and the further ones.

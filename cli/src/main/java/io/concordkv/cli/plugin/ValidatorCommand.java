@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
 /// Manages the rules for the values of a keyspace.
 @Command(
     name = "validator",
-    description = "Refuse invalid values below a prefix",
+    description = "Reject invalid values under a prefix",
     subcommands = {
       ValidatorCommand.Create.class,
       ValidatorCommand.ListAll.class,
@@ -56,9 +56,9 @@ public final class ValidatorCommand {
     }
   }
 
-  @Command(name = "create", description = "Check all further writes below a prefix")
+  @Command(name = "create", description = "Validate all future writes under a prefix")
   static final class Create extends Named {
-    @Option(names = "--prefix", required = true, description = "begin of the keys; empty: all keys")
+    @Option(names = "--prefix", required = true, description = "key prefix; empty: all keys")
     private String prefix = "";
 
     @Option(names = "--plugin", description = "plugin on the members (default: json-schema)")
@@ -128,7 +128,7 @@ public final class ValidatorCommand {
     }
   }
 
-  @Command(name = "check", description = "List the stored values that a validator refuses")
+  @Command(name = "check", description = "List the stored values that a validator rejects")
   static final class CheckStored extends Named {
     private static final int PAGE_PAIRS = 256;
     private static final int PAGE_BYTES = 256 << 10;

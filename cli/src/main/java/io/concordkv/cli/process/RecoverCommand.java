@@ -37,8 +37,8 @@ public final class RecoverCommand {
       """
       Usage: concord recover --unsafe --data-dir DIR --cluster-id HEX [--shard ID,...]
 
-      For a cluster that has lost its quorum for good. The member whose data lies in DIR, which must
-      not run, becomes the only member; all others count as removed, for ever.
+      For a cluster that has permanently lost its quorum. The member whose data lies in DIR, which must
+      not run, becomes the only member; all others are removed permanently.
 
       THIS CAN LOSE ACKNOWLEDGED WRITES: those that only the lost members had. Choose the member with
       the highest raft index that is left. Make sure that no other member runs or will run again, and

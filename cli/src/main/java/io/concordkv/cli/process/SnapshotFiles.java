@@ -46,21 +46,18 @@ public final class SnapshotFiles {
                --initial-cluster-token=... --initial-advertise-peer-urls=... --wal-dir=...
                --encryption-key-file=...]
 
-      FILE is a file of etcdctl snapshot save, from etcd or from this server. restore takes these flags for
-      it, too: --skip-hash-check if it was copied from a data directory, and --bump-revision=N
-      --mark-compacted to raise the revision, so that clients of the old cluster read everything again.
+      FILE is the output of etcdctl snapshot save, from etcd or ConcordKV. For a FILE, restore also
+      accepts --skip-hash-check if it was copied from a data directory, and --bump-revision=N
+      --mark-compacted to raise the revision, so that clients of the old cluster reread everything.
 
-      DIR is a directory that concord snapshot save has made, or a copy of it. One with a base needs that
-      beside it, under its name.
-
-      A snapshot has one keyspace. The commands name the keyspaces that it lacks.
-
-      verify reads every file and compares it with what was saved. status only warns of a wrong checksum.
-
-      restore makes NEW the data directory of a founder of a NEW cluster that begins with what the snapshot
-      has. Do it once for every founder, each with its --name and the same --initial-cluster and
-      --initial-cluster-token, and start them with the same settings and --initial-cluster-state new. The
-      token must be another one than the old cluster's where the peer URLs are the same.
+      DIR is a directory written by concord snapshot save, or a copy of one. An incremental snapshot
+      needs its base in the same parent directory, under its original name.
+      A snapshot contains one keyspace. The commands list the keyspaces that it omits.
+      verify reads every file and compares it with what was saved. status only warns about a bad checksum.
+      restore creates NEW, the data directory for an initial member of a NEW cluster. Run it once per
+      member, each with its own --name and the same --initial-cluster and --initial-cluster-token. Start
+      the members with those settings and --initial-cluster-state new. If the peer URLs are unchanged,
+      the token must differ from the old cluster's.
       """;
 
   /// The flags of a server that a restoration carries out.

@@ -37,20 +37,23 @@ public final class RowOptions {
     YMD
   }
 
-  @Option(names = "--format", paramLabel = "csv|jsonl", description = "default: by the content")
+  @Option(
+      names = "--format",
+      paramLabel = "csv|jsonl",
+      description = "default: detected from the content")
   @Nullable Format format;
 
   @Option(
       names = "--encoding",
       paramLabel = "NAME",
       description =
-          "of a file without a byte order mark, such as GB18030 or windows-1252; default: UTF-8")
+          "encoding of a file without a byte order mark, such as GB18030 or windows-1252; default: UTF-8")
   Charset encoding = StandardCharsets.UTF_8;
 
   @Option(
       names = "--separator",
       paramLabel = "SIGN",
-      description = "between cells: one character, or tab; default: by the header")
+      description = "cell separator: one character, or tab; default: detected")
   @Nullable String separator;
 
   @Option(
@@ -58,7 +61,7 @@ public final class RowOptions {
       arity = "1",
       paramLabel = "true|false",
       description =
-          "whether quotes enclose cells; false: they are text. Default: true, if no doubt remains")
+          "whether quotes enclose cells; false: they are text. Default: true, unless ambiguous")
   @Nullable Boolean quotes;
 
   @Option(names = "--short-rows", description = "rows may omit empty cells at their end")
@@ -94,19 +97,20 @@ public final class RowOptions {
   @Option(
       names = "--decimal",
       paramLabel = "point|comma",
-      description = "the decimal mark; default: by the numbers")
+      description = "the decimal mark; default: detected")
   @Nullable DecimalMark decimal;
 
   @Option(
       names = "--date-order",
       paramLabel = "dmy|mdy|ymd",
-      description = "of dates such as 01/02/2026; default: by the dates")
+      description = "field order in dates such as 01/02/2026; default: detected")
   @Nullable DateOrder dateOrder;
 
   @Option(
       names = "--time-zone",
       paramLabel = "ZONE",
-      description = "of times without one, such as Europe/Paris; indexes and series assume UTC")
+      description =
+          "zone for times without an offset, such as Europe/Paris; indexes and series assume UTC")
   @Nullable ZoneId zone;
 
   @Option(

@@ -76,7 +76,7 @@ public final class SeriesCommand {
         names = "--partitions",
         paramLabel = "N",
         description =
-            "the most shards that can share the series; default: 4 for each shard, at least 16")
+            "maximum number of shards for the series; default: 4 for each shard, at least 16")
     private @Nullable Integer partitions;
 
     @Mixin private final TenantOptions tenant = new TenantOptions();

@@ -47,7 +47,7 @@ final class SeriesImportCommand extends OfSeries {
   @Option(
       names = "--time-format",
       paramLabel = "seconds|milliseconds|digits",
-      description = "of times that are numbers; digits: as in 202603011000; default: by their size")
+      description = "format of numeric times; digits: as in 202603011000; default: detected")
   private SeriesTimes.@Nullable NumberFormat timeFormat;
 
   @Option(

@@ -37,7 +37,7 @@ final class SeriesRangeCommand extends OfSeries {
   @Option(
       names = "--to",
       paramLabel = "TIME",
-      description = "the first time behind the range; default: no end")
+      description = "the end of the range, exclusive; default: no end")
   private @Nullable String to;
 
   @Option(
@@ -49,7 +49,8 @@ final class SeriesRangeCommand extends OfSeries {
   @Option(
       names = "--time-zone",
       paramLabel = "ZONE",
-      description = "of steps, --from, --to and printed times, such as Asia/Shanghai; default: UTC")
+      description =
+          "zone for steps, --from, --to and printed times, such as Asia/Shanghai; default: UTC")
   private String zoneName = "";
 
   private ZoneId zone = ZoneOffset.UTC;

@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
     description = {
       "Enable authentication, and give users their permissions; for installers",
       "New users have no password, so the cluster needs --client-cert-auth, and this command a"
-          + " certificate for root. It can be repeated, and revokes the grants that it no longer gets."
+          + " certificate for root. It can be repeated, and revokes grants that are no longer listed."
     })
 public final class SetupCommand extends ClientCommand {
   @Option(

@@ -28,7 +28,7 @@ final class EtcdOptions {
   @Option(
       names = {"--etcd-cacert", "--source-cacert"},
       paramLabel = "file",
-      description = "the authority of etcd's certificates")
+      description = "the CA certificate for verifying etcd")
   private String authorities = "";
 
   @Option(

@@ -27,7 +27,7 @@ abstract class FollowerCommand extends ClientCommand {
   @Option(
       names = "--work-dir",
       paramLabel = "directory",
-      description = "holds a snapshot while it is read (default: that for temporary files)")
+      description = "holds a snapshot while it is read (default: the temporary directory)")
   private Path workDirectory = Path.of(System.getProperty("java.io.tmpdir"));
 
   /// Checks both stores, and begins the shadow unless it exists. Returns its report.

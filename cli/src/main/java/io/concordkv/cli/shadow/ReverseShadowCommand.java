@@ -18,14 +18,14 @@ import picocli.CommandLine.Option;
 @Command(
     name = "reverse",
     description = {
-      "Keep an etcd current with the selected keyspace, so that the clients can return to it",
+      "Replicate the selected keyspace to an etcd, so that you can roll back",
       "That etcd must have an earlier state of the keyspace, and no other clients. The command",
       "waits for it, and runs until you stop it."
     })
 final class ReverseShadowCommand extends FollowerCommand {
   private static final Duration POLL = Duration.ofMillis(250);
 
-  @Option(names = "--yes", description = "do not ask")
+  @Option(names = "--yes", description = "skip the confirmation prompt")
   private boolean yes;
 
   @Override

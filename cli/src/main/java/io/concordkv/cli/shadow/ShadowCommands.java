@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
 /// Runs a keyspace beside a live etcd, switches the clients to it, and keeps a way back.
 @Command(
     name = "shadow",
-    description = "Follow a running etcd with equal revisions, switch to the copy, and go back",
+    description = "Replicate a running etcd with identical revisions, cut over, and roll back",
     footer = {"", "--endpoints, --keyspace and --user always mean ConcordKV."},
     subcommands = {
       StartShadowCommand.class,
@@ -127,7 +127,7 @@ public final class ShadowCommands {
   }
 
   abstract static class Confirmed extends OfShadow {
-    @Option(names = "--yes", description = "do not ask")
+    @Option(names = "--yes", description = "skip the confirmation prompt")
     private boolean yes;
 
     void confirm(String effect) throws IOException {
@@ -154,7 +154,7 @@ public final class ShadowCommands {
     }
   }
 
-  @Command(name = "abort", description = "End an unfinished switch, and lift its fence")
+  @Command(name = "abort", description = "Abort an unfinished switch, and unblock writes")
   static final class Abort extends OfShadow {
     @Override
     void run(ShadowKeyspace keyspace, ShadowStatus first) throws InterruptedException {
@@ -182,7 +182,9 @@ public final class ShadowCommands {
     }
   }
 
-  @Command(name = "reload", description = "Load a new snapshot of etcd, as after a difference")
+  @Command(
+      name = "reload",
+      description = "Load a new etcd snapshot, for example after a difference")
   static final class Reload extends OfShadow {
     @Override
     void run(ShadowKeyspace keyspace, ShadowStatus first) {

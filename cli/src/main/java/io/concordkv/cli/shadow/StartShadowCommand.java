@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "start",
     description = {
-      "Make the selected, empty keyspace follow a running etcd, with equal revisions",
+      "Replicate a running etcd into the selected, empty keyspace, with identical revisions",
       "It only reads etcd, and runs until you stop it. Run it twice to survive the loss of a machine."
     })
 final class StartShadowCommand extends FollowerCommand {

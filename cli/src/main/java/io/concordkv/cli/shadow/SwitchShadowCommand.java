@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "switch",
     description = {
-      "Stop the writes of the store that the clients use, and open its copy",
+      "Cut over: block writes to the active store, and open its copy",
       "Exits with 0 when the old etcd has stopped, and with 7 while it may run."
     })
 final class SwitchShadowCommand extends ShadowCommands.Confirmed {
@@ -36,7 +36,7 @@ final class SwitchShadowCommand extends ShadowCommands.Confirmed {
 
   @Option(
       names = "--passwords-are-set",
-      description = "for a return: you have repeated all changes of passwords in etcd")
+      description = "for a rollback: confirm that you repeated all password changes in etcd")
   private boolean passwordsAreSet;
 
   @Override

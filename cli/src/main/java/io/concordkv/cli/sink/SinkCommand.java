@@ -35,13 +35,15 @@ public final class SinkCommand {
     @Parameters(paramLabel = "FILE")
     private String path = "";
 
-    @Option(names = "--resync", description = "forget the position: send a reset and all keys")
+    @Option(
+        names = "--resync",
+        description = "discard the saved position: send a reset and all keys")
     private boolean resync;
 
     @Option(
         names = "--skip",
         paramLabel = "ID",
-        description = "leave out the put with this id, which the receiver refuses; may be repeated")
+        description = "skip the put with this id, which the receiver rejects; may be repeated")
     private List<String> skipped = List.of();
 
     @Option(

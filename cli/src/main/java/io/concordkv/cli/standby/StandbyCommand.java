@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
 /// Runs a second cluster as a copy of the first one, and changes their roles.
 @Command(
     name = "standby",
-    description = "Keep a copy of this cluster in another datacenter, and switch to it",
+    description = "Manage a standby cluster for disaster recovery: replication and failover",
     footer = {
       "",
       "The members of both clusters need --peer-cluster. Give --endpoints of one cluster only."
@@ -98,7 +98,7 @@ public final class StandbyCommand {
   }
 
   abstract static class Confirmed extends OfPair {
-    @Option(names = "--yes", description = "do not ask")
+    @Option(names = "--yes", description = "skip the confirmation prompt")
     boolean yes;
 
     void confirm(String effect) throws IOException {
@@ -140,7 +140,7 @@ public final class StandbyCommand {
         names = "--fence-after",
         paramLabel = "30s",
         description =
-            "the primary stops after this time without its standby, so that there are never two")
+            "the primary stops after this long without its standby, to prevent split brain")
     private String fenceAfter = "0s";
 
     @Option(names = "--discard", description = "delete all data of this cluster")
@@ -172,7 +172,9 @@ public final class StandbyCommand {
     }
   }
 
-  @Command(name = "switchover", description = "Exchange the roles of both clusters without a loss")
+  @Command(
+      name = "switchover",
+      description = "Swap the roles of primary and standby without data loss")
   static final class Switchover extends OfPair {
     @Override
     public void run() {
@@ -180,9 +182,7 @@ public final class StandbyCommand {
     }
   }
 
-  @Command(
-      name = "failover",
-      description = "Make this standby the primary, after the loss of the other cluster")
+  @Command(name = "failover", description = "Promote this standby after the primary is lost")
   static final class Failover extends Confirmed {
     @Option(
         names = "--primary-is-stopped",
@@ -206,7 +206,7 @@ public final class StandbyCommand {
 
   @Command(
       name = "lost",
-      description = "List the changes of this former primary that a failover has lost")
+      description = "List this former primary's changes that were lost in a failover")
   static final class Lost extends OfPair {
     @Override
     public void run() {
@@ -238,7 +238,9 @@ public final class StandbyCommand {
     }
   }
 
-  @Command(name = "detach", description = "End the pair; a standby becomes an independent cluster")
+  @Command(
+      name = "detach",
+      description = "Stop replication; a standby becomes an independent cluster")
   static final class Detach extends Confirmed {
     @Option(
         names = "--standby-is-stopped",

@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
     name = "top",
     description = {
       "Show the load of all members, hot keys, slow requests and events, once a second",
-      "It fills the terminal until q is typed. With --keyspace, it shows the keys of that keyspace."
+      "Runs full screen until you press q. With --keyspace, it shows the keys of that keyspace."
     })
 public final class TopCommand extends ClientCommand {
   private static final Duration PAUSE = Duration.ofSeconds(1);

@@ -32,7 +32,7 @@ final class CommitCommand extends ClientCommand {
   @Option(
       names = "--priority",
       paramLabel = "CLASS",
-      description = "low, normal or high: which transactions go first if they meet")
+      description = "low, normal or high: which transaction goes first under contention")
   private TransactionPriority priority = TransactionPriority.NORMAL;
 
   @Override

@@ -44,12 +44,12 @@ public final class ImportCommand extends ClientCommand {
   @Option(names = "--value", paramLabel = "FIELD", description = "store only this field, as it is")
   private @Nullable String valueField;
 
-  @Option(names = "--dry-run", description = "print the pairs; store nothing")
+  @Option(names = "--dry-run", description = "print the key-value pairs without storing them")
   private boolean dryRun;
 
   @Option(
       names = "--last-wins",
-      description = "let a row replace an earlier one with its key; default: refuse it")
+      description = "let a row overwrite an earlier one with the same key; default: reject it")
   private boolean lastWins;
 
   @Mixin private final RowOptions rows = new RowOptions();

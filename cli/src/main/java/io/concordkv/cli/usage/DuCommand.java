@@ -53,13 +53,13 @@ public final class DuCommand extends ClientCommand {
       description = "Levels of folders, 0 to 16 (default: 1)")
   private @Nullable Integer depth;
 
-  @Option(names = "--separator", paramLabel = "TEXT", description = "Ends a folder (default: /)")
+  @Option(names = "--separator", paramLabel = "TEXT", description = "Folder separator (default: /)")
   private String separator = "/";
 
   @Option(
       names = "--limit",
       paramLabel = "COUNT",
-      description = "The most folders, up to 10000 (default: 100)")
+      description = "Maximum number of folders, up to 10000 (default: 100)")
   private int limit = 100;
 
   @Option(

@@ -2,7 +2,7 @@ package io.concordkv.base;
 
 /// All ways in which a request can fail, each with the message that etcd's clients expect. The
 /// server derives the gRPC status from [Kind], and sends the name in a trailer: never change a
-/// name.
+/// name. Members recognize a forwarded error by its message, so keep that of any such error, too.
 ///
 /// The comment of a constant says what its message leaves out. The manual's list of errors has
 /// both.
@@ -15,7 +15,7 @@ public enum ErrorCode {
   VALUE_PROVIDED(Kind.INVALID_ARGUMENT, "etcdserver: value is provided"),
   /// A put has both a lease and `ignore_lease`. Leave one out.
   LEASE_PROVIDED(Kind.INVALID_ARGUMENT, "etcdserver: lease is provided"),
-  /// Divide the transaction, or raise `--max-txn-ops`.
+  /// Split the transaction, or raise `--max-txn-ops`.
   TOO_MANY_OPERATIONS(Kind.INVALID_ARGUMENT, "etcdserver: too many operations in txn request"),
   /// One branch of a transaction changes a key twice. Keep only the last change.
   DUPLICATE_KEY(Kind.INVALID_ARGUMENT, "etcdserver: duplicate key given in txn request"),
@@ -25,10 +25,12 @@ public enum ErrorCode {
   INVALID_SORT_OPTION(Kind.INVALID_ARGUMENT, "etcdserver: invalid sort option"),
   /// Send less data in one request, or raise `--max-request-bytes` on all members.
   REQUEST_TOO_LARGE(Kind.INVALID_ARGUMENT, "etcdserver: request is too large"),
+  /// The response does not fit in the member's memory. Paginate the read.
   ANSWER_TOO_LARGE(
       Kind.RESOURCE_EXHAUSTED,
       "concordkv: the answer is larger than this member can hold: read the range in parts, with a"
           + " limit"),
+  /// The write was applied, but its response is too large to return. Do not retry the write.
   ANSWER_LEFT_OUT(
       Kind.UNKNOWN,
       "concordkv: the change is done, but its answer is larger than this member can hold: read the"
@@ -37,10 +39,10 @@ public enum ErrorCode {
       Kind.RESOURCE_EXHAUSTED,
       "concordkv: the request compares or deletes more than the members can hold at once: split its"
           + " ranges"),
-  /// A compaction has deleted this part of the history. Read the present state, and continue from
+  /// A compaction has deleted this part of the history. Read the current state, and continue from
   /// its revision.
   COMPACTED(Kind.OUT_OF_RANGE, "etcdserver: mvcc: required revision has been compacted"),
-  /// The store has not reached this revision. Use a revision from an answer of the same keyspace.
+  /// The store has not reached this revision. Use a revision from a response of the same keyspace.
   FUTURE_REVISION(Kind.OUT_OF_RANGE, "etcdserver: mvcc: required revision is a future revision"),
   /// The alarm `NOSPACE` is active. Delete keys and compact, or raise the quota. Then run `concord
   /// alarm disarm`.
@@ -65,38 +67,38 @@ public enum ErrorCode {
   /// never ran.
   NOT_ENOUGH_STARTED(
       Kind.UNKNOWN, "etcdserver: re-configuration failed due to not enough started members"),
-  /// The member is no learner, so it needs no promotion.
+  /// The member is already a voter.
   NOT_A_LEARNER(Kind.FAILED_PRECONDITION, "etcdserver: can only promote a learner member"),
-  /// The learner still catches up. Repeat the promotion later.
+  /// The learner is still catching up. Retry the promotion later.
   LEARNER_NOT_READY(
       Kind.FAILED_PRECONDITION,
       "etcdserver: can only promote a learner member which is in sync with leader"),
   /// Promote or remove a learner first, or raise `--max-learners`.
   TOO_MANY_LEARNERS(Kind.FAILED_PRECONDITION, "etcdserver: too many learner members in cluster"),
-  /// Repeat the call when that change is complete.
+  /// Retry when that membership change is complete.
   MEMBERS_CHANGING(
       Kind.UNAVAILABLE, "concordkv: another change of the members is not complete yet"),
   /// The caller and the member belong to different clusters. Check the addresses and the data
   /// directories.
   CLUSTER_ID_MISMATCH(Kind.FAILED_PRECONDITION, "etcdserver: cluster ID mismatch"),
   /// The member is at a limit, and did not execute the request. The trailer `concord-limit` names
-  /// the limit. Repeat the request after a pause.
+  /// the limit. Retry with backoff.
   TOO_MANY_REQUESTS(Kind.RESOURCE_EXHAUSTED, "etcdserver: too many requests"),
-  /// The member knows no leader, and did not execute the request. Ask another member. If the error
-  /// stays, run `concord doctor`.
+  /// The member has no leader, and did not execute the request. Try another member. If the error
+  /// persists, run `concord doctor`.
   NO_LEADER(Kind.UNAVAILABLE, "etcdserver: no leader"),
   /// Only the leader serves this call. `concord status --cluster` shows its address.
   NOT_LEADER(Kind.FAILED_PRECONDITION, "etcdserver: not leader"),
-  /// The leader changed during the request. Repeat a read. A write may have been executed, so read
-  /// before you repeat it.
+  /// The leader changed during the request. Retry a read. A write may have been executed, so read
+  /// before you retry.
   LEADER_CHANGED(Kind.UNAVAILABLE, "etcdserver: leader changed"),
   /// Only etcd sends this error.
   NOT_CAPABLE(Kind.FAILED_PRECONDITION, "etcdserver: not capable"),
-  /// The member stops. Ask another one. A write may have been executed, so read before you repeat
-  /// it.
+  /// The member is shutting down. Try another one. A write may have been executed, so read before
+  /// you retry.
   STOPPED(Kind.UNAVAILABLE, "etcdserver: server stopped"),
-  /// No quorum answered in time. A write may have been executed, so read before you repeat it. If
-  /// the error stays, run `concord doctor`.
+  /// A quorum did not respond in time. A write may have been executed, so read before you retry. If
+  /// the error persists, run `concord doctor`.
   TIMEOUT(Kind.UNAVAILABLE, "etcdserver: request timed out"),
   /// As `TIMEOUT`; the leader probably failed.
   TIMEOUT_LEADER_FAILED(
@@ -104,24 +106,24 @@ public enum ErrorCode {
   /// As `TIMEOUT`; the member probably lost its connection to the others.
   TIMEOUT_CONNECTION_LOST(
       Kind.UNAVAILABLE, "etcdserver: request timed out, possibly due to connection lost"),
-  /// The member still loads its state, or a change of members would endanger the quorum. Start the
-  /// missing members, and repeat the call later.
+  /// The member is still loading its state, or a membership change would endanger the quorum. Start
+  /// the missing members, and repeat the call later.
   UNHEALTHY(Kind.UNAVAILABLE, "etcdserver: unhealthy cluster"),
   /// Files of the member were deleted or replaced while it ran, so it did not execute the write.
-  /// Ask another member, and run `concord doctor`.
+  /// Try another member, and run `concord doctor`.
   FILES_LOST(Kind.UNAVAILABLE, "concordkv: this member accepts no writes"),
-  /// The disk of the member hangs, or its shard makes no progress. The cause follows the text. Ask
-  /// another member, and run `concord doctor`.
+  /// The disk of the member hangs, or its shard makes no progress. The message includes the cause.
+  /// Try another member, and run `concord doctor`.
   MEMBER_STALLED(Kind.UNAVAILABLE, "concordkv: this member cannot complete writes"),
-  /// The alarm `CORRUPT` is active: a member has other data than the rest. Replace that member, and
-  /// run `concord alarm disarm`.
+  /// The alarm `CORRUPT` is active: a member's data differs from the others'. Replace that member,
+  /// and run `concord alarm disarm`.
   CORRUPT(Kind.DATA_LOSS, "etcdserver: corrupt cluster"),
   /// Finish that downgrade, or run `concord downgrade cancel`.
   DOWNGRADE_IN_PROCESS(
       Kind.FAILED_PRECONDITION, "etcdserver: cluster has a downgrade job in progress"),
   /// There is nothing to disarm. `concord alarm list` prints the alarms.
   ALARM_NOT_ACTIVE(Kind.FAILED_PRECONDITION, "concordkv: the alarm is not active"),
-  /// The member is a learner, and did not execute the call. Ask a voter.
+  /// The member is a learner, and did not execute the call. Try a voter.
   NOT_SUPPORTED_FOR_LEARNER(Kind.FAILED_PRECONDITION, "etcdserver: rpc not supported for learner"),
   NOT_SUPPORTED_FOR_WITNESS(
       Kind.FAILED_PRECONDITION,
@@ -132,11 +134,11 @@ public enum ErrorCode {
           + " with a letter or digit"),
   SNAPSHOT_EXISTS(
       Kind.FAILED_PRECONDITION,
-      "concordkv: there is something of that name among the member's snapshots: choose another"
+      "concordkv: the member already has a snapshot of that name: choose another"
           + " name, or remove the directory"),
   SNAPSHOT_BASE(
       Kind.FAILED_PRECONDITION,
-      "concordkv: the base is no complete snapshot of this member: make a full one, without a"
+      "concordkv: the base is not a complete snapshot of this member: make a full one, without a"
           + " base"),
   SNAPSHOT_NO_SPACE(
       Kind.RESOURCE_EXHAUSTED,
@@ -145,7 +147,7 @@ public enum ErrorCode {
   SNAPSHOT_FAILED(
       Kind.FAILED_PRECONDITION,
       "concordkv: the snapshot cannot be written: correct the cause, then save it again"),
-  /// The cause follows the text. Correct it, and repeat the command.
+  /// The message includes the cause. Correct it, and repeat the command.
   BACKUP_FAILED(Kind.FAILED_PRECONDITION, "concordkv: the backup is not possible"),
   SCHEDULE_NOT_FOUND(
       Kind.NOT_FOUND,
@@ -194,7 +196,7 @@ public enum ErrorCode {
   /// The role has no permission for exactly this range. `concord role get NAME` prints its ranges.
   PERMISSION_NOT_GRANTED(
       Kind.FAILED_PRECONDITION, "etcdserver: permission is not granted to the role"),
-  /// The keyspace needs no login. Connect without one, or run `concord auth enable`.
+  /// Authentication is off. Connect without credentials, or run `concord auth enable`.
   AUTH_NOT_ENABLED(Kind.FAILED_PRECONDITION, "etcdserver: authentication is not enabled"),
   /// The token is unknown or has expired. Log in again.
   INVALID_AUTH_TOKEN(Kind.UNAUTHENTICATED, "etcdserver: invalid auth token"),
@@ -202,12 +204,11 @@ public enum ErrorCode {
   INVALID_AUTH_MANAGEMENT(Kind.INVALID_ARGUMENT, "etcdserver: invalid auth management"),
   /// A user or role has changed since the login. Log in again.
   AUTH_REVISION_OLD(Kind.INVALID_ARGUMENT, "etcdserver: revision of auth store is old"),
-  /// The target cannot lead. Choose a running voter with data.
+  /// The target cannot become leader. Choose a running voter that stores data.
   BAD_LEADER_TRANSFEREE(Kind.FAILED_PRECONDITION, "etcdserver: bad leader transferee"),
-  /// The caller has ended the call. A write may have been executed.
+  /// The client canceled the request. A write may have been executed.
   CANCELED(Kind.CANCELED, "etcdserver: request canceled"),
-  /// The time limit of the caller has passed. A write may have been executed, so read before you
-  /// repeat it.
+  /// The client's deadline has passed. A write may have been executed, so read before you retry.
   DEADLINE_EXCEEDED(Kind.DEADLINE_EXCEEDED, "etcdserver: context deadline exceeded"),
   /// This release does not send this error.
   NOT_MY_SHARD(Kind.UNAVAILABLE, "concordkv: the key belongs to another shard"),
@@ -215,7 +216,7 @@ public enum ErrorCode {
   UNKNOWN_ENGINE(Kind.INVALID_ARGUMENT, "concordkv: there is no such storage engine"),
   /// Correct the setting. For an engine, `concord engine show ENGINE` prints the ranges.
   BAD_SETTING(Kind.INVALID_ARGUMENT, "concordkv: a setting is unknown or out of its range"),
-  BAD_TABLE(Kind.INVALID_ARGUMENT, "concordkv: prepared tables cannot be taken in"),
+  BAD_TABLE(Kind.INVALID_ARGUMENT, "concordkv: the prepared tables cannot be ingested"),
   /// Upgrade all members.
   UNKNOWN_COMMAND(Kind.FAILED_PRECONDITION, "concordkv: the command needs a higher feature level"),
   KEYSPACE_NOT_FOUND(
@@ -225,8 +226,7 @@ public enum ErrorCode {
   KEYSPACE_EXISTS(Kind.FAILED_PRECONDITION, "concordkv: there is already a keyspace of this name"),
   BAD_KEYSPACE_NAME(
       Kind.INVALID_ARGUMENT,
-      "concordkv: the name of a keyspace has 1 to 63 lower-case letters, digits and hyphens, and no"
-          + " hyphen at its begin or end"),
+      "concordkv: the name of a keyspace has 1 to 63 lower-case letters, digits and hyphens, and must not start or end with a hyphen"),
   KEYSPACE_HAS_COMMITS(
       Kind.UNAVAILABLE,
       "concordkv: the keyspace is closed, but not yet deleted: another keyspace has no quorum and"
@@ -329,12 +329,12 @@ public enum ErrorCode {
   DRAIN_LOSES_COPIES(
       Kind.FAILED_PRECONDITION,
       "concordkv: no connected member can take the replicas, so these keyspaces would lose a copy"),
-  /// This cluster of a pair did not execute the call. Ask the primary; `concord standby status`
+  /// This cluster did not execute the request. Send it to the primary; `concord standby status`
   /// prints the role.
   NOT_PRIMARY(Kind.UNAVAILABLE, "concordkv: not the primary"),
-  /// The reason follows the text. `concord backup status` shows an unfinished restore.
+  /// The message includes the reason. `concord backup status` shows an unfinished restore.
   RESTORE_REFUSED(Kind.FAILED_PRECONDITION, "concordkv: the restore is refused"),
-  /// The reason follows the text. `concord standby status` prints the state of the pair.
+  /// The message includes the reason. `concord standby status` prints the replication state.
   STANDBY_REFUSED(Kind.FAILED_PRECONDITION, "concordkv: the standby command is refused"),
   COPY_OUTDATED(Kind.ABORTED, "concordkv: the copy was ended, or another job continues it"),
   BAD_JOURNAL_CALL(Kind.INVALID_ARGUMENT, "concordkv: the data of the copy is invalid"),
@@ -355,7 +355,7 @@ public enum ErrorCode {
       Kind.FAILED_PRECONDITION,
       "concordkv: a shadow needs a keyspace without keys and leases: create one with `concord"
           + " keyspace create NAME`"),
-  /// The reason may follow the text.
+  /// The message may include the reason.
   SHADOW_REFUSED(Kind.FAILED_PRECONDITION, "concordkv: the shadow command is refused"),
   /// The command had no effect. Read the state of the shadow again.
   SHADOW_CHANGED(
@@ -364,6 +364,7 @@ public enum ErrorCode {
   SHARD_MAP_CHANGED(
       Kind.UNAVAILABLE, "concordkv: the keyspaces changed in the meantime: try again"),
   BAD_SHARD_MAP(Kind.INVALID_ARGUMENT, "concordkv: the change of the shard map is impossible"),
+  /// This feature requires all members to be running a release that supports it.
   MEMBERS_TOO_OLD(
       Kind.FAILED_PRECONDITION,
       "concordkv: a member is unreachable or runs an older release without this: start all members"
@@ -378,10 +379,12 @@ public enum ErrorCode {
       Kind.FAILED_PRECONDITION,
       "concordkv: the keyspace takes no part in transactions: allow it with `concord keyspace alter"
           + " NAME --transactions`"),
+  /// The keys stayed locked until the timeout. `concord transaction list` shows the holders.
   LOCK_TIMEOUT(
       Kind.UNAVAILABLE,
       "concordkv: other transactions held the keys for the whole time, and nothing was written: try"
           + " again"),
+  /// The wait for a lock timed out. Retry the transaction.
   LOCK_HELD(
       Kind.ABORTED,
       "concordkv: another transaction held a lock for the whole time, so try again later"),
@@ -393,7 +396,7 @@ public enum ErrorCode {
   TRANSACTION_RANGE_TOO_LARGE(
       Kind.INVALID_ARGUMENT,
       "concordkv: the ranges of a transaction may have 10,000 keys in each keyspace: divide them"),
-  /// The reason follows the text. Correct the call.
+  /// The message includes the reason. Correct the call.
   BAD_SERIES(Kind.INVALID_ARGUMENT, "concordkv: invalid call for time series"),
   /// Delete this key, and write to a keyspace for series only with the calls for series.
   FOREIGN_SERIES_KEY(
@@ -406,13 +409,13 @@ public enum ErrorCode {
       Kind.INVALID_ARGUMENT,
       "concordkv: a comparison over several shards can only require that no key of a range exists,"
           + " or that all keys are older: compare single keys"),
-  /// The reason follows the text. Correct the declaration.
+  /// The message includes the reason. Correct the declaration.
   BAD_DECLARATION(Kind.INVALID_ARGUMENT, "concordkv: the declaration is refused"),
   /// `concord index list` prints the indexes of a keyspace.
   INDEX_NOT_FOUND(Kind.NOT_FOUND, "concordkv: the index does not exist"),
   /// The index is being built, or has failed. `concord index describe NAME` prints its status.
   INDEX_NOT_READY(Kind.UNAVAILABLE, "concordkv: the index is not ready"),
-  /// The reason follows the text. Correct the query.
+  /// The message includes the reason. Correct the query.
   BAD_QUERY(Kind.INVALID_ARGUMENT, "concordkv: the query is refused"),
   TOO_MANY_INTENTS(
       Kind.RESOURCE_EXHAUSTED,
@@ -420,10 +423,11 @@ public enum ErrorCode {
           + " which is the limit: try again later"),
   /// The message names the limit. Free memory of that kind, or give the members a larger heap.
   MEMORY_LIMIT(Kind.RESOURCE_EXHAUSTED, "concordkv: the member has no memory for this call"),
-  /// A validator could not check the value, so nothing was written. Its name and the reason follow
-  /// the text. Check its plugin with `concord plugin list`.
+  /// A validator could not check the value, so nothing was written. The message includes its name
+  /// and the reason. Check its plugin with `concord plugin list`.
   VALIDATOR_FAILED(Kind.UNAVAILABLE, "concordkv: validator"),
-  /// A validator refuses the value. Its name and the reason follow the text. Correct the value.
+  /// A validator rejected the value. The message includes its name and the reason. Correct the
+  /// value.
   VALUE_REFUSED(Kind.INVALID_ARGUMENT, "concordkv: validator"),
   /// This text follows that of the failed shard, whose status stays.
   PARTLY_DELETED(

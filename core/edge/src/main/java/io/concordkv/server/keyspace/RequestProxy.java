@@ -181,7 +181,7 @@ public final class RequestProxy implements MetricSource {
   public void collect(MetricSamples out) {
     out.counter(
         "concordkv_server_proxied_calls_total",
-        "Calls that were passed on to a member with a replica.",
+        "Calls forwarded to a member with a replica.",
         calls());
   }
 }

@@ -15,7 +15,7 @@ record BudgetMetrics(MemoryBudget memory, FileBudget files) implements MetricSou
     var uses = MemoryUse.values();
     each(out, "memory_used_bytes", "Reserved memory.", uses, memory::usedBytes);
     each(out, "memory_free_bytes", "Memory that a use can reserve now.", uses, memory::freeBytes);
-    each(out, "memory_limit_bytes", "Most memory of a use.", uses, memory::limitBytes);
+    each(out, "memory_limit_bytes", "Memory limit of a use.", uses, memory::limitBytes);
     var breaker = memory.breaker();
     out.flag(
         "concordkv_memory_breaker_tripped",

@@ -211,7 +211,7 @@ public final class CallCounts extends ServerStreamTracer.Factory implements Metr
         "Bytes of requests.",
         receivedBytes(_ -> true));
     out.counter(
-        "etcd_network_client_grpc_sent_bytes_total", "Bytes of answers.", sentBytes(_ -> true));
+        "etcd_network_client_grpc_sent_bytes_total", "Bytes of responses.", sentBytes(_ -> true));
     out.counter(
         "etcd_server_proposals_failed_total",
         "Writes that this member could not complete.",
@@ -222,7 +222,7 @@ public final class CallCounts extends ServerStreamTracer.Factory implements Metr
     var labels = method.labels;
     out.counter("grpc_server_started_total", "Started calls.", method.started.sum(), labels);
     out.counter("grpc_server_msg_received_total", "Requests.", method.received.sum(), labels);
-    out.counter("grpc_server_msg_sent_total", "Answers.", method.sent.sum(), labels);
+    out.counter("grpc_server_msg_sent_total", "Responses.", method.sent.sum(), labels);
     for (int code = 0; code < CODES.length; code++) {
       var withCode = Arrays.copyOf(labels, labels.length + 2);
       withCode[labels.length] = "grpc_code";

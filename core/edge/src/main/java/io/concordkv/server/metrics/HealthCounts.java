@@ -28,8 +28,8 @@ public final class HealthCounts implements MetricSource {
 
   @Override
   public void collect(MetricSamples out) {
-    out.counter("etcd_server_health_success", "Positive answers of /health.", successes.sum());
-    out.counter("etcd_server_health_failures", "Negative answers of /health.", failures.sum());
+    out.counter("etcd_server_health_success", "Successful /health checks.", successes.sum());
+    out.counter("etcd_server_health_failures", "Failed /health checks.", failures.sum());
     checks.collect(out, "etcd_server_healthchecks_total", "Checks of /livez and /readyz.");
     var help = "Whether a check passed the last time.";
     latest.forEach((labels, passed) ->

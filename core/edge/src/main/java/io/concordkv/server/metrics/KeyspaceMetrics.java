@@ -76,7 +76,8 @@ final class KeyspaceMetrics {
       var label = new String[] {"keyspace", name};
       out.gauge(of + "used_bytes", "Data that counts for the quota.", each.usedBytes, label);
       out.gauge(of + "quota_bytes", "Storage quota; 0: none.", each.quotaBytes, label);
-      out.gauge(of + "quota_used_ratio", "Used part of the fullest shard.", each.fullest, label);
+      out.gauge(
+          of + "quota_used_ratio", "Quota utilization of the fullest shard.", each.fullest, label);
       out.gauge(of + "keys", "Keys.", each.keys, label);
       out.gauge(of + "watchers", "Watches.", each.watchers, label);
       out.flag(

@@ -124,7 +124,7 @@ public final class MemberMetrics {
           id);
       out.counter(
           of + "sent_failures_total", "Failed sends to a member.", sentFailures.sum(), "To", id);
-      var time = "Time from a heartbeat to its answer.";
+      var time = "Heartbeat round-trip time.";
       out.histogram(of + "round_trip_time_seconds", time, roundTrips, "To", id);
     }
   }

@@ -145,7 +145,7 @@ public final class MetricsPage {
     out.flag("etcd_server_has_leader", "Whether a leader is known.", status.leader() != 0);
     out.flag(
         "etcd_server_is_leader",
-        "Whether this member leads.",
+        "Whether this member is the leader.",
         status.leader() == answer.header().memberId());
     out.flag(
         "etcd_server_is_learner",

@@ -136,7 +136,7 @@ final class NodeMeasures {
 
   private void changes(MetricSamples out, Measure measure, String success) {
     var name = "etcd_server_apply_duration_seconds";
-    var help = "Duration of the application of changes.";
+    var help = "Time to apply changes.";
     byLabel(measure)
         .forEach((kind, each) ->
             out.histogram(name, help, each, "op", kind, "success", success, "version", "v3"));

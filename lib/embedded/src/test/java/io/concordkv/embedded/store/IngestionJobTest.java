@@ -178,7 +178,7 @@ final class IngestionJobTest {
     other.open(_ -> {});
     take(other, "prepared/a");
     other.runFor(Duration.ofSeconds(1));
-    assertThat(told.getLast()).contains("this engine takes in no tables");
+    assertThat(told.getLast()).contains("this engine cannot ingest tables");
   }
 
   private static final Options SMALL_HASH = Options.DEFAULT.withEngine("hash");

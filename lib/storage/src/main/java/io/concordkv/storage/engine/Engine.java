@@ -107,7 +107,7 @@ public interface Engine extends View {
   /// @param paths files with disjoint key ranges, in any order
   default Intake intake(FileSystem from, List<String> paths) {
     throw new ConcordException(
-        ErrorCode.BAD_TABLE, "this engine takes in no tables: the engine lsm does");
+        ErrorCode.BAD_TABLE, "this engine cannot ingest tables: use the engine lsm");
   }
 
   /// Ingests the copied tables above all earlier writes, durably and atomically, like a batch with
@@ -115,7 +115,7 @@ public interface Engine extends View {
   /// keep their content.
   default void take(Intake copied, long mark, Runnable done) {
     throw new ConcordException(
-        ErrorCode.BAD_TABLE, "this engine takes in no tables: the engine lsm does");
+        ErrorCode.BAD_TABLE, "this engine cannot ingest tables: use the engine lsm");
   }
 
   /// The highest [WriteBatch#mark(long)] that is durable; 0 if there is none.
