@@ -2,6 +2,7 @@ package io.concordkv.server.tenant;
 
 import io.concordkv.node.cluster.CertificateBindings.Binding;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;
+import io.concordkv.proto.v1.InspectionGrpc;
 import io.concordkv.server.auth.CallPermission;
 import io.concordkv.server.call.CallCredentials;
 import io.concordkv.server.call.LeaderRule;
@@ -32,6 +33,9 @@ public record CertifiedCall(
   /// It only makes the next member read the latest bindings, so it needs no signature.
   private static final Metadata.Key<String> BOUND =
       Metadata.Key.of("concord-bound-to", Metadata.ASCII_STRING_MARSHALLER);
+
+  /// It also serves clients without a user. `doctor` learns from it that the quorum is lost.
+  private static final String SESSION = InspectionGrpc.getDescribeSessionMethod().getFullMethodName();
 
   /// @param selected the keyspace that the call selects without a binding
   /// @param usersOf the keyspace that has its users
@@ -74,7 +78,7 @@ public record CertifiedCall(
   ///
   /// @param authentication whether `default` has it
   boolean needsQuorum(boolean authentication) {
-    if (spec == null) {
+    if (spec == null || spec.name().equals(SESSION)) {
       return false;
     } else if (sharded) {
       return authentication && !hasToken && spec.permission() != CallPermission.ANYBODY;
