@@ -66,6 +66,7 @@ public final class BlockCodec {
   }
 
   /// The decoded block; null if it is damaged.
+  @SuppressWarnings("ReferenceEquality") // a decompressed block has an array of its own
   public static byte @Nullable [] unpack(byte[] stored, long table, long position) {
     var block = unpackShared(stored, table, position);
     if (block == null) {
