@@ -15,6 +15,8 @@ public final class ProgramVersion implements IVersionProvider {
 
   @Override
   public String[] getVersion() {
-    return new String[] {"concord " + own(), "API version: " + API, "Git commit: " + ProgramBuild.COMMIT};
+    return new String[] {
+      "concord " + own(), "API version: " + API, "Git commit: " + ProgramBuild.COMMIT
+    };
   }
 }

@@ -1,6 +1,5 @@
 package io.concordkv.cli.process;
 
-import io.concordkv.server.wire.ProgramBuild;
 import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.base.crypt.EncryptedFileSystem;
 import io.concordkv.base.env.Env;
@@ -36,6 +35,7 @@ import io.concordkv.server.audit.AuditLog;
 import io.concordkv.server.memory.MemoryMonitor;
 import io.concordkv.server.metrics.MeasuredEnv;
 import io.concordkv.server.secure.ServerTls;
+import io.concordkv.server.wire.ProgramBuild;
 import io.concordkv.server.wire.RequestLimits;
 import io.concordkv.transport.peer.PeerTransport.Expulsion;
 import java.nio.file.Path;
@@ -129,7 +129,8 @@ public final class RunningServer implements AutoCloseable {
         ProgramVersion.API,
         options.name(),
         options.dataDir(),
-        ProcessHandle.current().pid(), ProgramBuild.COMMIT);
+        ProcessHandle.current().pid(),
+        ProgramBuild.COMMIT);
     var running = new RunningServer(IoLoop.open(connectionThreads(), fatal));
     try {
       running.open(options, fatal, why -> running.expel(why, options, expelled));

@@ -1,6 +1,5 @@
 package io.concordkv.cli.process;
 
-import io.concordkv.server.wire.ProgramBuild;
 import io.concordkv.cli.config.ConfigException;
 import io.concordkv.cli.config.EncryptionSettings;
 import io.concordkv.cli.config.ServerSetting;
@@ -16,6 +15,7 @@ import io.concordkv.cli.outcome.ProgramVersion;
 import io.concordkv.node.EtcdDirectoryImport;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.protocol.ClusterFeature;
+import io.concordkv.server.wire.ProgramBuild;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

@@ -35,7 +35,8 @@ public record CertifiedCall(
       Metadata.Key.of("concord-bound-to", Metadata.ASCII_STRING_MARSHALLER);
 
   /// It also serves clients without a user. `doctor` learns from it that the quorum is lost.
-  private static final String SESSION = InspectionGrpc.getDescribeSessionMethod().getFullMethodName();
+  private static final String SESSION =
+      InspectionGrpc.getDescribeSessionMethod().getFullMethodName();
 
   /// @param selected the keyspace that the call selects without a binding
   /// @param usersOf the keyspace that has its users

@@ -135,13 +135,12 @@ class DocumentsTest {
     assertThat(claims).isNotEmpty().allMatch(claim -> TEST_METHOD.matcher(claim).find());
     var files = sources();
     assertThat(matches(TEST_METHOD, String.join("\n", claims)))
-        .allMatch(
-            test -> {
-              var parts = test.split("#", 2);
-              return files.stream()
-                  .filter(file -> file.endsWith(parts[0] + ".java"))
-                  .anyMatch(file -> read(file).contains("void " + parts[1] + "("));
-            });
+        .allMatch(test -> {
+          var parts = test.split("#", 2);
+          return files.stream()
+              .filter(file -> file.endsWith(parts[0] + ".java"))
+              .anyMatch(file -> read(file).contains("void " + parts[1] + "("));
+        });
   }
 
   /// Returns the lines of all blocks of code, without their comments.

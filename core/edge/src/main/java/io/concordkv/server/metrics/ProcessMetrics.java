@@ -1,8 +1,8 @@
 package io.concordkv.server.metrics;
 
-import io.concordkv.server.wire.ProgramBuild;
 import com.sun.management.ThreadMXBean;
 import com.sun.management.UnixOperatingSystemMXBean;
+import io.concordkv.server.wire.ProgramBuild;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
@@ -36,7 +36,14 @@ final class ProcessMetrics {
         ManagementFactory.getRuntimeMXBean().getStartTime() / MILLIS_PER_SECOND);
     memory(out);
     var heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
-    out.gauge("concord_build_info", "Version and Git commit of this program.", 1, "commit", ProgramBuild.COMMIT, "version", ProgramBuild.VERSION);
+    out.gauge(
+        "concord_build_info",
+        "Version and Git commit of this program.",
+        1,
+        "commit",
+        ProgramBuild.COMMIT,
+        "version",
+        ProgramBuild.VERSION);
     out.gauge("concord_heap_used_bytes", "Used heap of the JVM.", heap.getUsed());
     out.gauge("concord_heap_max_bytes", "Limit of the heap of the JVM.", heap.getMax());
     if (ManagementFactory.getThreadMXBean() instanceof ThreadMXBean threads

@@ -55,7 +55,8 @@ final class DistributionIT {
   @Test
   void the_programs_run_from_any_directory() {
     assertThat(run(Map.of(), "concord", "--version").succeeded()).startsWith("concord ");
-    assertThat(run(Map.of(), "etcd", "--version").succeeded()).contains("ConcordKV Version: ")
+    assertThat(run(Map.of(), "etcd", "--version").succeeded())
+        .contains("ConcordKV Version: ")
         .containsPattern("(?m)^Git SHA: ([0-9a-f]{12,}(-dirty)?|unknown)$");
   }
 

@@ -1,6 +1,5 @@
 package io.concordkv.server.inspection.cluster;
 
-import io.concordkv.server.wire.ProgramBuild;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.mvcc.Span;
@@ -19,11 +18,11 @@ import io.concordkv.proto.v1.ReplicaDescription;
 import io.concordkv.proto.v1.ShardAlarm;
 import io.concordkv.proto.v1.ShardDescription;
 import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.wire.ProgramBuild;
 import io.concordkv.server.wire.SettingValue;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -96,7 +95,12 @@ public final class LocalReport {
     var runtime = Runtime.getRuntime();
     var report =
         sampled.toBuilder()
-            .setVersion(ProgramBuild.VERSION + "+format." + ClusterFeature.FORMAT_VERSION + ".commit." + ProgramBuild.COMMIT)
+            .setVersion(
+                ProgramBuild.VERSION
+                    + "+format."
+                    + ClusterFeature.FORMAT_VERSION
+                    + ".commit."
+                    + ProgramBuild.COMMIT)
             .setUptimeSeconds(TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos))
             .setTimeMillis(System.currentTimeMillis())
             .setAutoCompaction(!(node.retention() instanceof HistoryRetention.All))

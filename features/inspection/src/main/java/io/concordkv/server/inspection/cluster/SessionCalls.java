@@ -4,7 +4,6 @@ import static io.concordkv.server.auth.CallPermission.CONTENT;
 import static io.concordkv.server.spec.MethodTrait.CHECKS_KEYS;
 import static io.concordkv.server.spec.ServingMembers.WITH_DATA;
 
-import io.concordkv.server.wire.ProgramBuild;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.HostedShard;
@@ -25,6 +24,7 @@ import io.concordkv.server.inspection.InspectedKeyspace;
 import io.concordkv.server.inspection.InspectionCalls;
 import io.concordkv.server.spec.MethodSpec;
 import io.concordkv.server.wire.ByteStrings;
+import io.concordkv.server.wire.ProgramBuild;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
