@@ -13,6 +13,7 @@ import io.concordkv.mvcc.store.KeyspaceFormat.Version;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
+import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -136,7 +137,7 @@ final class BatchReads {
       unsorted.add(new Written(key, main, version));
     }
 
-    private TreeMap<Bytes, List<Written>> sorted() {
+    private NavigableMap<Bytes, List<Written>> sorted() {
       for (var written : unsorted) {
         versions.computeIfAbsent(written.key, _ -> new ArrayList<>(1)).add(written);
       }

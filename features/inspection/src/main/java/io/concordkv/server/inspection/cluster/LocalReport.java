@@ -30,8 +30,6 @@ import java.util.stream.Collectors;
 
 /// The part of one member in `Describe`: its report and its replicas. Any thread may call it.
 public final class LocalReport {
-  /// The release of this server.
-
   /// A client can raise alarms of any type.
   private static final int MAX_ALARMS = 16;
 
