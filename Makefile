@@ -198,7 +198,7 @@ test-upgrade: $(compiled) ## build the older commit FROM=8026e547, and upgrade, 
 lint: ## check the code with Error Prone and NullAway, its format, and for unused dependencies
 	@$(maven) -T 3 -Plint process-test-classes
 
-test-all: lint lint-queries lint-chart test test-long test-upgrade test-protocol test-etcd test-console test-java test-clients test-kubernetes sim ## run all checks and tests, then many simulated clusters
+test-all: lint lint-queries lint-chart test test-long test-upgrade test-protocol test-etcd conformance test-console test-java test-clients test-kubernetes sim ## run all checks and tests, then many simulated clusters
 
 test-unit: $(compiled) ## run the quick tests without the integration tests
 	@$(call quick-tests,*Test$(comma)*Property)
@@ -229,6 +229,9 @@ test-etcd: $(compiled) ## follow real etcd clusters with a shadow, switch and re
 test-protocol: $(compiled) ## run h2spec and the interop cases of gRPC, with and without TLS; it needs Go
 	@cd testing/protocol && go build -o target/ tool
 	@$(call long-tests,protocol,ConformanceIT) -Dprotocol.programs="$$PWD/testing/protocol/target"
+
+conformance: build ## run the storage tests of Kubernetes and etcd's robustness validators, also with ETCD=path; it needs Linux and Go
+	@AMOUNT='$(AMOUNT)' testing/conformance/check.sh '$(ETCD)'
 
 test-console: build ## check types and lint of the web console, and test it in Chromium
 	@features/console/check.sh

@@ -1,0 +1,40 @@
+#!/bin/sh
+# Lints this module, and runs its checkers: against the ConcordKV of this checkout, which must be built, and then against
+# the etcd that the first argument names. AMOUNT=sample runs fewer workloads and faults. It needs Linux and Go.
+set -eu
+etcd=
+if [ -n "${1:-}" ]; then
+  etcd=$(command -v "$1") || { echo "there is no program $1" >&2 && exit 1; }
+  case $etcd in /*) ;; *) etcd=$PWD/$etcd ;; esac
+fi
+cd "$(dirname "$0")"
+
+unformatted=$(gofmt -l .)
+if [ -n "$unformatted" ]; then
+  echo "run  gofmt -w testing/conformance  to format these files:" "$unformatted" >&2
+  exit 1
+fi
+# The checkers import about 900 packages. Optimizing them would take longer than the tests.
+quick='-gcflags=all=-N -l -dwarf=false'
+GOGC=400 go test "$quick" -vet=off -c -o target/conformance.test
+GOGC=400 go vet "$quick" .
+
+short=false
+[ "${AMOUNT:-full}" = full ] || short=true
+run() {
+  echo "with ${1:-ConcordKV}:"
+  result=0
+  CONCORD_TEST_SERVER=$1 target/conformance.test -test.v -test.short=$short -test.timeout=30m >"target/$2.log" 2>&1 || result=1
+  if [ "$result" = 0 ]; then
+    grep -aE '^--- |^=== RUN +Test[A-Za-z]+(Valid|Bugs)/|_test.go:[0-9]+: (checked|caught|attempt|[0-9]+ run)' "target/$2.log" |
+      sed -E 's/^=== RUN +/  /; s/[a-z]+_test.go:[0-9]+: //'
+  else
+    grep -avE '^ *(--- PASS|=== (RUN|PAUSE|CONT)|feature_gate.go)' "target/$2.log"
+  fi
+  echo "the whole output is in testing/conformance/target/$2.log"
+  return "$result"
+}
+failed=0
+run '' concordkv || failed=1
+[ -z "$etcd" ] || run "$etcd" etcd || failed=1
+exit "$failed"
