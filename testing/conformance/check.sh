@@ -14,13 +14,19 @@ if [ -n "$unformatted" ]; then
   echo "run  gofmt -w testing/conformance  to format these files:" "$unformatted" >&2
   exit 1
 fi
-# The checkers import about 900 packages. Optimizing them would take longer than the tests.
+# The checkers import about 900 packages. Optimizing them would take longer than the tests. The standard library keeps
+# its usual flags, so that other Go builds share it.
 quick='-gcflags=all=-N -l -dwarf=false'
-GOGC=400 go test "$quick" -vet=off -c -o target/conformance.test
-GOGC=400 go vet "$quick" .
+export GOGC=400
+go test "$quick" -gcflags=std= -vet=off -c -o target/conformance.test
+go vet "$quick" -gcflags=std= .
 
 short=false
-[ "${AMOUNT:-full}" = full ] || short=true
+if [ "${AMOUNT:-full}" != full ]; then
+  short=true
+  # The members live too briefly to gain from the optimizing compiler.
+  export CONCORD_JAVA_OPTS="-XX:TieredStopAtLevel=1 ${CONCORD_JAVA_OPTS:-}"
+fi
 run() {
   echo "with ${1:-ConcordKV}:"
   result=0

@@ -1,6 +1,7 @@
 package conformance
 
 import (
+	"math/rand/v2"
 	"slices"
 	"syscall"
 	"testing"
@@ -29,6 +30,12 @@ var (
 		{"isolate a follower", follower, isolate},
 	}
 )
+
+func shuffled(faults []fault) []fault {
+	faults = slices.Clone(faults)
+	rand.Shuffle(len(faults), func(i, j int) { faults[i], faults[j] = faults[j], faults[i] })
+	return faults
+}
 
 func leader(t *testing.T, c *cluster) *member { return c.leader(t) }
 

@@ -46,25 +46,30 @@ func TestHistoriesUnderFaultsAreValid(t *testing.T) {
 		{"EtcdDelete", traffic.EtcdDelete},
 		{"KubernetesCreateDelete", traffic.KubernetesCreateDelete},
 	}
-	faults := slices.Concat(leaderFaults, followerFaults)
+	sample := shuffled(leaderFaults)
 	if testing.Short() {
-		workloads, faults = workloads[:2], slices.Clone(leaderFaults)
+		workloads = workloads[:2]
 	}
-	for _, workload := range workloads {
+	for i, workload := range workloads {
+		faults := shuffled(slices.Concat(leaderFaults, followerFaults))
+		if testing.Short() {
+			// The two workloads share the faults of the leader.
+			faults = sample[i*len(sample)/2 : (i+1)*len(sample)/2]
+		}
 		t.Run(workload.name, func(t *testing.T) {
 			// A member that misses a phase needs a snapshot.
 			c := startCluster(t, 3, "--snapshot-count=20", "--snapshot-catchup-entries=10")
 			r := startRecording(t, c, c.endpoints(), workload.traffic)
 			r.addWatchesAndCompactions(t)
 			r.awaitWrites(t)
-			rand.Shuffle(len(faults), func(i, j int) { faults[i], faults[j] = faults[j], faults[i] })
 			for _, f := range faults {
-				t.Logf("revision %d: %s", r.changes.revision(), f.name)
+				t.Logf("after %.0f s, at revision %d: %s", time.Since(r.clients.BaseTime()).Seconds(), r.changes.revision(), f.name)
 				f.inject(t, r, f.victim(t, c))
 				c.leader(t)
 				r.awaitWrites(t)
 			}
 			reports := r.finish(t)
+			started := time.Now()
 			result, err := r.validate(zaptest.NewLogger(t, zaptest.Level(zap.ErrorLevel)), reports)
 			if err != nil {
 				t.Error(err)
@@ -75,7 +80,8 @@ func TestHistoriesUnderFaultsAreValid(t *testing.T) {
 					t.Errorf("%s: %q", name, each)
 				}
 			}
-			t.Log(summary(reports))
+			t.Logf("checked in %.1f s: %s", time.Since(started).Seconds(), summary(reports))
+			t.Log("errors of writes:", writeErrors(reports))
 			if t.Failed() {
 				keepHistory(t, reports)
 			}
@@ -251,20 +257,14 @@ func (r *recording) finish(t *testing.T) []report.ClientReport {
 func (r *recording) validate(log *zap.Logger, reports []report.ClientReport) (validate.RobustnessResult, error) {
 	config := validate.Config{ExpectRevisionUnique: r.traffic.ExpectUniqueRevision()}
 	persisted, err := r.changes.persistedRequests(reports, true)
-	if err == nil {
-		if result := validate.ValidateAndReturnVisualize(log, config, reports, persisted, checkerTimeout); result.Error() == nil ||
-			!r.ambiguous(reports, persisted) {
-			return result, nil
+	result := validate.ValidateAndReturnVisualize(log, config, reports, persisted, checkerTimeout)
+	if err != nil || result.Error() != nil {
+		// Other requests may explain the same events. One valid explanation proves the history correct.
+		if other, otherErr := r.changes.persistedRequests(reports, false); otherErr == nil && !reflect.DeepEqual(other, persisted) {
+			return validate.ValidateAndReturnVisualize(log, config, reports, other, checkerTimeout), nil
 		}
 	}
-	persisted, err = r.changes.persistedRequests(reports, false)
-	return validate.ValidateAndReturnVisualize(log, config, reports, persisted, checkerTimeout), err
-}
-
-// ambiguous reports whether other requests explain the same events.
-func (r *recording) ambiguous(reports []report.ClientReport, persisted []model.EtcdRequest) bool {
-	other, err := r.changes.persistedRequests(reports, false)
-	return err == nil && !reflect.DeepEqual(other, persisted)
+	return result, err
 }
 
 func receive[T any](t *testing.T, what string, channel <-chan T) (value T) {
@@ -289,8 +289,21 @@ func summary(reports []report.ClientReport) string {
 			}
 		}
 	}
-	return fmt.Sprintf("checked %d successful requests, %d failed writes, %d revisions, %d watch events",
+	return fmt.Sprintf("%d successful requests, %d failed writes, %d revisions, %d watch events",
 		succeeded, failedWrites, report.OperationsMaxRevision(reports), events)
+}
+
+func writeErrors(reports []report.ClientReport) map[string]int {
+	counts := map[string]int{}
+	for _, r := range reports {
+		for _, operation := range r.KeyValue {
+			request, message := operation.Input.(model.EtcdRequest), operation.Output.(model.MaybeEtcdResponse).Error
+			if message != "" && !request.IsRead() {
+				counts[fmt.Sprintf("%s: %.60s", request.Type, message)]++
+			}
+		}
+	}
+	return counts
 }
 
 // keepHistory writes the history of a failed test to a file.
