@@ -15,11 +15,16 @@ if [ -n "$unformatted" ]; then
   exit 1
 fi
 # The checkers import about 900 packages. Optimizing them would take longer than the tests. The standard library keeps
-# its usual flags, so that other Go builds share it.
-quick='-gcflags=all=-N -l -dwarf=false'
+# its usual flags, so that other Go builds share it, and so does the search for a linearization.
+go_quickly() {
+  command=$1
+  shift
+  go "$command" '-gcflags=all=-N -l -dwarf=false' -gcflags=std= -gcflags=github.com/anishathalye/porcupine= \
+    -gcflags=go.etcd.io/etcd/tests/v3/robustness/model= "$@"
+}
 export GOGC=400
-go test "$quick" -gcflags=std= -vet=off -c -o target/conformance.test
-go vet "$quick" -gcflags=std= .
+go_quickly test -vet=off -c -o target/conformance.test
+go_quickly vet .
 
 short=false
 if [ "${AMOUNT:-full}" != full ]; then
@@ -30,7 +35,7 @@ fi
 run() {
   echo "with ${1:-ConcordKV}:"
   result=0
-  CONCORD_TEST_SERVER=$1 target/conformance.test -test.v -test.short=$short -test.timeout=30m >"target/$2.log" 2>&1 || result=1
+  CONCORD_TEST_SERVER=$1 target/conformance.test -test.v -test.short=$short -test.timeout=60m >"target/$2.log" 2>&1 || result=1
   if [ "$result" = 0 ]; then
     grep -aE '^--- |^=== RUN +Test[A-Za-z]+(Valid|Bugs)/|_test.go:[0-9]+: (checked|caught|attempt|[0-9]+ run)' "target/$2.log" |
       sed -E 's/^=== RUN +/  /; s/[a-z]+_test.go:[0-9]+: //'

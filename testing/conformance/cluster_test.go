@@ -22,7 +22,7 @@ import (
 )
 
 // patience limits each wait for a cluster. It is far above the usual times, so that a busy machine fails no test.
-const patience = 2 * time.Minute
+const patience = 5 * time.Minute
 
 func init() {
 	// gRPC would log each connection to a killed member.

@@ -1,8 +1,10 @@
 package conformance
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"sync"
 	"testing"
@@ -21,7 +23,7 @@ const firstWrite = 2
 // changeLog has the events of each revision, from the member that reports them first.
 //
 // The validators need the requests that the cluster has applied, in their order. The suite reads them from etcd's
-// write-ahead log, which ConcordKV does not have. So persistedRequests derives them from this log and the clients' requests.
+// write-ahead log, which ConcordKV does not have. So explain derives them from this log and the clients' requests.
 type changeLog struct {
 	mutex     sync.Mutex
 	revisions [][]model.WatchEvent
@@ -66,11 +68,23 @@ func (l *changeLog) revision() int64 {
 	return int64(len(l.revisions)) + firstWrite - 1
 }
 
-// persistedRequests returns the request that caused each revision. In etcd's model, that request must have exactly the
+// explanation is the input of the validators.
+type explanation struct {
+	reports   []report.ClientReport
+	persisted []model.EtcdRequest
+}
+
+// operationID is unique, because the requests of a client do not overlap.
+type operationID struct {
+	client int
+	call   int64
+}
+
+// explain finds the request that caused each revision. In etcd's model, that request must have exactly the
 // logged events as its effect. It is either acknowledged with this revision, or its outcome is unknown to its client.
 //
 // Rarely, both a lease revocation and a delete with an unknown outcome fit. Then preferRevocations decides.
-func (l *changeLog) persistedRequests(reports []report.ClientReport, preferRevocations bool) ([]model.EtcdRequest, error) {
+func (l *changeLog) explain(reports []report.ClientReport, preferRevocations bool) (explanation, error) {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	var persisted []model.EtcdRequest
@@ -78,6 +92,8 @@ func (l *changeLog) persistedRequests(reports []report.ClientReport, preferRevoc
 	for _, r := range reports {
 		all = append(all, r.KeyValue...)
 	}
+	// Of two equal requests, the earlier one can have taken effect at any time at which the later one can.
+	slices.SortFunc(all, func(a, b porcupine.Operation) int { return cmp.Compare(a.Call, b.Call) })
 	state := model.DeterministicModel(model.ModelKeys(all)).Init().(model.EtcdState)
 	for _, operation := range all {
 		switch request := operation.Input.(model.EtcdRequest); {
@@ -97,17 +113,51 @@ func (l *changeLog) persistedRequests(reports []report.ClientReport, preferRevoc
 	if preferRevocations {
 		candidates = slices.Concat(acknowledged, revocations, unknown)
 	}
+	caused := map[operationID]int64{}
 	for _, events := range l.revisions {
 		i := slices.IndexFunc(candidates, func(operation porcupine.Operation) bool { return causes(operation, state, events) })
 		if i < 0 {
-			return nil, fmt.Errorf("no request explains the events of revision %d: %+v", state.Revision+1, events)
+			return explanation{reports: reports}, fmt.Errorf("no request explains the events of revision %d: %+v", state.Revision+1, events)
 		}
 		request := candidates[i].Input.(model.EtcdRequest)
 		state, _ = state.Step(request)
 		persisted = append(persisted, request)
+		caused[operationID{candidates[i].ClientId, candidates[i].Call}] = state.Revision
 		candidates = slices.Delete(candidates, i, i+1)
 	}
-	return persisted, nil
+	return explanation{resolveFailures(reports, caused), persisted}, nil
+}
+
+// resolveFailures gives each failed delete or lease request the revision that it has caused, or else removes it.
+// The validators do so only for requests with a unique value, and each other one can double the time of their search.
+// This only removes possible linearizations, so it cannot make an invalid history valid.
+func resolveFailures(reports []report.ClientReport, caused map[operationID]int64) (resolved []report.ClientReport) {
+	for _, r := range reports {
+		var operations []porcupine.Operation
+		for _, operation := range r.KeyValue {
+			if operation.Output.(model.MaybeEtcdResponse).Error != "" && lacksUniqueValue(operation.Input.(model.EtcdRequest)) {
+				revision, applied := caused[operationID{operation.ClientId, operation.Call}]
+				if !applied {
+					continue
+				}
+				operation.Output = model.MaybeEtcdResponse{Persisted: true, PersistedRevision: revision}
+				operation.Return = math.MaxInt64
+			}
+			operations = append(operations, operation)
+		}
+		r.KeyValue = operations
+		resolved = append(resolved, r)
+	}
+	return resolved
+}
+
+func lacksUniqueValue(request model.EtcdRequest) bool {
+	if request.Type == model.Txn {
+		return !slices.ContainsFunc(request.Txn.AllOperations(), func(operation model.EtcdOperation) bool {
+			return operation.Type == model.PutOperation
+		})
+	}
+	return request.Type == model.LeaseGrant || request.Type == model.LeaseRevoke
 }
 
 func causes(operation porcupine.Operation, before model.EtcdState, events []model.WatchEvent) bool {

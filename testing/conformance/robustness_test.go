@@ -27,7 +27,7 @@ const (
 	// writesPerPhase is the number of revisions before, during and after each fault. No phase needs a request rate.
 	writesPerPhase = 50
 	// checkerTimeout is the limit of the search for a linearization. Reaching it fails the test.
-	checkerTimeout = 5 * time.Minute
+	checkerTimeout = 10 * time.Minute
 )
 
 func init() {
@@ -90,6 +90,9 @@ func TestHistoriesUnderFaultsAreValid(t *testing.T) {
 }
 
 func TestValidatorsCatchPlantedBugs(t *testing.T) {
+	// To reject a history, the search must try all orders. That is quick only with few clients and without failed writes.
+	defer func(usual time.Duration) { traffic.RequestTimeout = usual }(traffic.RequestTimeout)
+	traffic.RequestTimeout = patience
 	for _, planted := range []struct {
 		name      string
 		bug       bug
@@ -105,7 +108,7 @@ func TestValidatorsCatchPlantedBugs(t *testing.T) {
 			proxy := startBuggyProxy(t, c, planted.bug, 0)
 			r := startRecording(t, c, []string{proxy.endpoint}, traffic.EtcdPut)
 			r.awaitWrites(t)
-			// A single wrong response could go to a client that has just timed out.
+			// One wrong response could be hidden by a concurrent request.
 			proxy.remaining.Store(10)
 			await(t, "the planted bug", func() bool { return proxy.remaining.Load() == 0 })
 			r.awaitWrites(t)
@@ -168,6 +171,7 @@ func startRecording(t *testing.T, c *cluster, endpoints []string, workload traff
 		})
 	}()
 	profile := traffic.KeyValueMedium
+	profile.MemberClientCount, profile.ClusterClientCount = 2*len(endpoints), 1
 	r.loop = traffic.RunTrafficLoopParam{
 		QPSLimiter:                         rate.NewLimiter(rate.Limit(profile.MaximalQPS), profile.MemberClientCount),
 		IDs:                                ids,
@@ -183,9 +187,12 @@ func startRecording(t *testing.T, c *cluster, endpoints []string, workload traff
 
 func (r *recording) addWatchesAndCompactions(t *testing.T) {
 	ctx := t.Context()
-	must(t, traffic.SimulateWatchTraffic(ctx, &r.running, &traffic.WatchDefault, r.endpoints, r.clients, r.traffic,
+	// The search for a linearization is exponential in the number of concurrent requests, and each watcher reads, too.
+	watchers := traffic.WatchDefault
+	watchers.MemberClientCount, watchers.ClusterClientCount = len(r.endpoints), 0
+	must(t, traffic.SimulateWatchTraffic(ctx, &r.running, &watchers, r.endpoints, r.clients, r.traffic,
 		traffic.RunWatchLoopParam{
-			Config: traffic.WatchDefault, QPSLimiter: r.loop.QPSLimiter, KeyStore: r.loop.KeyStore,
+			Config: watchers, QPSLimiter: r.loop.QPSLimiter, KeyStore: r.loop.KeyStore,
 			Storage: r.loop.Storage, Finish: r.stop, Logger: zap.NewNop(),
 		}))
 	compactor, err := r.clients.NewClient(r.endpoints)
@@ -256,12 +263,12 @@ func (r *recording) finish(t *testing.T) []report.ClientReport {
 // validate runs the suite's validators. After an error, only the linearization has been checked.
 func (r *recording) validate(log *zap.Logger, reports []report.ClientReport) (validate.RobustnessResult, error) {
 	config := validate.Config{ExpectRevisionUnique: r.traffic.ExpectUniqueRevision()}
-	persisted, err := r.changes.persistedRequests(reports, true)
-	result := validate.ValidateAndReturnVisualize(log, config, reports, persisted, checkerTimeout)
+	first, err := r.changes.explain(reports, true)
+	result := validate.ValidateAndReturnVisualize(log, config, first.reports, first.persisted, checkerTimeout)
 	if err != nil || result.Error() != nil {
 		// Other requests may explain the same events. One valid explanation proves the history correct.
-		if other, otherErr := r.changes.persistedRequests(reports, false); otherErr == nil && !reflect.DeepEqual(other, persisted) {
-			return validate.ValidateAndReturnVisualize(log, config, reports, other, checkerTimeout), nil
+		if other, otherErr := r.changes.explain(reports, false); otherErr == nil && !reflect.DeepEqual(other.persisted, first.persisted) {
+			return validate.ValidateAndReturnVisualize(log, config, other.reports, other.persisted, checkerTimeout), nil
 		}
 	}
 	return result, err

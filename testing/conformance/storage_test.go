@@ -15,7 +15,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apiserver/pkg/features"
@@ -215,7 +214,7 @@ func runStorageTest(t *testing.T, endpoint string, test any) {
 	}
 	b := openBackend(t, endpoint, prefix)
 	// Parallel subtests run after this function has returned.
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	t.Cleanup(cancel)
 	const watchCache, consistentReads, snapshots, bookmarks = false, true, false, false
 	type (
