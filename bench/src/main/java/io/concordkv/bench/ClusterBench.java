@@ -1,6 +1,7 @@
 package io.concordkv.bench;
 
 import io.concordkv.bench.report.BenchReport;
+import io.concordkv.tls.TlsException;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /// The load program: measures this build and, in the same run with the same clients, an etcd binary
 /// or an earlier build. Both clusters run all the time, one of them idle; in every round each is
@@ -41,7 +43,7 @@ public final class ClusterBench {
           new ClusterBench(settings, json).run();
         }
       }
-    } catch (IllegalArgumentException mistake) {
+    } catch (IllegalArgumentException | TlsException mistake) {
       System.err.println("bench: " + mistake.getMessage());
       System.exit(2);
     } catch (IOException | RuntimeException failure) {
@@ -114,9 +116,11 @@ public final class ClusterBench {
   private void measureExisting() {
     var main = Thread.currentThread();
     var cleaned = new CountDownLatch(1);
+    var signalled = new AtomicBoolean();
     Runnable interrupt =
         () -> {
           if (cleaned.getCount() > 0) {
+            signalled.set(true);
             main.interrupt();
             BenchWaits.await(() -> {
               var _ = cleaned.await(CLEANUP_SECONDS, TimeUnit.SECONDS);
@@ -135,6 +139,11 @@ public final class ClusterBench {
       }
       clusters.forEach(ClusterBench::writeKeys);
       measure(clusters);
+    } catch (RuntimeException failure) {
+      if (!signalled.get()) {
+        throw failure;
+      }
+      System.err.println("bench: interrupted");
     } finally {
       var _ = Thread.interrupted();
       for (var cluster : clusters) {

@@ -87,9 +87,11 @@ final class ExistingCluster implements MeasuredCluster {
           throw new IllegalStateException(cluster.prefix + " has keys already: repeat the run");
         }
       }
+      // It deletes nothing, but needs the permission to write.
+      var _ = kv(channels, 0).deleteRange(cluster.deletion());
     } catch (StatusRuntimeException e) {
       throw new IllegalArgumentException(
-          "cannot read %s at %s: %s%s. Check the endpoints, the certificates, and that the user may read and write %s"
+          "cannot use %s at %s: %s%s. Check the endpoints, the certificates, and that the user may read and write %s"
               .formatted(
                   cluster.prefix,
                   address.endpoints,
@@ -151,19 +153,27 @@ final class ExistingCluster implements MeasuredCluster {
     return Optional.empty();
   }
 
-  /// Deletes the keys of this run.
+  /// Deletes the keys of this run, through the first member that serves.
   @Override
   public void close() {
-    var delete = DeleteRangeRequest.newBuilder().setKey(first()).setRangeEnd(end()).build();
-    try (var channels = connect(1)) {
-      long deleted = kv(channels, 0).deleteRange(delete).getDeleted();
-      System.out.println(name() + ": deleted " + deleted + " keys below " + prefix);
-    } catch (StatusRuntimeException e) {
-      throw new IllegalStateException(
-          "%s still has the keys of this run (%s). Delete them: concord del --prefix %s"
-              .formatted(name(), e.getMessage(), prefix),
-          e);
+    var failure = "";
+    for (var endpoint : address.endpoints) {
+      var one = new Address(address.name, List.of(endpoint), address.tls, address.user);
+      try (var channels = new ExistingCluster(one, prefix).connect(1)) {
+        long deleted = kv(channels, 0).deleteRange(deletion()).getDeleted();
+        System.out.println(name() + ": deleted " + deleted + " keys below " + prefix);
+        return;
+      } catch (StatusRuntimeException e) {
+        failure = e.getMessage();
+      }
     }
+    throw new IllegalStateException(
+        "%s still has the keys of this run (%s). Delete them: concord del --prefix %s"
+            .formatted(name(), failure, prefix));
+  }
+
+  private DeleteRangeRequest deletion() {
+    return DeleteRangeRequest.newBuilder().setKey(first()).setRangeEnd(end()).build();
   }
 
   private ByteString first() {

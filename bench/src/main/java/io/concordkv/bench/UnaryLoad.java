@@ -5,11 +5,15 @@ import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Clients that send one request after the other, until the source has no more.
 final class UnaryLoad implements ClientLoad {
+  /// A call to a member that is down fails at once, so a retry without a pause would recurse.
+  private static final long RETRY_MILLIS = 10;
+
   private final ClientChannels channels;
   private final AnswerCounter tally;
   private final int clients;
@@ -75,12 +79,17 @@ final class UnaryLoad implements ClientLoad {
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-      waiting--;
       if (status.isOk()) {
         tally.answered(sinceNanos);
+        next();
       } else {
         tally.failed(status.toString());
+        var _ = channels.loop().schedule(this::next, RETRY_MILLIS, TimeUnit.MILLISECONDS);
       }
+    }
+
+    private void next() {
+      waiting--;
       if (!stopped) {
         ask(client);
       }
