@@ -102,6 +102,12 @@ final class CopiedKeyspaces {
     }
     // Replayed records pass no gate of features.
     if (catalog.featureLevel() > context.shards().cluster().tables().baseline().level()) {
+      if (context.keyspaces().levels().isFounding()) {
+        // The cluster stores its level by itself, and the sender repeats the call until then.
+        throw CopyErrors.of(
+            ErrorCode.UNHEALTHY,
+            "the cluster is new, and waits for its initial members. Start all of them");
+      }
       throw refusal(
           "the data has a newer format than this cluster. Upgrade all members, and run `concord upgrade finalize`");
     }

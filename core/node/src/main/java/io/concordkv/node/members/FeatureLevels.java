@@ -85,7 +85,7 @@ public final class FeatureLevels {
   }
 
   /// Whether this member belongs to a new cluster, which has yet to store its first level.
-  boolean isFounding() {
+  public boolean isFounding() {
     // An older release can run on directories that this one has restored or created.
     return founder
         && !isFinalized(ClusterFeature.FINALIZATION)

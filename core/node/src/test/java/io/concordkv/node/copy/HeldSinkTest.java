@@ -3,6 +3,8 @@ package io.concordkv.node.copy;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.backup.journal.ClusterCatalog;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
 import io.concordkv.node.TestNodes;
 import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.api.NodeConfig;
@@ -11,7 +13,8 @@ import io.concordkv.node.protocol.ClusterFeature;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// A cluster that holds its upgrade from format 5, as the target of a restore or as a standby.
+/// A cluster that holds its upgrade from format 5, or is still new, as the target of a restore or
+/// as a standby.
 final class HeldSinkTest {
   @Test
   void data_that_the_previous_release_cannot_read_is_refused() {
@@ -23,6 +26,19 @@ final class HeldSinkTest {
     adopt(context, ClusterFeature.EARLY_BUMPS);
     assertThatThrownBy(() -> adopt(context, ClusterFeature.HISTORIES))
         .hasMessageContaining("concord upgrade finalize");
+  }
+
+  @Test
+  void a_new_cluster_asks_for_a_retry_until_its_founders_have_started() {
+    var nodes = TestNodes.of(3, NodeConfig.builder().build());
+    var context = nodes.start("n0").node().copies().context();
+    nodes.start("n1");
+    nodes.settle();
+
+    assertThatThrownBy(() -> adopt(context, ClusterFeature.NEWEST))
+        .hasMessageContaining("initial members")
+        .extracting(error -> ((ConcordException) error).code().kind())
+        .isEqualTo(ErrorCode.Kind.UNAVAILABLE);
   }
 
   private static void adopt(CopyContext context, ClusterFeature needed) {

@@ -12,8 +12,8 @@ import io.concordkv.mvcc.index.LiveEntry;
 import io.concordkv.mvcc.store.KeyspaceFormat.Version;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.SortedMap;
 import java.util.NavigableMap;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
