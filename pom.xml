@@ -448,6 +448,8 @@
               <projectType>application</projectType>
               <outputFormat>json</outputFormat>
               <outputReactorProjects>false</outputReactorProjects>
+              <!-- On their own, these modules resolve other versions than the shipped ones. They are listed as parts of the others. -->
+              <excludeArtifactId>backup,base,client,edge,embedded,index,inspection,mvcc,node,plugin,plugins,proto,raft,replica,series,server,storage,testkit,tls,transport,txn</excludeArtifactId>
               <skipAttach>true</skipAttach>
             </configuration>
           </plugin>

@@ -2,6 +2,7 @@
 
 import hashlib
 import json
+import re
 import sys
 from pathlib import Path
 
@@ -19,7 +20,8 @@ def differences(home: Path) -> list[str]:
         name, group = component["name"], component["group"]
         if group.startswith(NPM_GROUPS) or component["purl"].endswith("type=pom"):
             continue
-        file = f"{name}-{component['version']}.jar"
+        classifier = re.search(r"[?&]classifier=([^&]+)", component["purl"])
+        file = f"{name}-{component['version']}{'-' + classifier[1] if classifier else ''}.jar"
         jar = home / "concord.jar" if (group, name) == ("io.concordkv", "cli") else shipped.pop(file, None)
         if jar is None:
             found.append(f"{file} is listed, but not shipped")
