@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;
+import io.concordkv.proto.etcdserverpb.AuthRoleGrantPermissionRequest;
 import io.concordkv.proto.etcdserverpb.AuthUserAddRequest;
 import io.concordkv.proto.etcdserverpb.AuthUserDeleteRequest;
 import io.concordkv.proto.etcdserverpb.AuthUserRevokeRoleRequest;
@@ -100,6 +101,17 @@ final class RevokedAccessIT {
     put(in(keyspace, root));
     assertThatThrownBy(lost::next).hasMessageContaining(reason);
     assertThat(kept.next().getEventsList()).hasSize(1);
+  }
+
+  @Test
+  void a_user_that_has_lost_the_role_root_is_denied_before_its_grant_is_validated() {
+    var former = AuthGrpc.newBlockingStub(in("default", newRoot("former")));
+    var grant = AuthRoleGrantPermissionRequest.newBuilder().setName("root").build();
+    assertThatThrownBy(() -> former.roleGrantPermission(grant)).hasMessageContaining("not given");
+    var _ =
+        former.userRevokeRole(
+            AuthUserRevokeRoleRequest.newBuilder().setName("former").setRole("root").build());
+    assertThatThrownBy(() -> former.roleGrantPermission(grant)).hasMessageContaining("denied");
   }
 
   @Test

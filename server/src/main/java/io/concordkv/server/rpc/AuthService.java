@@ -1,5 +1,6 @@
 package io.concordkv.server.rpc;
 
+import io.concordkv.base.ErrorCode;
 import io.concordkv.node.access.UserAccounts;
 import io.concordkv.node.api.Header;
 import io.concordkv.node.auth.AuthChange;
@@ -173,6 +174,11 @@ final class AuthService {
 
   private void grantPermission(
       AuthRoleGrantPermissionRequest request, UnaryCall<AuthRoleGrantPermissionResponse> call) {
+    if (!request.hasPerm()) {
+      // As in etcd, the caller is checked first. The list of roles needs the same role.
+      accounts.roles(call.handle(_ -> call.fail(ErrorCode.PERMISSION_NOT_GIVEN)));
+      return;
+    }
     change(
         RoleMessages.grant(request),
         call,
