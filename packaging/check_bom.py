@@ -14,7 +14,7 @@ NPM_GROUPS = ("org.webjars.npm", "org.mvnpm")
 
 def differences(home: Path) -> list[str]:
     components = json.loads((home / "bom.cdx.json").read_text(encoding="utf-8"))["components"]
-    shipped = {jar.name: jar for jar in home.glob("lib/*.jar")} | {jar.name: jar for jar in home.glob("plugins/*/*.jar")}
+    shipped = {jar.name: jar for jar in [*home.glob("lib/*.jar"), *home.glob("plugins/*/*.jar")]}
     found = [] if shipped else ["the archive has no jars"]
     for component in components:
         name, group = component["name"], component["group"]
