@@ -5,11 +5,16 @@ set -eu
 [ $# -gt 0 ] || { echo "usage: $0 COMMAND [PYTEST OPTION...]" >&2; exit 2; }
 here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd -P)
 tools=$here/../../target/contract/tools
-if ! cmp -s "$here/requirements.txt" "$tools/installed.txt"; then
-  python3 -m venv "$tools"
-  "$tools/bin/pip" install --quiet --disable-pip-version-check --no-compile -r "$here/requirements.txt"
-  cp "$here/requirements.txt" "$tools/installed.txt"
-fi
+mkdir -p "$tools"
+# The tests of several clients may run at the same time. The lock lasts until the shell closes the file.
+{
+  python3 -c 'import fcntl; fcntl.flock(9, fcntl.LOCK_EX)'
+  if ! cmp -s "$here/requirements.txt" "$tools/installed.txt"; then
+    python3 -m venv "$tools"
+    "$tools/bin/pip" install --quiet --disable-pip-version-check --no-compile -r "$here/requirements.txt"
+    cp "$here/requirements.txt" "$tools/installed.txt"
+  fi
+} 9>"$tools/lock"
 "$tools/bin/ruff" format --quiet --check --no-cache "$here"
 "$tools/bin/ruff" check --quiet --no-cache "$here"
 export CONCORD_TEST_DRIVER="$1"
