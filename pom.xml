@@ -60,6 +60,7 @@
     <grpc.generator.version>1.83.1</grpc.generator.version>
     <protobuf.version>4.36.2</protobuf.version>
     <netty.version>4.2.17.Final</netty.version>
+    <gson.version>2.14.0</gson.version>
     <lz4.version>1.13.0</lz4.version>
     <aircompressor.version>3.6</aircompressor.version>
     <fastcsv.version>4.4.0</fastcsv.version>
@@ -140,6 +141,8 @@
       <dependency><groupId>io.netty</groupId><artifactId>netty-bom</artifactId><version>${netty.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId><version>${protobuf.version}</version></dependency>
       <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java-util</artifactId><version>${protobuf.version}</version></dependency>
+      <!-- The version that gRPC needs. Without this line, the older one of protobuf-java-util wins. -->
+      <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId><version>${gson.version}</version></dependency>
       <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>${lz4.version}</version></dependency>
       <dependency><groupId>io.airlift</groupId><artifactId>aircompressor-v3</artifactId><version>${aircompressor.version}</version></dependency>
       <dependency><groupId>de.siegmar</groupId><artifactId>fastcsv</artifactId><version>${fastcsv.version}</version></dependency>
