@@ -23,7 +23,7 @@ final class SocketFile {
     }
     var file = unix.getPath();
     if (Files.isRegularFile(file) || Files.isDirectory(file)) {
-      throw new IOException("Failed to bind to " + file + ": it exists and is no socket");
+      throw new IOException("Failed to bind to " + file + ": it exists and is not a socket");
     }
     if (answers(unix)) {
       throw new IOException("Failed to bind to " + file + ": another server listens there");

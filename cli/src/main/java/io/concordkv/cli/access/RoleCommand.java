@@ -138,7 +138,7 @@ public final class RoleCommand {
 
     private static CommandFailure unknown(String type) {
       return badArguments(
-          "invalid permission type: " + shown(type) + " (there are read, write and readwrite)");
+          "invalid permission type: " + shown(type) + " (use read, write or readwrite)");
     }
   }
 

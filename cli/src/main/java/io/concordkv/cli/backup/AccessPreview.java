@@ -170,7 +170,7 @@ final class AccessPreview {
     }
     var error = errors.getFirst();
     if (error.code() == ErrorCode.BAD_JOURNAL_CALL) {
-      return unknown("the member runs an older release, which finds the present users by name");
+      return unknown("the member runs an older release, which matches the current users by name");
     }
     throw unreadable == null ? OfRepository.failure(error) : unreadable;
   }

@@ -77,7 +77,7 @@ public final class MemberProver implements RestoreProof.Prover, AutoCloseable {
       if (target.env().files().usableSpace() < needed) {
         throw new ConcordException(
             ErrorCode.BACKUP_FAILED,
-            "it needs %s of free disk on the leader. Make room, or run `concord backup verify --replay` elsewhere"
+            "it needs %s of free disk on the leader. Free disk space, or run `concord backup verify --replay` elsewhere"
                 .formatted(GoText.humanBytes(needed)));
       }
       // The files of an encrypted data directory have its keys.

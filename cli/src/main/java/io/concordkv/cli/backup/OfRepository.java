@@ -49,7 +49,7 @@ abstract class OfRepository extends OfBackups {
     if (url.isBlank()) {
       throw badArguments("a repository is needed: a directory or s3://BUCKET/PREFIX");
     } else if (plain && !keyFile.isEmpty()) {
-      throw badArguments("--plain and --key-file exclude each other");
+      throw badArguments("--plain and --key-file are mutually exclusive");
     }
     try (var store = TargetUrl.parse(url).open(session().environment())) {
       runOn(

@@ -225,7 +225,7 @@ final class RepositoryCommands {
           proof.comparedShards());
       if (proof.comparedShards() < proof.shards()) {
         warn(
-            "the other shards have no hash to compare: an older release has saved them, or their hashes are still on the way");
+            "the other shards have no hash to compare: an older release has saved them, or their hashes are not uploaded yet");
       }
     }
   }

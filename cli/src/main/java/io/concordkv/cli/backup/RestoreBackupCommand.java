@@ -101,7 +101,7 @@ final class RestoreBackupCommand extends OfRepository {
       super.run();
       return;
     } else if (dryRun) {
-      throw badArguments("--cancel and --dry-run exclude each other");
+      throw badArguments("--cancel and --dry-run are mutually exclusive");
     }
     var _ = status();
     var client = cluster();
@@ -124,7 +124,7 @@ final class RestoreBackupCommand extends OfRepository {
       throw badArguments(
           "--as, --replace and --revision are for one keyspace: name it with --keyspace");
     } else if (time != null && revision != null) {
-      throw badArguments("--time and --revision exclude each other");
+      throw badArguments("--time and --revision are mutually exclusive");
     }
     var name = as == null ? keyspace : as.strip().toLowerCase(Locale.ROOT);
     var status = dryRun ? BackupStatusResponse.getDefaultInstance() : status();

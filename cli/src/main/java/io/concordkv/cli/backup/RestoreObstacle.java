@@ -20,9 +20,9 @@ final class RestoreObstacle {
   static Optional<String> find(
       ConcordClient cluster, BackupStatusResponse status, RestoreSink.Scope scope, String name) {
     if (status.getPaused()) {
-      return Optional.of("it is not the primary. Restore into the primary of its pair");
+      return Optional.of("it is not the primary. Restore into the primary cluster");
     } else if (!status.getRestore().getDescription().isEmpty()) {
-      return Optional.of("another restore has begun: " + status.getRestore().getDescription());
+      return Optional.of("another restore is in progress: " + status.getRestore().getDescription());
     }
     if (scope != RestoreSink.Scope.EMPTY_CLUSTER && !KeyspaceDescriptor.isValidName(name)) {
       return Optional.of("a keyspace has a name of at most 63 letters, digits and hyphens");

@@ -254,7 +254,9 @@ final class SaveBackupCommand extends OfRepository {
           "the backup is complete, but the metrics of the cluster do not show it: "
               + failed.getMessage());
     } catch (BackupException failed) {
-      warn("the backup is complete, but it does not keep a clone out: " + failed.getMessage());
+      warn(
+          "the backup is complete, but the repository is not protected against writes by a clone: "
+              + failed.getMessage());
     }
   }
 }

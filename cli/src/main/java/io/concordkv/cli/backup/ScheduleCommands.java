@@ -98,7 +98,7 @@ final class ScheduleCommands {
         request.setKeepMillis(BackupTimes.period("--keep", keep).toMillis());
       }
       if (upload != null && Boolean.FALSE.equals(continuous)) {
-        throw badArguments("--upload-every and --continuous=false exclude each other");
+        throw badArguments("--upload-every and --continuous=false are mutually exclusive");
       } else if (upload != null) {
         request.setUploadMillis(BackupTimes.period("--upload-every", upload).toMillis());
       } else if (continuous != null) {
@@ -193,9 +193,9 @@ final class ScheduleCommands {
         throw failure("a schedule fails or is overdue");
       } else if (status.getPrimaryLacksSchedule()) {
         throw failure(
-            "no backups are made: the primary of this pair has no schedule. Run `concord backup schedule` there");
+            "no backups are made: the primary cluster has no schedule. Run `concord backup schedule` there");
       } else if (wait != null && !hasSaved(status, since)) {
-        throw failure("the present state is not saved after " + wait);
+        throw failure("the current state is still not backed up after " + wait);
       } else if (wait != null
           && status.getSchedulesList().stream().anyMatch(each -> each.getSavedMillis() < since)) {
         warn(
@@ -245,7 +245,7 @@ final class ScheduleCommands {
         fact(
             "state",
             status.getPaused()
-                ? "paused while the cluster is no primary"
+                ? "paused while the cluster is not the primary"
                 : !each.getError().isEmpty()
                     ? "failing: " + each.getError()
                     : each.getOverdue()

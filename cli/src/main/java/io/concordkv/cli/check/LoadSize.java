@@ -32,7 +32,7 @@ enum LoadSize {
       case "xl", "xLarge" -> EXTRA_LARGE;
       default ->
           throw new CommandFailure(
-              ExitCode.BAD_FEATURE, "unknown load option " + text + "; there are s, m, l and xl");
+              ExitCode.BAD_FEATURE, "unknown load option " + text + "; use s, m, l or xl");
     };
   }
 }

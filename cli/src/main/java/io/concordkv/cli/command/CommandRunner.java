@@ -119,7 +119,7 @@ public final class CommandRunner {
           message + ". Is there a leader? try: concord status --cluster";
       case ClientException.Rejected lost when lost.isConnectionLost() ->
           lost.endpoint()
-              + " did not answer: "
+              + " did not respond: "
               + message
               + ". Is the server running? try: concord status --cluster";
       case ClientException.Rejected refused when refused.limit().isPresent() ->

@@ -160,8 +160,8 @@ final class MemberCommand {
       if (witness && !answer.getMember().getIsWitness()) {
         throw new CommandFailure(
             ExitCode.ERROR,
-            "the server knows no witnesses and added a full member: take it back with member remove"
-                + " "
+            "the server does not support witnesses and added a full member: remove it with member"
+                + " remove "
                 + GoText.hexId(answer.getMember().getID()));
       }
       if (format() == OutputFormat.SIMPLE) {
@@ -238,7 +238,7 @@ final class MemberCommand {
         out().line("Removed " + ClusterShrink.name(surplus.getLast()));
         out().flush();
       }
-      out().line("No member is left over");
+      out().line("No surplus members remain");
     }
   }
 
@@ -306,7 +306,7 @@ final class MemberCommand {
     private void replaceByNew() {
       if (arguments.size() != 2) {
         throw badArguments(
-            "the ID of the member that goes and the name of its successor are needed");
+            "give the ID of the member to replace and the name of the new member");
       }
       needUrls();
       checkUrls();
@@ -325,12 +325,12 @@ final class MemberCommand {
 
     private void replaceByLearners() {
       if (!peerUrls.isEmpty()) {
-        throw badArguments("a learner has its peer urls already");
+        throw badArguments("a learner already has peer URLs: omit --peer-urls");
       }
       var gone =
           arguments.stream().flatMap(each -> Stream.of(each.split(","))).map(this::id).toList();
       if (gone.size() != learners.size()) {
-        throw badArguments("as many members go as learners come");
+        throw badArguments("give one learner for each member to replace");
       }
       var replacements = new ArrayList<Replacement>();
       for (int i = 0; i < gone.size(); i++) {

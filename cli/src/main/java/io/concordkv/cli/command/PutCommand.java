@@ -39,6 +39,6 @@ final class PutCommand extends ClientCommand {
     } catch (NumberFormatException e) {
       advice = e.getMessage();
     }
-    throw badArguments("--ttl=" + text + " is no time to live: " + advice);
+    throw badArguments("--ttl=" + text + " is not a valid time to live: " + advice);
   }
 }

@@ -49,7 +49,7 @@ final class StatusCommand extends ClientCommand {
       out().flush();
       throw new CommandFailure(
           answers.isEmpty() ? ExitCode.BAD_CONNECTION : ExitCode.ERROR,
-          failed + " of " + wanted.endpoints().size() + " endpoints did not answer");
+          failed + " of " + wanted.endpoints().size() + " endpoints did not respond");
     }
   }
 

@@ -86,7 +86,7 @@ public final class TxnText {
     String quoted() {
       skipBlanks();
       if (!atQuote()) {
-        throw malformed(line, "key and value must stand in double quotes");
+        throw malformed(line, "key and value must be in double quotes");
       }
       try {
         var end = QuotedText.end(line, at);

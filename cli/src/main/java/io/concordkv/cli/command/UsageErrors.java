@@ -112,7 +112,7 @@ final class UsageErrors {
       return message.substring(0, conversion) + "the name of the file is not UTF-8";
     }
     return message.startsWith("Missing required subcommand")
-        ? "say what to do: " + String.join(", ", command.getSubcommands().keySet())
+        ? "missing subcommand: " + String.join(", ", command.getSubcommands().keySet())
         : message.replace("is not a long", "is not a whole number");
   }
 }

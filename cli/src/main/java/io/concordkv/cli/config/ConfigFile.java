@@ -121,7 +121,7 @@ record ConfigFile(Map<String, String> values, List<String> unknown) {
       return Map.of();
     }
     if (!(node instanceof MappingNode map)) {
-      throw new ConfigException("key " + key + " in " + path + " must have keys of its own");
+      throw new ConfigException("key " + key + " in " + path + " must be a map");
     }
     var section = new LinkedHashMap<String, Node>();
     for (var entry : map.getValue()) {

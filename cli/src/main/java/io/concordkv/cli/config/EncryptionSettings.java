@@ -57,7 +57,7 @@ public final class EncryptionSettings {
   private static @Nullable EncryptionKeys keys(String file, String command) {
     if (!file.isEmpty() && !command.isEmpty()) {
       throw new ConfigException(
-          "--encryption-key-file and --encryption-key-command exclude each other: give one");
+          "--encryption-key-file and --encryption-key-command are mutually exclusive: give one");
     }
     if (!file.isEmpty()) {
       return Encryption.keysInFile(Path.of(file));

@@ -55,7 +55,7 @@ record SettingVariables(Map<String, ServerSettings.Value> values, List<String> w
         return;
       }
       warnings.add(
-          name + " is no known variable and is ignored" + NameSuggestion.variable(key, prefix));
+          name + " is not a known variable and is ignored" + NameSuggestion.variable(key, prefix));
       return;
     }
     if (value.length() > 1 && value.matches("(?s)([\"']).*\\1")) {

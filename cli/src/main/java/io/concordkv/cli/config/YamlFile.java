@@ -60,7 +60,7 @@ public final class YamlFile {
     if (node instanceof MappingNode map) {
       new YamlFile(origin).collect(map, values, 0);
     } else if (!isNull(node)) {
-      throw new ConfigException(origin + " must have keys of its own");
+      throw new ConfigException(origin + " must be a map");
     }
     return values;
   }
@@ -127,7 +127,7 @@ public final class YamlFile {
   private void collect(MappingNode map, Map<String, Node> values, int depth) {
     for (var entry : map.getValue()) {
       if (!(entry.getKeyNode() instanceof ScalarNode key)) {
-        throw refused("the configuration file " + path + " has a key that is no word");
+        throw refused("the configuration file " + path + " has a key that is not a plain string");
       }
       if (!key.getValue().equals("<<")) {
         values.remove(key.getValue());
@@ -144,7 +144,7 @@ public final class YamlFile {
   /// Adds the keys of a merged map that the map itself lacks.
   private void merge(Node merged, Map<String, Node> values, int depth) {
     if (depth == MAX_MERGES) {
-      throw refused("the configuration file " + path + " merges maps without end");
+      throw refused("the configuration file " + path + " has a cycle of merged maps");
     }
     switch (merged) {
       case MappingNode map -> {

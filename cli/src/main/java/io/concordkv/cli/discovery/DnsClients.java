@@ -21,7 +21,7 @@ public final class DnsClients {
     if (usable.isEmpty()) {
       throw new ConcordException(
           ErrorCode.MEMBER_NOT_FOUND,
-          "there are no SRV records %s, only such without TLS: add them, or set --insecure-discovery"
+          "there are no SRV records %s, only records without TLS: add them, or set --insecure-discovery"
               .formatted(SrvRecords.name("etcd-client-ssl", service, domain)));
     }
     return usable;

@@ -92,7 +92,8 @@ final class RegisteredMembers {
               + " 3");
     }
     if (!text.get().matches("0*[1-9][0-9]{0,3}")) {
-      throw refused("the key " + key + " is \"" + text.get() + "\", which is no number of members");
+      throw refused(
+          "the key " + key + " is \"" + text.get() + "\", which is not a number of members");
     }
     return Integer.parseInt(text.get());
   }

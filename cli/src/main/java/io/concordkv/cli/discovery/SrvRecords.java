@@ -49,7 +49,7 @@ final class SrvRecords {
           ErrorCode.MEMBER_NOT_FOUND,
           failures.isEmpty()
               ? "--discovery-srv: there are no SRV records %s or %s".formatted(plain, secure)
-              : "cannot ask DNS for the members in %s: %s"
+              : "cannot query DNS for the members in %s: %s"
                   .formatted(domain, failures.getFirst().getMessage()));
     }
     return urls;

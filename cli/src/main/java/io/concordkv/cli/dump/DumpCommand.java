@@ -32,7 +32,7 @@ public final class DumpCommand implements Runnable {
   public void run() {
     throw new CommandFailure(
         ExitCode.BAD_ARGUMENTS,
-        "say what to show: dump wal, snapshot, sst, values, manifest or pb (see concord dump"
+        "missing subcommand: dump wal, snapshot, sst, values, manifest or pb (see concord dump"
             + " --help)");
   }
 
@@ -96,7 +96,7 @@ public final class DumpCommand implements Runnable {
         default ->
             throw new CommandFailure(
                 ExitCode.BAD_FEATURE,
-                "unsupported output format \"" + output + "\" (there are text and json)");
+                "unsupported output format \"" + output + "\" (use text or json)");
       };
     }
 

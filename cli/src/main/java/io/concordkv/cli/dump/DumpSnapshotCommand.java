@@ -45,7 +45,7 @@ final class DumpSnapshotCommand extends DumpCommand.Part {
     try (var state = StoredState.open(path)) {
       state.pairs(printer::print);
       if (state.applied() == 0) {
-        note("nothing was written to the state yet; all there is is in the log: dump wal");
+        note("nothing was written to the state yet; all data is in the log: use dump wal");
       }
     }
   }

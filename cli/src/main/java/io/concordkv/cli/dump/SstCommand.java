@@ -53,7 +53,9 @@ final class SstCommand extends DumpCommand.Part {
         table(out, file);
       } catch (CorruptionError damaged) {
         if (!Files.isRegularFile(path) && !belongs(file)) {
-          note(file.getFileName() + " is no part of the state: it is being written, or was left");
+          note(
+              file.getFileName()
+                  + " is not part of the state: it is being written, or is a leftover");
           continue;
         }
         out.flush();
@@ -206,7 +208,7 @@ final class SstCommand extends DumpCommand.Part {
       throw new CorruptionError(
           TableFormat.path("", table.info()),
           0,
-          "the table has " + count + " pairs and says that it has " + entries);
+          "the table has " + count + " key-value pairs, but its metadata says " + entries);
     }
   }
 }

@@ -82,7 +82,7 @@ final class WalCommand extends DumpCommand.Part {
       case CLEAN -> {}
       case TORN ->
           note(
-              "the group of records behind "
+              "the group of records after "
                   + at
                   + " is incomplete: the node is writing it, or stopped while writing it. It was"
                   + " never acknowledged");
@@ -90,7 +90,7 @@ final class WalCommand extends DumpCommand.Part {
           throw new CorruptionError(
               picture.file(),
               picture.offset(),
-              "acknowledged records behind it cannot be read, or the file \"acked\" is missing");
+              "acknowledged records after it cannot be read, or the file \"acked\" is missing");
     }
   }
 }

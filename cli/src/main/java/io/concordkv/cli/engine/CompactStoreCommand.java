@@ -60,7 +60,7 @@ final class CompactStoreCommand implements Callable<Integer> {
     long before = bytes();
     StoreFailures.of(this::compact);
     long after = bytes();
-    session.out().line("gave back %,d of %,d bytes".formatted(Math.max(0, before - after), before));
+    session.out().line("freed %,d of %,d bytes".formatted(Math.max(0, before - after), before));
     return ExitCode.OK.number();
   }
 

@@ -59,7 +59,9 @@ final class FindingsText {
                 .formatted(
                     keys(loss.keys()),
                     loss.why(),
-                    loss.olderMayShow() ? "; what there is of them may be older, or deleted" : ""));
+                    loss.olderMayShow()
+                        ? "; the remaining keys there may be outdated or already deleted"
+                        : ""));
       }
       more(lost, findings.lossCount());
       lines.addAll(lost);

@@ -59,7 +59,7 @@ final class IngestCommand implements Callable<Integer> {
         return files;
       }
     });
-    session.out().line("took in " + files.size() + (files.size() == 1 ? " table" : " tables"));
+    session.out().line("ingested " + files.size() + (files.size() == 1 ? " table" : " tables"));
     return ExitCode.OK.number();
   }
 }

@@ -73,7 +73,7 @@ final class MigrateCommand implements Callable<Integer> {
       options = options.withSetting(setting.getKey(), setting.getValue());
     }
     long moved = move(options);
-    session.out().line("moved " + moved + " pairs from " + from + " to " + to);
+    session.out().line("moved " + moved + " key-value pairs from " + from + " to " + to);
     return ExitCode.OK.number();
   }
 

@@ -33,7 +33,7 @@ final class PruneCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     int removed = StoreFailures.of(() -> Backups.prune(archive, backup));
-    session.out().line("removed " + removed + " pieces of the log");
+    session.out().line("removed " + removed + " log segments");
     return ExitCode.OK.number();
   }
 }

@@ -64,12 +64,12 @@ final class RestoreCommand implements Callable<Integer> {
     session
         .out()
         .line(
-            "restored %s up to commit %d, kept by the engine %s: its content of %s"
+            "restored %s up to commit %d, with the engine %s: the state as of %s"
                 .formatted(target, restored.commit(), restored.engine(), restored.time()));
     if (until instanceof Until.Time(var wanted) && restored.atEnd()) {
       session
           .out()
-          .line("that is all there is: the archive has no later commit up to %s".formatted(wanted));
+          .line("reached the end: the archive has no later commit up to %s".formatted(wanted));
     }
     return ExitCode.OK.number();
   }
@@ -104,6 +104,7 @@ final class RestoreCommand implements Callable<Integer> {
     } catch (IllegalArgumentException wrong) {
       advice = wrong.getMessage();
     }
-    throw new CommandFailure(ExitCode.BAD_ARGUMENTS, "'" + time + "' is no time: " + advice);
+    throw new CommandFailure(
+        ExitCode.BAD_ARGUMENTS, "'" + time + "' is not a valid time: " + advice);
   }
 }

@@ -75,12 +75,13 @@ record EnvFile(String path, Map<String, ServerSettings.Value> values) {
     char quote = text.charAt(0);
     int end = text.indexOf(quote, 1);
     if (end < 0) {
-      throw new ConfigException(origin + " has a " + quote + " without a second one: add it");
+      throw new ConfigException(
+          origin + " has a " + quote + " that is not closed: add the closing quote");
     }
     var behind = strip(text.substring(end + 1));
     if (!behind.isEmpty() && !behind.startsWith("#")) {
       throw new ConfigException(
-          origin + " has \"" + behind + "\" behind the quotes: put all of the value in quotes");
+          origin + " has \"" + behind + "\" after the quotes: put all of the value in quotes");
     }
     var value = strip(text.substring(1, end));
     return quote == '"' ? literal(value, origin) : value;

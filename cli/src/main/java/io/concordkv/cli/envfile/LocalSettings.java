@@ -73,7 +73,7 @@ public final class LocalSettings {
           } else if (name.startsWith("SERVER_") || name.startsWith("CLIENT_")) {
             throw new ConfigException(value.origin() + " is unknown" + similar(name));
           } else {
-            notes.add(value.origin() + " is no setting of a local cluster and is ignored");
+            notes.add(value.origin() + " is not a setting of a local cluster and is ignored");
           }
         });
   }
@@ -148,7 +148,7 @@ public final class LocalSettings {
                   : directory.resolve(text))
           .map(Path::normalize);
     } catch (InvalidPathException e) {
-      throw wrong(setting, "is no path: " + e.getReason());
+      throw wrong(setting, "is not a valid path: " + e.getReason());
     }
   }
 

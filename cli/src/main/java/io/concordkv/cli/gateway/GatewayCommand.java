@@ -94,7 +94,7 @@ public final class GatewayCommand {
   private static void start(List<String> arguments) throws IOException, InterruptedException {
     var words = CommandWords.of(arguments, "insecure-discovery"::equals);
     if (!words.operands().equals(List.of("start"))) {
-      throw bad("say  etcd gateway start  and then the flags");
+      throw bad("missing subcommand: use etcd gateway start [flags]");
     }
     for (var flag : words.flags().keySet()) {
       if (!FLAGS.contains(flag)) {

@@ -143,7 +143,7 @@ final class QuerySyntax {
       var bytes = in.readNBytes(MAX_POLYGON_BYTES + 1);
       if (bytes.length > MAX_POLYGON_BYTES) {
         throw new CommandFailure(
-            ExitCode.INVALID_INPUT, "a polygon may have 512 KiB: simplify " + file);
+            ExitCode.INVALID_INPUT, "a polygon may have at most 512 KiB: simplify " + file);
       }
       boolean wide = bytes.length > 0 && (bytes[0] & 0xfe) == 0xfe;
       return new String(bytes, wide ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8)

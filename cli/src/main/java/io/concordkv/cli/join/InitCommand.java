@@ -96,11 +96,11 @@ public final class InitCommand {
         case Outcome.Exists(var serves, _) when serves -> {
           return founders.isEmpty()
               ? "The cluster exists already. Nothing was changed"
-              : ShownText.of("Founded a cluster of " + String.join(", ", founders));
+              : ShownText.of("Created a cluster of " + String.join(", ", founders));
         }
         case Outcome.Exists(_, var state) ->
             problem = "a cluster exists, but does not serve: " + state;
-        case Outcome.Incomplete(var reason) -> problem = "no cluster was founded: " + reason;
+        case Outcome.Incomplete(var reason) -> problem = "no cluster was created: " + reason;
         case Outcome.Sent(var names) -> {
           founders = names;
           problem = "the new cluster has no leader yet. Repeat the command";

@@ -12,7 +12,7 @@ import java.util.List;
 /// The probes of a process that waits for its cluster: it is alive, and not ready.
 public final class WaitingProbes implements AutoCloseable {
   private final List<HttpServer> servers = new ArrayList<>();
-  private volatile String reason = "the member looks for its cluster";
+  private volatile String reason = "the member is looking for its cluster";
 
   /// @throws UncheckedIOException if an address is not available
   public WaitingProbes(List<InetSocketAddress> addresses) {

@@ -144,7 +144,7 @@ public final class KeyspaceCommand {
       }
       var partitioning = HashedKeys.parse(by == null ? "hash" : by);
       if (partitioning == null) {
-        throw badArguments("--by is hash, hash:tag, or hash:N with N from 1 to 127");
+        throw badArguments("--by must be hash, hash:tag, or hash:N with N from 1 to 127");
       }
       if (shards < 1) {
         throw badArguments("a sharded keyspace has 1 to 1,024 shards");

@@ -64,7 +64,7 @@ abstract class OfPlacement extends ClientCommand {
       return Long.parseUnsignedLong(arguments.getFirst());
     } catch (NumberFormatException _) {
       throw badArguments(
-          "\"" + arguments.getFirst() + "\" is no id: concord shard list prints the ids");
+          "\"" + arguments.getFirst() + "\" is not a shard id: concord shard list prints the ids");
     }
   }
 }

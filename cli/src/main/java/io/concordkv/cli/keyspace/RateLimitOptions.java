@@ -30,13 +30,14 @@ final class RateLimitOptions {
       if (calls < 0 || calls > RateLimit.MAX_CALLS_PER_SECOND) {
         throw new CommandFailure(
             ExitCode.BAD_ARGUMENTS,
-            "--rate-limit is 1 to 1000000000 calls per second, or 0 for no limit");
+            "--rate-limit must be 1 to 1000000000 calls per second, or 0 for no limit");
       }
       settings.setRateLimit(calls);
     }
     if (mode != null) {
       if (!mode.equals(ENFORCE) && !mode.equals(REPORT)) {
-        throw new CommandFailure(ExitCode.BAD_ARGUMENTS, "--rate-limit-mode is enforce or report");
+        throw new CommandFailure(
+            ExitCode.BAD_ARGUMENTS, "--rate-limit-mode must be enforce or report");
       }
       settings.setRateLimitReportOnly(mode.equals(REPORT));
     }
@@ -53,7 +54,7 @@ final class RateLimitOptions {
         || (wanted.getRateLimitReportOnly() && !stored.getRateLimitReportOnly())) {
       throw new CommandFailure(
           ExitCode.ERROR,
-          "the server knows no rate limits, and has ignored that of "
+          "the server does not support rate limits, and has ignored that of "
               + result.getName()
               + ": upgrade all members, and set it with keyspace alter");
     }

@@ -46,7 +46,7 @@ final class SiteOptions {
         || (wanted.getLeaderIn().getNamesCount() > 0 && !stored.hasLeaderIn())) {
       throw new CommandFailure(
           ExitCode.ERROR,
-          "the server knows no datacenters, and has ignored them for "
+          "the server does not support datacenters, and has ignored them for "
               + result.getName()
               + ": upgrade all members, and set them with keyspace alter");
     }

@@ -68,7 +68,8 @@ public final class TenantOptions {
     if (password.isEmpty()
         || password.getBytes(StandardCharsets.UTF_8).length > MAX_PASSWORD_BYTES) {
       throw new CommandFailure(
-          ExitCode.BAD_ARGUMENTS, "the password of root has 1 to " + MAX_PASSWORD_BYTES + " bytes");
+          ExitCode.BAD_ARGUMENTS,
+          "the password of root must have 1 to " + MAX_PASSWORD_BYTES + " bytes");
     }
     return password;
   }

@@ -65,7 +65,7 @@ record TenantReadiness(CertificateBinding binding, List<String> endpoints, List<
   private static List<String> ofData(ConcordClient keyspace, String name) {
     if (!keyspace.shadow().status().getMode().equals(ShadowMode.OPEN.name())) {
       return List.of(
-          "The keyspace is a shadow of etcd, and refuses writes. See  concord --keyspace=%s shadow status"
+          "The keyspace is a shadow of etcd, and rejects writes. See  concord --keyspace=%s shadow status"
               .formatted(name));
     }
     return keyspace.maintenance().alarms().getAlarmsCount() == 0
@@ -122,7 +122,7 @@ record TenantReadiness(CertificateBinding binding, List<String> endpoints, List<
     } else if (!ServerSettings.isOff(allowed)
         && Stream.of(allowed.split(",", -1)).map(String::strip).noneMatch(certificate::equals)) {
       return List.of(
-          "The member %s refuses this certificate. Restart it with the name in --client-cert-allowed-cn"
+          "The member %s rejects this certificate. Restart it with the name in --client-cert-allowed-cn"
               .formatted(name));
     }
     return List.of();

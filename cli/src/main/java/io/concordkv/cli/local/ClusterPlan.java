@@ -97,8 +97,8 @@ final class ClusterPlan {
     }
     throw settings.wrong(
         LocalSetting.SERVER_HOST,
-        "is no name or address of this machine, on which all nodes run. Use 127.0.0.1, or 0.0.0.0"
-            + " for clients on other machines");
+        "is not a name or address of this machine, on which all nodes run. Use 127.0.0.1, or"
+            + " 0.0.0.0 for clients on other machines");
   }
 
   private int count() {

@@ -80,7 +80,7 @@ public final class LocalCluster {
     var sites = sites();
     try (var client = client(sites.withData(nodes))) {
       if (sites.isWitness(nodes.getLast())) {
-        await("the cluster accepts no witness", () -> sites.admit(nodes.getLast(), client));
+        await("the cluster did not accept the witness", () -> sites.admit(nodes.getLast(), client));
       }
       var all = launch(nodes);
       await("a node has not published its datacenter", () -> sites.isLabelled(client));
@@ -299,7 +299,9 @@ public final class LocalCluster {
     running.forEach(LocalCluster::awaitEnd);
     links.stop();
     System.out.println(
-        running.isEmpty() ? "No node was running." : "Stopped " + running.size() + " nodes.");
+        running.isEmpty()
+            ? "No node was running."
+            : "Stopped " + running.size() + (running.size() == 1 ? " node." : " nodes."));
   }
 
   static void awaitEnd(LocalNode node) {

@@ -31,7 +31,7 @@ public final class DefragCommand extends ClientCommand {
   @Override
   public void run() {
     if (!arguments.isEmpty()) {
-      throw badArguments("the endpoints stand in --endpoints=" + String.join(",", arguments));
+      throw badArguments("give the endpoints with --endpoints=" + String.join(",", arguments));
     }
     if (!directory.isEmpty()) {
       throw new CommandFailure(

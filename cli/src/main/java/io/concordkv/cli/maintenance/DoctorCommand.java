@@ -139,10 +139,10 @@ public final class DoctorCommand extends ClientCommand {
       }
       throw new CommandFailure(
           ExitCode.ERROR,
-          "the member knows no leader, and a login with a password needs a quorum. Start the missing"
+          "the member has no leader, and a login with a password needs a quorum. Start the missing"
               + " members. Until then, only a client certificate of root (--cert) or a token from"
-              + " before the failure (--auth-jwt-token) gets the diagnosis. If the members are lost"
-              + " for good, follow docs/operate/recovery.md#lost-quorum");
+              + " before the failure (--auth-jwt-token) gets the diagnosis. If the members are"
+              + " permanently lost, follow docs/operate/recovery.md#lost-quorum");
     }
   }
 

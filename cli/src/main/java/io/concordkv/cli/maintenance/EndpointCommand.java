@@ -47,7 +47,7 @@ public final class EndpointCommand {
     List<Endpoint> endpoints() {
       refuse(OutputFormat.PROTOBUF);
       if (!arguments.isEmpty()) {
-        throw badArguments("the endpoints stand in --endpoints=" + String.join(",", arguments));
+        throw badArguments("give the endpoints with --endpoints=" + String.join(",", arguments));
       }
       if (!parent.cluster) {
         return endpoints(false);
@@ -85,7 +85,7 @@ public final class EndpointCommand {
       }
       if (!failed.isEmpty()) {
         throw new CommandFailure(
-            ExitCode.ERROR, failed.size() + " of " + replies.size() + " endpoints did not answer");
+            ExitCode.ERROR, failed.size() + " of " + replies.size() + " endpoints did not respond");
       }
     }
   }

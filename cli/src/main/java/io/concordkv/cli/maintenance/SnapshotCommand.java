@@ -34,7 +34,8 @@ public final class SnapshotCommand implements Runnable {
   @Override
   public void run() {
     throw new CommandFailure(
-        ExitCode.BAD_ARGUMENTS, "say what to do: snapshot save, status, verify or restore FILE");
+        ExitCode.BAD_ARGUMENTS,
+        "missing subcommand: snapshot save, status, verify or restore FILE");
   }
 
   @Command(

@@ -94,10 +94,10 @@ public final class UpgradeCommand {
       var automatic =
           upgrade.getMembersList().stream().anyMatch(MemberFormat::getHolds)
               ? ""
-              : " No answering member has --auto-finalize-upgrades=false, so the upgrade may then finalize itself.";
+              : " No reachable member has --auto-finalize-upgrades=false, so the upgrade may then finalize itself.";
       return switch (upgrade.getState()) {
         case FINALIZED, UNRECOGNIZED -> "";
-        case FOUNDING -> "Start all founders with this release.";
+        case FOUNDING -> "Start all initial members with this release.";
         case INCOMPLETE -> "Start %s with the new release.%s".formatted(behind, automatic);
         case READY -> "Run `concord upgrade finalize` to keep this release. It cannot be undone.";
       };
@@ -137,7 +137,7 @@ public final class UpgradeCommand {
       } else if (result.getChanged()) {
         out()
             .line(
-                "Finalized the upgrade to format %d. This cannot be undone: older releases refuse the data."
+                "Finalized the upgrade to format %d. This cannot be undone: older releases cannot open the data."
                     .formatted(result.getFormat()));
       } else {
         out().line("The cluster is already finalized at format %d.".formatted(result.getFormat()));

@@ -218,7 +218,8 @@ final class EtcdMigration implements AutoCloseable {
   private void apply(ChangeStream.Batch batch) throws InterruptedException {
     if (quiet != null && quiet.observe(batch.changes()) && quiet.isReminderDue()) {
       var key = GoText.quoted(quiet.lastKey());
-      log.line("etcd still gets writes, last to the key " + key + ". Stop its clients");
+      log.line(
+          "etcd still receives writes, most recently to the key " + key + ". Stop its clients");
     }
     var writes = new ArrayList<KeyChange>(batch.changes().size());
     for (var pair : batch.changes()) {
@@ -281,7 +282,7 @@ final class EtcdMigration implements AutoCloseable {
     if (quiet == null) {
       quiet = period;
       log.line(
-          "the end waits until etcd has had no write for "
+          "waiting until etcd has had no write for "
               + period.required().toMillis() / 1000.0
               + " s");
       if (span.prefix().isEmpty()) {
@@ -314,7 +315,7 @@ final class EtcdMigration implements AutoCloseable {
           && System.nanoTime() - comparedNanos > QUIET_LIMIT.toNanos()) {
         throw new CommandFailure(
             ExitCode.ERROR,
-            "etcd still gets writes, for example to the key %s. Stop all its clients, and repeat this command"
+            "etcd still receives writes, for example to the key %s. Stop all its clients, and repeat this command"
                 .formatted(ByteText.decode(period.lastKey().toByteArray())));
       }
       state = state.in(Phase.FINISHING);
@@ -347,7 +348,7 @@ final class EtcdMigration implements AutoCloseable {
         if (System.nanoTime() - startNanos > LAST_CHECK.toNanos()) {
           throw new CommandFailure(
               ExitCode.BAD_CONNECTION,
-              "do not switch: etcd does not tell whether it has got a write after the last copy. Migrate into an empty target");
+              "do not switch: it is unknown whether etcd received a write after the last copy. Migrate into an empty target");
         }
         changes.requestProgress();
         for (var batch : changes.poll(QUICK)) {

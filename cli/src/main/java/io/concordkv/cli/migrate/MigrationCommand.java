@@ -17,7 +17,7 @@ public final class MigrationCommand implements Runnable {
   public void run() {
     throw new CommandFailure(
         ExitCode.BAD_ARGUMENTS,
-        "say what to do: migrate from-etcd --endpoints=ETCD --to=CONCORDKV");
+        "missing subcommand: migrate from-etcd --endpoints=ETCD --to=CONCORDKV");
   }
 
   /// Returns the command with its subcommands.

@@ -51,7 +51,7 @@ record MigrationEnd(
     if (migration.hasLateWrite(quiet)) {
       throw new CommandFailure(
           ExitCode.ERROR,
-          "do not switch: etcd has got a write after the last copy, to the key %s. Stop all its clients, and migrate into an empty target"
+          "do not switch: etcd received a write after the last copy, to the key %s. Stop all its clients, and migrate into an empty target"
               .formatted(ShownText.of(ByteText.decode(quiet.lastKey().toByteArray()))));
     }
     var latest = users();

@@ -72,7 +72,7 @@ final class MigrationReport {
     out.line(
         "Copied " + copied.withoutPassword().size() + " users and " + copied.roles() + " roles.");
     out.line(
-        "etcd does not give out passwords. Set them in the target ("
+        "etcd does not export passwords. Set them in the target ("
             + target.selection()
             + ") before these users log in, with  concord user passwd NAME:  "
             + String.join(", ", copied.withoutPassword()));

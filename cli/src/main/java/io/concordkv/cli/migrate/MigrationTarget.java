@@ -57,7 +57,7 @@ final class MigrationTarget {
                     ExitCode.INVALID_INPUT,
                     "the key "
                         + ByteText.decode(RECORD.toByteArray())
-                        + " of the target is no state of a migration that this release knows")));
+                        + " of the target does not hold a migration state that this release can read")));
   }
 
   /// Makes another run on this target stop, and returns the last state that it stored.
@@ -200,7 +200,7 @@ final class MigrationTarget {
                       changes.getFirst().bytes());
       throw new CommandFailure(
           ExitCode.ERROR,
-          "the target refuses "
+          "the target rejects "
               + what
               + " ("
               + refused.getMessage()

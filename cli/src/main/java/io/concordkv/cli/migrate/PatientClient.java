@@ -116,7 +116,7 @@ final class PatientClient implements AutoCloseable {
         var answer = call.apply(client);
         reached = true;
         if (failing) {
-          log.line(name + " answers again");
+          log.line(name + " responds again");
         }
         return answer;
       } catch (ClientException e) {
@@ -128,7 +128,7 @@ final class PatientClient implements AutoCloseable {
           failing = true;
           failedNanos = now;
           log.line(
-              "%s does not answer (%s); trying again for %d minutes"
+              "%s does not respond (%s); trying again for %d minutes"
                   .formatted(name, e.getMessage(), GIVE_UP.toMinutes()));
         } else if (now - failedNanos > GIVE_UP.toNanos()) {
           throw e;

@@ -40,7 +40,7 @@ public sealed interface DiscoveryOptions
     boolean token = settings.given(ServerSetting.DISCOVERY_TOKEN);
     boolean endpoints = settings.given(ServerSetting.DISCOVERY_ENDPOINTS);
     if (token != endpoints) {
-      throw new ConfigException("--discovery-token and --discovery-endpoints need each other");
+      throw new ConfigException("--discovery-token and --discovery-endpoints must be set together");
     }
     if ((dns && token) || ((dns || token) && settings.given(ServerSetting.INITIAL_CLUSTER))) {
       throw new ConfigException(

@@ -84,7 +84,7 @@ public record JoinOptions(
       throw new ConfigException(
           "--join needs --join-secret-file, with the same secret on all members. "
               + NEW_SECRET
-              + ". Only https:// peer URLs with a --peer-trusted-ca-file that clients do not use need none");
+              + ". It is optional only with https:// peer URLs and a --peer-trusted-ca-file that clients do not use");
     }
     return options;
   }
@@ -103,7 +103,7 @@ public record JoinOptions(
     try {
       return Files.mismatch(Path.of(files.authoritiesFile()), Path.of(ofClients)) >= 0;
     } catch (IOException e) {
-      throw new ConfigException("cannot read the trusted authorities: " + e);
+      throw new ConfigException("cannot read the trusted CA certificates: " + e);
     }
   }
 

@@ -81,7 +81,7 @@ public record LogOptions(
       case "console" -> false;
       default ->
           throw new ConfigException(
-              "%s: \"%s\" is no format: choose json or console"
+              "%s: \"%s\" is not a log format: choose json or console"
                   .formatted(
                       settings.origin(ServerSetting.LOG_FORMAT),
                       settings.text(ServerSetting.LOG_FORMAT)));

@@ -91,7 +91,7 @@ final class PeerClusterSettings {
     var key = settings.text(ServerSetting.PEER_CLUSTER_KEY_FILE);
     if (certificate.isEmpty() != key.isEmpty()) {
       throw new ConfigException(
-          "--peer-cluster-cert-file and --peer-cluster-key-file need each other");
+          "--peer-cluster-cert-file and --peer-cluster-key-file must be set together");
     }
     var tls =
         TlsSettings.DEFAULT

@@ -45,7 +45,7 @@ final class PlacementSettings {
         .findFirst()
         .orElseThrow(() ->
             new ConfigException(
-                "%s: \"%s\" is none of load, count, bytes and off"
+                "%s: \"%s\" must be load, count, bytes or off"
                     .formatted(
                         settings.origin(ServerSetting.BALANCING),
                         settings.text(ServerSetting.BALANCING))));

@@ -90,7 +90,7 @@ public record TlsOptions(
       ServerSetting automatic) {
     if (!files.allowedNames().isEmpty() && !files.allowedHosts().isEmpty()) {
       throw new ConfigException(
-          "the other side of %s may be limited to common names or to host names, not to both"
+          "with %s, set either allowed common names or allowed host names, not both"
               .formatted(settings.origin(certificate)));
     }
     var protocols = protocols(settings);
@@ -130,7 +130,7 @@ public record TlsOptions(
     if (limited && !authenticated && plain.size() < listen.size()) {
       gaps.add(
           "revoked certificates and allowed names are not checked on incoming connections, because"
-              + " these need no certificate: name the trusted authorities");
+              + " these need no certificate: set a trusted CA file");
     }
     return gaps;
   }

@@ -51,7 +51,7 @@ public final class ValidatorCommand {
             .println(
                 "Warning: member "
                     + ShownText.of(member)
-                    + " did not confirm the change. It follows when it catches up");
+                    + " did not confirm the change. It applies the change when it catches up");
       }
     }
   }

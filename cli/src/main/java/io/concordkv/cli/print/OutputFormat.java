@@ -22,7 +22,7 @@ public enum OutputFormat {
         ExitCode.BAD_FEATURE,
         "unsupported output format \""
             + text
-            + "\" (there are simple, json, fields, table and protobuf)");
+            + "\" (use simple, json, fields, table or protobuf)");
   }
 
   /// Returns the failure of a command that does not have this format.

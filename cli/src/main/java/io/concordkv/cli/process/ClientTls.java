@@ -36,8 +36,8 @@ final class ClientTls {
     if (urls.noneMatch(ListenUrl::secure)) {
       if (tls.usable() || tls.authenticated()) {
         LOG.warn(
-            "no address for clients begins with https://, so certificates are neither used nor"
-                + " demanded");
+            "no client URL begins with https://, so certificates are neither used nor"
+                + " required");
       }
       return null;
     }

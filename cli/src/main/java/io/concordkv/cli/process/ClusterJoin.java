@@ -83,7 +83,7 @@ final class ClusterJoin {
     }
     throw new ConcordException(
         ErrorCode.NO_LEADER,
-        "cannot join: no member of the cluster answered at "
+        "cannot join: no member of the cluster responded at "
             + String.join(", ", failures)
             + ". --initial-cluster must name the peer URLs of all members, and this one's, and"
             + " --peer-transport must be theirs");
@@ -153,7 +153,7 @@ final class ClusterJoin {
     }
     if (self.get().started()) {
       throw refused(
-          "cannot join as member %x: it has taken part already, with data that is not in %s."
+          "cannot join as member %x: it has already run, with data that is not in %s."
                   .formatted(self.get().id(), options.dataDir())
               + " Without its data it could vote twice in a term. Remove it (concord member"
               + " remove %x), add it again, which gives it a new id, and start it then"

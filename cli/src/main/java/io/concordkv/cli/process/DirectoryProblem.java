@@ -16,14 +16,14 @@ final class DirectoryProblem {
       if (Files.isDirectory(each)) {
         return each.equals(whole) || Files.isWritable(each)
             ? Optional.empty()
-            : Optional.of(whole + " cannot be made: nothing can be written in " + each);
+            : Optional.of(whole + " cannot be created: nothing can be written in " + each);
       }
       if (Files.exists(each, LinkOption.NOFOLLOW_LINKS)) {
-        var kind = Files.exists(each) ? "is a file, not a directory" : "is a link to nothing";
+        var kind = Files.exists(each) ? "is a file, not a directory" : "is a broken symbolic link";
         return Optional.of(
             each.equals(whole)
                 ? each + " " + kind
-                : whole + " cannot be made: " + each + " " + kind);
+                : whole + " cannot be created: " + each + " " + kind);
       }
     }
     return Optional.empty();

@@ -54,7 +54,7 @@ final class EtcdFileCommands {
       snapshot.verify();
       var status = snapshot.status();
       System.out.println(
-          "%s is whole: revision %d, %d keys"
+          "%s is intact: revision %d, %d keys"
               .formatted(file, status.revision(), status.totalKeys()));
       OmissionWarnings.print(snapshot.omitted().warnings(), System.err);
     }

@@ -197,7 +197,7 @@ public final class RecoverCommand {
       if (word.matches("[0-9]{1,18}")) {
         shards.add(Long.parseLong(word));
       } else if (!word.isEmpty()) {
-        throw bad("--shard: \"" + word + "\" is no id; concord shard list prints the ids");
+        throw bad("--shard: \"" + word + "\" is not a shard id; concord shard list prints the ids");
       }
     }
     if (shards.isEmpty()) {

@@ -16,7 +16,7 @@ record RequestLimit(int bytes, String problem) {
   static String operationsProblem(int flag) {
     return flag <= NodeConfig.MAX_TXN_OPERATIONS
         ? ""
-        : "--max-txn-ops is %d, but transactions with more than %d operations are refused: a larger one would block every member while it is applied"
+        : "--max-txn-ops is %d, but transactions with more than %d operations are rejected: a larger one would block every member while it is applied"
             .formatted(flag, NodeConfig.MAX_TXN_OPERATIONS);
   }
 
@@ -31,12 +31,12 @@ record RequestLimit(int bytes, String problem) {
     }
     var why =
         limit == NodeConfig.MAX_REQUEST_BYTES
-            ? "no member takes more"
-            : "the heap of %d bytes holds no more. For more memory, set CONCORD_JAVA_OPTS=-Xmx..."
+            ? "this is the maximum for any member"
+            : "the heap of %d bytes is too small for larger ones. For more memory, set CONCORD_JAVA_OPTS=-Xmx..."
                 .formatted(heapBytes);
     return new RequestLimit(
         limit,
-        "--max-request-bytes is %d, but requests above %d bytes are refused: %s"
+        "--max-request-bytes is %d, but requests above %d bytes are rejected: %s"
             .formatted(flag, limit, why));
   }
 }

@@ -228,7 +228,7 @@ public final class RunningServer implements AutoCloseable {
       OwnMembership.complete(
           node,
           options.advertisePeer(),
-          why -> LOG.info("membership waits: {}", why),
+          why -> LOG.info("waiting to complete the membership: {}", why),
           this::stopSearch);
     }
     if (search != null) {

@@ -136,7 +136,7 @@ final class ServerProcess {
       if (earlier) {
         refuse(options, "cannot move the data of this removed member: " + failure.getMessage());
       }
-      LOG.warn("{}. It has no probes: {}", IDLE, failure.getMessage());
+      LOG.warn("{}. It serves no health probes: {}", IDLE, failure.getMessage());
     }
     try {
       Thread.sleep(options.start().rejoinAfter());
@@ -157,15 +157,15 @@ final class ServerProcess {
               LOG.warn(
                   "this member was removed from the cluster, and stops. It cannot come back: add it"
                       + " again and start it with an empty data directory. {}. With --join, the"
-                      + " setting --rejoin-after does all this at a start",
+                      + " setting --rejoin-after does this automatically at startup",
                   emptying(options));
               yield ExitCode.OK;
             }
             case LOST_ITS_DATA -> {
               LOG.error(
-                  "the others know this member with other data: its votes and entries are lost, so it"
-                      + " may not take part, and stops. Remove it, add it again, and start it with"
-                      + " an empty data directory and --initial-cluster-state existing. {}",
+                  "this member has lost its data, including its votes and log entries, so it cannot"
+                      + " rejoin and stops. Remove it, add it again, and start it with an empty"
+                      + " data directory and --initial-cluster-state existing. {}",
                   emptying(options));
               yield ExitCode.ERROR;
             }

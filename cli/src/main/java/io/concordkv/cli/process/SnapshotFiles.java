@@ -102,7 +102,7 @@ public final class SnapshotFiles {
       var given = EtcdctlFlags.effective(words.subList(1, words.size()));
       var format = given.flags().remove(EtcdctlFlags.WRITE_OUT);
       if (given.operands().size() != 1) {
-        throw bad("say which snapshot: concord snapshot " + words.getFirst() + " DIR|FILE");
+        throw bad("missing snapshot: concord snapshot " + words.getFirst() + " DIR|FILE");
       }
       var snapshot = Path.of(given.operands().getFirst()).toAbsolutePath().normalize();
       boolean file = Files.isRegularFile(snapshot);
@@ -160,7 +160,7 @@ public final class SnapshotFiles {
     }
     var checkpoint = verified.checkpoint();
     System.out.println(
-        "%s is whole: log entry %d, %d files, %s"
+        "%s is intact: log entry %d, %d files, %s"
             .formatted(
                 snapshot,
                 checkpoint.mark(),
@@ -197,7 +197,7 @@ public final class SnapshotFiles {
     given.flags().keySet().stream()
         .filter(flag -> !RESTORING.contains(flag))
         .forEach(
-            flag -> System.err.println("warning: --" + flag + " has no effect on a restoration"));
+            flag -> System.err.println("warning: --" + flag + " has no effect on a restore"));
     var bootstrap =
         new Bootstrap(
             options.name(), options.token(), new TreeMap<>(options.initialCluster()), List.of());
@@ -265,7 +265,7 @@ public final class SnapshotFiles {
         throw bad(target + " is not empty: restore into a new directory, or remove its files");
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot look into " + target, e);
+      throw new UncheckedIOException("cannot list " + target, e);
     }
   }
 

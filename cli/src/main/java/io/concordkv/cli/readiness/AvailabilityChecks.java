@@ -88,7 +88,7 @@ final class AvailabilityChecks {
         ? passed("Each keyspace survives the loss of one zone.")
         : failed(
             "One zone has at least half of the voters of these keyspaces: " + listed(weak) + ".",
-            "Spread the members over three zones. concord node list and concord shard list show the present places.");
+            "Spread the members over three zones. concord node list and concord shard list show the current placement.");
   }
 
   static CheckResult safeguards(ProductionFacts facts) {
@@ -102,7 +102,7 @@ final class AvailabilityChecks {
         MemberRule.flag(
             ServerSetting.STRICT_RECONFIG_CHECK,
             true,
-            "A change of members that loses the quorum is accepted by %s."));
+            "A membership change that loses the quorum is accepted by %s."));
   }
 
   private static List<String> keyspaces(ProductionFacts facts, Predicate<ShardDescription> weak) {

@@ -34,7 +34,7 @@ final class CapacityChecks {
             facts,
             "The quota of each keyspace fits the disks of its members.",
             new MemberRule(
-                "The quota is missing or exceeds the room on the disk of %s.",
+                "The quota is missing or exceeds the available disk space of %s.",
                 quotaAdvice(facts),
                 report -> {
                   long quota =
@@ -63,7 +63,7 @@ final class CapacityChecks {
             .map(member -> roomBytes(member.getReport()))
             .min(Long::compare)
             .map(bytes ->
-                " The disks hold at most %d bytes; %d leaves room for restores and proofs."
+                " The disks hold at most %d bytes; %d leaves room for restores and test restores."
                     .formatted(bytes, bytes / DISK_PER_QUOTA))
             .orElse("");
   }
@@ -109,7 +109,7 @@ final class CapacityChecks {
         ? CheckResult.passed("")
         : CheckResult.unknown(
             "The free disk space of " + CheckResult.listed(unknown) + " is unknown.",
-            "Repeat the command. If the result stays, check that the disk answers.");
+            "Repeat the command. If the result stays, check that the disk responds.");
   }
 
   static CheckResult memory(ProductionFacts facts) {
@@ -126,7 +126,7 @@ final class CapacityChecks {
         new MemberRule(
             "Keys use up to "
                 + fullest
-                + " % of their memory on %s. New keys are refused from 87 % on.",
+                + " % of their memory on %s. New keys are rejected at 87 % or more.",
             "Restart them with a larger heap, as in CONCORD_JAVA_OPTS=-Xmx8g, or delete keys.",
             report -> memoryPercent(report) <= MAX_MEMORY_PERCENT));
   }

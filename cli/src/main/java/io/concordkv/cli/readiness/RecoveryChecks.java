@@ -88,7 +88,7 @@ final class RecoveryChecks {
           change + " --prove-every=7d.");
     } else if (status.getPaused()) {
       return unknown(
-          subject + " waits for the promotion of this standby, so it has no present proof.",
+          subject + " waits for the promotion of this standby, so it has no current test restore.",
           "Check the primary, and waive this check here.");
     } else if (!schedule.getError().isEmpty()) {
       return failed(subject + " fails: " + schedule.getError() + ".", look);
@@ -103,7 +103,7 @@ final class RecoveryChecks {
     return status.getTimeMillis() - proven - PROOF_GRACE.toMillis() > schedule.getProveMillis()
         ? failed(subject + " has proven no restore since " + time + ".", look)
         : passed(
-            "%s is current, and has proven a restore at %s, with %d keys and the hashes of %d of %d shards. Later damage shows only in the next proof. A disaster loses about %s of writes."
+            "%s is current, and has proven a restore at %s, with %d keys and the hashes of %d of %d shards. Later damage shows only in the next test restore. A disaster loses about %s of writes."
                 .formatted(
                     subject,
                     time,
@@ -143,9 +143,9 @@ final class RecoveryChecks {
 
   private static CheckResult copy(PairStatus pair) {
     var look = "Run concord standby status in both clusters.";
-    var subject = "The pair with " + pair.getPeer();
+    var subject = "Replication with " + pair.getPeer();
     if (!pair.getProblem().isEmpty()) {
-      return failed("The pair has a problem: " + pair.getProblem() + ".", look);
+      return failed("Standby replication has a problem: " + pair.getProblem() + ".", look);
     } else if (pair.getRole() != PairStatus.Role.PRIMARY
         && pair.getRole() != PairStatus.Role.STANDBY) {
       return failed(

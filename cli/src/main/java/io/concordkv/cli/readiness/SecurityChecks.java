@@ -36,7 +36,7 @@ final class SecurityChecks {
                     .noneMatch(setting -> hasPlainUrl(text(report, setting)))),
         new MemberRule(
             "Clients cannot verify %s.",
-            "Set --cert-file and --key-file to a certificate of your authority.",
+            "Set --cert-file and --key-file to a certificate from your CA.",
             report -> isSet(report, CERT_FILE)));
   }
 
@@ -51,7 +51,7 @@ final class SecurityChecks {
     var advertised =
         plain.isEmpty()
             ? passed(
-                "Members use TLS, and check each other's certificates."
+                "Members use mutual TLS."
                     + (members.stream().anyMatch(SecurityChecks::isWitness)
                         ? " A witness reports no settings, so only its URLs were checked."
                         : ""))
@@ -84,7 +84,7 @@ final class SecurityChecks {
     return facts.diagnosis().getCluster().getAuthentication()
         ? passed("Clients must log in.")
         : failed(
-            "Authentication is off, so each client may read and change everything.",
+            "Authentication is off, so any client may read and change everything.",
             "Run concord user add root, and then concord auth enable.");
   }
 
@@ -94,7 +94,7 @@ final class SecurityChecks {
         open.isEmpty()
             ? passed("No further keyspace is open, and new ones start closed.")
             : failed(
-                "These keyspaces admit each client: " + listed(open) + ".",
+                "These keyspaces admit any client: " + listed(open) + ".",
                 facts.diagnosis().getCluster().getAuthentication()
                     ? "Admit only the cluster's root with concord keyspace alter %s --closed. With --root-password, it gets a root of its own."
                         .formatted(open.getFirst())
@@ -114,7 +114,7 @@ final class SecurityChecks {
   static CheckResult webPages(ProductionFacts facts) {
     return MemberRule.all(
         facts,
-        "Foreign web pages cannot call the JSON gateway.",
+        "Web pages of other origins cannot call the JSON gateway.",
         new MemberRule(
             "Any web page in a browser can call %s.",
             "Restart them with --cors=none, or with the origins of your own pages.",

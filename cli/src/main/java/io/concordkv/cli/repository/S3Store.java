@@ -188,7 +188,7 @@ final class S3Store implements ObjectStore {
 
   private static String advice(S3Exception refused) {
     if (code(refused).contains("Quota") || refused.statusCode() == 507) {
-      return "It is full, and its earlier backups are intact. Make room, for example with `concord backup prune`";
+      return "It is full, and its earlier backups are intact. Free space, for example with `concord backup prune`";
     }
     if (code(refused).matches("ExpiredToken|InvalidToken|TokenRefreshRequired")) {
       return "Renew the temporary credentials. A member reads those of a profile again by itself, and those of variables at its restart";

@@ -38,7 +38,7 @@ public final class RestoredDirectory {
             "import",
             (env, then) -> EtcdDirectoryImport.run(env, NodeConfig.DEFAULT, then));
     LOG.info(
-        "imported the restoration by etcdutl. Its files in {} get no further writes, are not"
+        "imported the data restored by etcdutl. Its files in {} get no further writes, are not"
             + " encrypted, and can be removed member={} cluster={}",
         directory.resolve("member"),
         Long.toHexString(done.member()),

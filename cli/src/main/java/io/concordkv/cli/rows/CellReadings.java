@@ -11,12 +11,12 @@ final class CellReadings {
   /// A cell with several readings, and the options that choose one.
   record Doubt(Example example, String options) {
     String hint() {
-      return "warning: %s has several readings, add %s".formatted(example.cell, options);
+      return "warning: %s is ambiguous, add %s".formatted(example.cell, options);
     }
 
     CommandFailure failure(String column) {
       return RowFile.invalid(
-          "line %d: %s in the column %s has several readings. Add %s"
+          "line %d: %s in the column %s is ambiguous. Add %s"
               .formatted(example.line, example.cell, column, options));
     }
   }

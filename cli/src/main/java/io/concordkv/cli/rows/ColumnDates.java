@@ -92,7 +92,7 @@ final class ColumnDates {
   CellReadings.@Nullable Doubt decide() {
     var ambiguous = readings.ambiguous;
     if (period != null) {
-      return new CellReadings.Doubt(period, "--utc-offsets if it is no period");
+      return new CellReadings.Doubt(period, "--utc-offsets if it is not a time range");
     } else if (options.dateOrder == DateOrder.DMY || options.dateOrder == DateOrder.MDY) {
       dayFirst = options.dateOrder == DateOrder.DMY;
     } else if (unclearYear != null) {

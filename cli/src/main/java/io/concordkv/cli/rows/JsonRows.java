@@ -37,7 +37,7 @@ final class JsonRows {
     try {
       return row(LiteralJson.parse(line));
     } catch (JacksonException e) {
-      throw new RefusedRow("no JSON: " + e.getOriginalMessage());
+      throw new RefusedRow("invalid JSON: " + e.getOriginalMessage());
     }
   }
 
@@ -80,7 +80,7 @@ final class JsonRows {
     } catch (JacksonException e) {
       throw RowFile.invalid(
           (e.getLocation() == null ? "" : "line " + e.getLocation().getLineNr() + ": ")
-              + "no JSON: "
+              + "invalid JSON: "
               + e.getOriginalMessage());
     }
   }
@@ -98,7 +98,8 @@ final class JsonRows {
       } else if (!name.equals("type")) {
         file.note(
             line(parser),
-            "skipped, since it is no feature: %s %.100s".formatted(name, LiteralJson.read(parser)));
+            "skipped, since it is not a feature: %s %.100s"
+                .formatted(name, LiteralJson.read(parser)));
       }
     }
   }

@@ -236,7 +236,7 @@ public final class RowFile implements AutoCloseable {
   /// Ends the command with an error if a row was left out.
   public void failIfRefused() {
     if (refused > 0) {
-      throw invalid("refused rows: " + refused + ". Correct them, and import the file again");
+      throw invalid("rejected rows: " + refused + ". Correct them, and import the file again");
     }
   }
 

@@ -109,7 +109,7 @@ public final class SeriesCommand {
         session()
             .err()
             .println(
-                "warning: a member runs an older release, so the keyspace has no partitions and takes few series. Create it again after the upgrade");
+                "warning: a member runs an older release, so the keyspace has no partitions and can hold only a few series. Create it again after the upgrade");
       }
     }
   }
@@ -136,7 +136,7 @@ public final class SeriesCommand {
       var words = arguments(3, 3, "KEYSPACE SERIES VALUE");
       var value = words.getLast().strip();
       if (!isNumber(value)) {
-        throw badArguments(value + " is no number such as 21.5");
+        throw badArguments(value + " is not a number such as 21.5");
       }
       var point =
           SelectorText.series(words.get(1))

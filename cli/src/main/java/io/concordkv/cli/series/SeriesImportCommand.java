@@ -119,14 +119,14 @@ final class SeriesImportCommand extends OfSeries {
     var millis = SeriesTimes.absolute(text, rows, timeFormat);
     if (millis == null) {
       throw new RefusedRow(
-          "\"%.60s\" is no time, or needs --date-order, --utc-offsets or --time-format=seconds|milliseconds|digits"
+          "\"%.60s\" is not a time, or needs --date-order, --utc-offsets or --time-format=seconds|milliseconds|digits"
               .formatted(text));
     }
     var points = new LinkedHashMap<SeriesName, String>();
     for (var column : values.isEmpty() ? List.of("value") : values) {
       var value = RowFields.find(row, column);
       if (value != null && !isNumber(RowFields.text(value))) {
-        throw new RefusedRow("%.60s in %s is no number".formatted(value, column));
+        throw new RefusedRow("%.60s in %s is not a number".formatted(value, column));
       } else if (value != null && isOutOfRange(RowFields.text(value))) {
         throw new RefusedRow(
             "%.60s in %s is out of the range of a double".formatted(value, column));

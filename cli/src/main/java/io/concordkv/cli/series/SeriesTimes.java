@@ -39,7 +39,7 @@ final class SeriesTimes {
 
   /// Reads one of the [Periods], as milliseconds.
   static long duration(String option, String text) {
-    var advice = "the least one is 1ms";
+    var advice = "the minimum is 1ms";
     try {
       var period = Periods.parse(text);
       if (period.isZero() || period.toMillis() > 0) {
@@ -49,7 +49,7 @@ final class SeriesTimes {
       advice = e.getMessage();
     }
     throw new CommandFailure(
-        ExitCode.BAD_ARGUMENTS, option + "=" + text + " is no duration: " + advice);
+        ExitCode.BAD_ARGUMENTS, option + "=" + text + " is not a duration: " + advice);
   }
 
   /// Reads one of the [TypedTimes], or as [#absolute].
@@ -69,7 +69,7 @@ final class SeriesTimes {
       advice = e.getMessage();
     }
     throw new CommandFailure(
-        ExitCode.BAD_ARGUMENTS, option + "=" + text + " is no time: " + advice);
+        ExitCode.BAD_ARGUMENTS, option + "=" + text + " is not a time: " + advice);
   }
 
   /// Reads a date, a time, or seconds or milliseconds since 1970. Null: the text is none of these.

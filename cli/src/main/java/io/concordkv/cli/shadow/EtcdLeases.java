@@ -79,7 +79,7 @@ final class EtcdLeases {
           }
         } else if (care == ShadowDirection.Care.FINAL) {
           throw new ShadowObstacle(
-              "the lease %s has another time in etcd. Repeat the switch when it has ended"
+              "the lease %s has a different TTL in etcd. Repeat the switch when it has ended"
                   .formatted(GoText.leaseId(id)));
         }
       }

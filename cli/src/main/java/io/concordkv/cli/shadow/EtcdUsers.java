@@ -40,7 +40,7 @@ final class EtcdUsers {
       }
       term.edit(report -> report.setCopiedAuthRevision(revision));
     } else if (care == Care.FINAL && revision != term.figures().getCopiedAuthRevision()) {
-      throw new ShadowObstacle("somebody changes the users of the keyspace");
+      throw new ShadowObstacle("another client is changing the users of the keyspace");
     }
     comparedNanos = System.nanoTime();
   }

@@ -67,7 +67,7 @@ final class FollowerJobs implements AutoCloseable {
     if (failure instanceof ClientException.Rejected rejected) {
       var text = rejected.endpoint() + ": " + rejected.getLocalizedMessage();
       if (ShadowKeyspace.isAboutLogin(rejected)) {
-        return text + ". Start the follower with the present logins of root in both stores";
+        return text + ". Start the follower with the current credentials of root in both stores";
       } else if (text.contains("database space exceeded")) {
         return text
             + ". The keyspace is full: raise its quota, and run `concord alarm disarm` there";

@@ -153,7 +153,7 @@ final class FollowerTerm {
     if (text.isEmpty() && before != null) {
       log.line(job + " works again");
     } else if (!text.isEmpty() && !(job + ": " + text).equals(before)) {
-      log.line(ShownText.of(job + " fails, and is repeated: " + text));
+      log.line(ShownText.of(job + " fails, and will be retried: " + text));
     }
   }
 

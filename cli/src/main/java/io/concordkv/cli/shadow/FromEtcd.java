@@ -165,7 +165,7 @@ final class FromEtcd implements ShadowDirection {
 
   private void noteStop(ShadowStatus status, RevisionQueue.Change change) {
     term.difference(
-        "revision %d has other results than in etcd, where it changes %d keys, first %s"
+        "revision %d has different results than in etcd, where it changes %d keys, first %s"
             .formatted(
                 status.getDiffersAt(),
                 change.events().size(),
@@ -176,7 +176,7 @@ final class FromEtcd implements ShadowDirection {
   private void noteStop(ShadowStatus status) {
     if (term.figures().getOpenDifferences() == 0) {
       term.difference(
-          "revision %d has other results than in etcd".formatted(status.getDiffersAt()));
+          "revision %d has different results than in etcd".formatted(status.getDiffersAt()));
     }
     throw new ShadowObstacle("it has stopped at a difference: run `concord shadow reload`");
   }

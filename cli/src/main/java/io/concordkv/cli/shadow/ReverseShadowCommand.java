@@ -35,7 +35,7 @@ final class ReverseShadowCommand extends FollowerCommand {
     var known = status.getReport();
     boolean exists = status.getVersion() != 0;
     if (exists && !known.getReversed() && known.getPhase() != Phase.SWITCHED) {
-      throw refusal("the keyspace still follows etcd: `concord shadow switch` comes first");
+      throw refusal("the keyspace still follows etcd: run `concord shadow switch` first");
     } else if (exists && known.getReversed() && known.getPhase() == Phase.SWITCHED) {
       return known;
     }
@@ -112,7 +112,7 @@ final class ReverseShadowCommand extends FollowerCommand {
           "etcd has the revision %d, and the keyspace the revisions %d to %d. %s",
           revision, Math.max(1, status.getCompactRevision()), status.getRevision(), remedy);
     } else if (EtcdFence.hasOtherAlarm(etcd, shadow)) {
-      throw refusal("etcd has an alarm CORRUPT that is no fence of this shadow");
+      throw refusal("etcd has an alarm CORRUPT that is not the fence of this shadow");
     }
     requireTwoStores(etcd, keyspace);
     log.line("comparing all keys at revision " + revision);
@@ -124,7 +124,7 @@ final class ReverseShadowCommand extends FollowerCommand {
               etcd,
               keyspace,
               text -> {
-                throw refusal("etcd is no copy of the keyspace: %s. %s", text, remedy);
+                throw refusal("etcd is not a copy of the keyspace: %s. %s", text, remedy);
               })
           .compareAll(() -> revision);
     } catch (RevisionReads.Compacted meanwhile) {

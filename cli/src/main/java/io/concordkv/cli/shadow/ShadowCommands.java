@@ -168,7 +168,7 @@ public final class ShadowCommands {
             "the switch is complete, and clients may have written since."
                 + (report.getReversed()
                     ? " If etcd is lost, restore a `concord snapshot save` of the keyspace"
-                    : " `concord shadow reverse` is the way back"));
+                    : " To roll back, run `concord shadow reverse`"));
       }
       if (report.getPhase() == Phase.ABORTING && first.getAgeMillis() > SILENT_MILLIS) {
         throw stillFenced(report);
@@ -216,7 +216,7 @@ public final class ShadowCommands {
           discards
               ? "This deletes all %d keys of the keyspace, which then accepts clients again. etcd is not changed."
                   .formatted(first.getKeys())
-              : "This ends the report and the way back. The keyspace and etcd are not changed.");
+              : "This deletes the report, and a rollback is no longer possible. The keyspace and etcd are not changed.");
       long owner = FollowerTerm.newOwner();
       var _ =
           keyspace.update(edit -> {

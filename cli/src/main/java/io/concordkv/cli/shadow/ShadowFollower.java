@@ -115,7 +115,7 @@ final class ShadowFollower {
     }
     return report.getReversed()
         ? "the clients have returned to etcd"
-        : "the switch is complete, and etcd no longer answers";
+        : "the switch is complete, and etcd no longer responds";
   }
 
   private boolean claim(ShadowKeyspace.Edit edit, long version, long owner) {

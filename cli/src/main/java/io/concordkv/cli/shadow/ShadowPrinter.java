@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
 /// Prints the report of a shadow.
 record ShadowPrinter(ResultOutput out, OutputFormat format) {
   static final String STANDBY_WARNING =
-      "the standby cluster copies this keyspace as an open one. A switchover is refused; after a failover, the copy admits clients";
+      "the standby cluster copies this keyspace as an open one. A switchover is rejected; after a failover, the copy admits clients";
 
   void print(ShadowStatus status) {
     if (format == OutputFormat.JSON) {

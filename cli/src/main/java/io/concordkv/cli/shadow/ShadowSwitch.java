@@ -113,7 +113,7 @@ final class ShadowSwitch {
           // The loop checks the time and the phase again.
         }
       }
-      throw new ShadowObstacle("it is no longer wanted");
+      throw new ShadowObstacle("another command has canceled or replaced it");
     } catch (ExecutionException failed) {
       throw failed.getCause() instanceof RuntimeException cause
           ? cause
@@ -169,7 +169,7 @@ final class ShadowSwitch {
             : parts.keyspace().call(client -> client.maintenance().alarms());
     if (alarms.getAlarmsCount() > 0) {
       throw new ShadowObstacle(
-          "%s has the alarm %s, and would refuse writes. Remove its cause, and disarm it"
+          "%s has the alarm %s, and would reject writes. Remove its cause, and disarm it"
               .formatted(
                   request.getReversed() ? "etcd" : "the keyspace", alarms.getAlarms(0).getAlarm()));
     }
@@ -244,7 +244,7 @@ final class ShadowSwitch {
         });
     if (after.getReport().getPhase() != next
         || after.getReport().getAttempt() != request.getAttempt()) {
-      throw new ShadowObstacle("it is no longer wanted");
+      throw new ShadowObstacle("another command has canceled or replaced it");
     }
   }
 

@@ -31,7 +31,7 @@ final class StartShadowCommand extends FollowerCommand {
   ShadowReport begin(EtcdCluster etcd, ShadowKeyspace keyspace, MigrationLog log)
       throws InterruptedException {
     if (!List.of("", "etcd", "keyspace").contains(users)) {
-      throw badArguments("--users is etcd or keyspace");
+      throw badArguments("--users must be etcd or keyspace");
     }
     if (etcd.options().credentials() instanceof Credentials.Password login
         && !users.equals("keyspace")) {

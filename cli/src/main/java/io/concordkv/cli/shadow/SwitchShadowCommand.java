@@ -59,7 +59,7 @@ final class SwitchShadowCommand extends ShadowCommands.Confirmed {
       throw new CommandFailure(
           ExitCode.INTERRUPTED,
           ShownText.of(
-              "the result of the switch is unknown, and writes may be stopped: %s. Run `concord shadow status` when ConcordKV answers again. The follower logs its steps"
+              "the result of the switch is unknown, and writes may be stopped: %s. Run `concord shadow status` when ConcordKV responds again. The follower logs its steps"
                   .formatted(silent.getMessage())));
     }
     var report = status.getReport();
@@ -186,6 +186,6 @@ final class SwitchShadowCommand extends ShadowCommands.Confirmed {
           "the keyspace is open, but no follower has seen %s stop. Make sure that etcd has stopped there, and that nobody has disarmed its alarm"
               .formatted(String.join(", ", report.getUncheckedMembersList())));
     }
-    say("No member of etcd answers any more. The switch is complete.");
+    say("No member of etcd responds any more. The switch is complete.");
   }
 }

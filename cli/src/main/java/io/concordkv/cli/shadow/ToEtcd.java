@@ -104,7 +104,7 @@ final class ToEtcd implements ShadowDirection {
     if (term.figures().getOpenDifferences() > 0) {
       return false;
     } else if (header.getClusterId() != term.figures().getEtcdCluster()) {
-      throw new ShadowObstacle("another etcd answers at its addresses");
+      throw new ShadowObstacle("another etcd responds at its addresses");
     } else if (header.getRevision() > parts.keyspace().status().getRevision()) {
       return foreignWrite(confirmed + 1);
     } else if (header.getRevision() < confirmed) {
@@ -239,7 +239,7 @@ final class ToEtcd implements ShadowDirection {
       limit = "--quota-backend-bytes, and disarm its alarm";
     }
     return new ShadowObstacle(
-        "etcd has not taken the revision %d (%s)%s"
+        "etcd has not accepted the revision %d (%s)%s"
             .formatted(revision, text, limit.isEmpty() ? "" : ". Raise its " + limit));
   }
 

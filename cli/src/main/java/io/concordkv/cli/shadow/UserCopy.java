@@ -79,7 +79,7 @@ final class UserCopy {
         store(owner, EtcdSnapshot.users(parts.etcd(), parts.workDirectory()), stamp);
       }
       if (care == ShadowDirection.Care.FINAL && !stamp().equals(stamp)) {
-        throw new ShadowObstacle("somebody changes the users of etcd");
+        throw new ShadowObstacle("another client is changing the users of etcd");
       }
     } finally {
       aligning.unlock();

@@ -171,7 +171,7 @@ final class SinkDelivery implements AutoCloseable {
       throw new CommandFailure(
           ExitCode.ERROR,
           failure.text
-              + ", so it wants no further changes. Check its address; the sink keeps its position");
+              + ", so it accepts no further changes. Check its address; the sink keeps its position");
     }
     long millis =
         Math.clamp(

@@ -70,7 +70,7 @@ record SinkFile(
     }
     var large = texts.getOrDefault("too-large", "stop").toLowerCase(Locale.ROOT);
     if (!List.of("stop", "skip").contains(large)) {
-      throw new ConfigException("too-large in " + path + " is stop or skip");
+      throw new ConfigException("too-large in " + path + " must be stop or skip");
     }
     return new SinkFile(
         name,

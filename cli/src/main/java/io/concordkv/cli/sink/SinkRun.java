@@ -194,7 +194,7 @@ final class SinkRun {
 
   /// The reset also removes the keys of a copy that was interrupted.
   private List<WatchPosition> copy(long number) throws InterruptedException {
-    status.log("sending the present keys");
+    status.log("sending the current keys");
     var reset =
         new SinkChange(
             SinkChange.Kind.RESET,

@@ -92,7 +92,7 @@ final class SinkStatus implements AutoCloseable {
   void delivered(int count) {
     changes.add(count);
     if (failing) {
-      log("the receiver takes changes again");
+      log("the receiver accepts changes again");
     }
     failing = false;
   }

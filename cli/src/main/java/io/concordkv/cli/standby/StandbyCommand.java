@@ -124,7 +124,9 @@ public final class StandbyCommand {
         out().flush();
         throw new CommandFailure(
             ExitCode.ERROR,
-            status.getWaiting() ? "this cluster serves nobody" : "the pair has a problem");
+            status.getWaiting()
+                ? "this cluster serves no clients"
+                : "standby replication has a problem");
       }
     }
   }
@@ -256,7 +258,7 @@ public final class StandbyCommand {
     public void run() throws IOException {
       var standby = standby();
       confirm(
-          "The copy and the fence end. This cluster then accepts writes, whatever the other one does.");
+          "Replication and fencing stop. This cluster then accepts writes, whatever the other one does.");
       print(
           standby.detach(
               DetachRequest.newBuilder()

@@ -49,8 +49,8 @@ record StandbyPrinter(ResultOutput out, OutputFormat format) {
         "Peer: "
             + ShownText.of(status.getPeer())
             + (status.hasSilentMillis()
-                ? ", answered " + seconds(status.getSilentMillis()) + " ago"
-                : ", no answer yet"));
+                ? ", responded " + seconds(status.getSilentMillis()) + " ago"
+                : ", no response yet"));
     out.line(
         "Fence: "
             + (status.getFenceMillis() == 0

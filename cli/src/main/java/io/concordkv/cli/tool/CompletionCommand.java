@@ -38,7 +38,7 @@ public final class CompletionCommand implements Runnable {
     var line = spec.root().commandLine();
     var out = ((RootCommand) spec.root().userObject()).session().out();
     if (arguments.size() != 1) {
-      throw new CommandFailure(ExitCode.ERROR, "say which shell: bash, zsh, fish or powershell");
+      throw new CommandFailure(ExitCode.ERROR, "missing shell: bash, zsh, fish or powershell");
     }
     var shell = arguments.getFirst();
     out.text(
@@ -51,7 +51,7 @@ public final class CompletionCommand implements Runnable {
                   ExitCode.ERROR,
                   "invalid argument \""
                       + shell
-                      + "\" for \"concord completion\": there are bash, zsh, fish and powershell");
+                      + "\" for \"concord completion\": use bash, zsh, fish or powershell");
         });
   }
 

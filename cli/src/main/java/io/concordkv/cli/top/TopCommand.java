@@ -77,7 +77,7 @@ public final class TopCommand extends ClientCommand {
         screen.show(last, "");
       } catch (ExecutionException e) {
         var cause = e.getCause() == null ? e : e.getCause();
-        screen.show(last, "These figures are old: " + cause.getMessage());
+        screen.show(last, "These figures are stale: " + cause.getMessage());
       }
     }
   }

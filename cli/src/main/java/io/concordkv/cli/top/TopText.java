@@ -70,7 +70,7 @@ final class TopText {
     table("<>>>>>>>>>>>>", titles, rows.stream());
     for (var member : rows.isEmpty() ? reading.hot().getSilentList() : metrics.getSilentList()) {
       var name = member.getName().isEmpty() ? GoText.hexId(member.getId()) : member.getName();
-      lines.add(new Line(ShownText.of(name + " is silent: " + member.getMessage()), false));
+      lines.add(new Line(ShownText.of(name + " does not respond: " + member.getMessage()), false));
     }
   }
 

@@ -50,7 +50,7 @@ public final class TransactionCommand {
             throw refused;
           }
         } catch (ClientException failure) {
-          session().err().println("no answer from " + member + ": " + failure.getMessage());
+          session().err().println("no response from " + member + ": " + failure.getMessage());
           silent++;
         }
       }
@@ -64,7 +64,7 @@ public final class TransactionCommand {
             silent
                 + " of "
                 + members.size()
-                + " members did not answer, so the list may lack some");
+                + " members did not respond, so the list may lack some");
       }
     }
 

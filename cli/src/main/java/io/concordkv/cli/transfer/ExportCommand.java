@@ -104,7 +104,7 @@ public final class ExportCommand extends ClientCommand {
     if (!key.isValidUtf8() || (fields.isEmpty() && !value.isValidUtf8())) {
       throw new CommandFailure(
           ExitCode.INVALID_INPUT,
-          "the pair "
+          "the key-value pair "
               + ShownText.of(ByteText.decode(key.toByteArray()))
               + " is not text: use --format=jsonl");
     }

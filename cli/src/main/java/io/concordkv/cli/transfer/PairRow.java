@@ -94,7 +94,7 @@ final class PairRow {
   static String unicode(String text) {
     if (text.codePoints().anyMatch(each -> Character.getType(each) == Character.SURROGATE)) {
       throw new RefusedRow(
-          "a text has half of a surrogate pair, which is no character: remove its escape");
+          "a text has half of a surrogate pair, which is not a character: remove its escape");
     }
     return text;
   }

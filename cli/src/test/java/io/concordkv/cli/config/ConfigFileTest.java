@@ -260,8 +260,8 @@ final class ConfigFileTest {
     "'client-transport-security:\n\tauto-tls: false', tabs may not indent",
     "'name: {a: b}', must be one value or a list",
     "'log-outputs: &a [*a]', has a list of lists",
-    "'<<: &a {<<: *a}', merges maps without end",
-    "'client-transport-security: x', must have keys of its own",
+    "'<<: &a {<<: *a}', has a cycle of merged maps",
+    "'client-transport-security: x', must be a map",
   })
   void an_invalid_file_is_refused(String text, String why) {
     assertThatThrownBy(() -> etcd(text)).hasMessageContaining(why);

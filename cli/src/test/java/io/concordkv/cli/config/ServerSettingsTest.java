@@ -141,8 +141,7 @@ final class ServerSettingsTest {
     assertThat(settings.notes())
         .containsExactly(
             "--max-wals is accepted and has no effect here",
-            "--pre-vote is accepted and has no effect here: members always ask before they"
-                + " campaign",
+            "--pre-vote is accepted and has no effect here: pre-vote is always on",
             "--experimental-compaction-batch-limit is accepted and has no effect here");
   }
 

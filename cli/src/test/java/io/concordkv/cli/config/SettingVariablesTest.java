@@ -27,7 +27,7 @@ final class SettingVariablesTest {
     assertThat(variables.values()).isEmpty();
     assertThat(variables.warnings())
         .containsExactly(
-            wrong + " is no known variable and is ignored (did you mean " + right + "?)");
+            wrong + " is not a known variable and is ignored (did you mean " + right + "?)");
   }
 
   @ParameterizedTest

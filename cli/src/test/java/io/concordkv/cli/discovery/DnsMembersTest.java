@@ -61,7 +61,7 @@ final class DnsMembersTest {
             List.of(new Target("localhost.", 1)));
     assertThat(find(records, "", "http://localhost:1")).containsOnlyKeys("n1");
     assertThatThrownBy(() -> find(Map.of(failing, List.of()), "", "http://localhost:1"))
-        .hasMessageContaining("cannot ask DNS");
+        .hasMessageContaining("cannot query DNS");
   }
 
   @Test

@@ -41,7 +41,7 @@ class PluginLoadingTest {
             "plugin empty: exactly one jar",
             "plugin damaged: cannot read");
     assertThat(CommandRun.run("engine", "list", "--plugin-dir=" + plugins.resolve("none")).err())
-        .contains("is no directory");
+        .contains("is not a directory");
   }
 
   @Test

@@ -15,8 +15,8 @@ final class DirectoryProblemTest {
     var link = Files.createSymbolicLink(directory.resolve("link"), directory.resolve("gone"));
     assertThat(DirectoryProblem.of(file)).hasValue(file + " is a file, not a directory");
     assertThat(DirectoryProblem.of(file.resolve("a/b")))
-        .hasValue(file + "/a/b cannot be made: " + file + " is a file, not a directory");
-    assertThat(DirectoryProblem.of(link)).hasValue(link + " is a link to nothing");
+        .hasValue(file + "/a/b cannot be created: " + file + " is a file, not a directory");
+    assertThat(DirectoryProblem.of(link)).hasValue(link + " is a broken symbolic link");
     assertThat(DirectoryProblem.missing(file)).isEqualTo(file + " is a file, not a directory");
     assertThat(DirectoryProblem.missing(link)).isEqualTo("there is no directory " + link);
   }

@@ -28,8 +28,8 @@ final class RequestLimitTest {
         .isEqualTo(
             new RequestLimit(
                 64 * MIB,
-                "--max-request-bytes is 1073741824, but requests above 67108864 bytes are refused:"
-                    + " no member takes more"));
+                "--max-request-bytes is 1073741824, but requests above 67108864 bytes are rejected:"
+                    + " this is the maximum for any member"));
     assertThat(of(64 * MIB, 256 * MIB).bytes()).isEqualTo(32 * MIB);
     assertThat(of(64 * MIB, 256 * MIB).problem()).contains("the heap of 268435456 bytes");
   }

@@ -265,7 +265,7 @@ final class ImportedPairsTest {
     hints("born\n15-Mar-55", "1969 to 2068");
     assertThat(
             run("t\n2026-03-29 02:30\n2026-10-25 02:30", "{#}", "--time-zone=Europe/Paris").err())
-        .contains("refused rows: 2");
+        .contains("rejected rows: 2");
   }
 
   @Test
@@ -330,8 +330,8 @@ final class ImportedPairsTest {
       assertThat(pairs(file, "{id}{name}{properties.name}"))
           .containsExactly("7aa " + first, "8bb " + second);
     }
-    assertThat(run(oneLine, "{zip}").err()).contains("no zip (row 2)", "no feature: name");
+    assertThat(run(oneLine, "{zip}").err()).contains("no zip (row 2)", "not a feature: name");
     assertThat(pairs(oneLine, "{name}", "--format=jsonl")).containsExactly("shops " + oneLine);
-    stops("{'type':'FeatureCollection'," + features, "no JSON");
+    stops("{'type':'FeatureCollection'," + features, "invalid JSON");
   }
 }

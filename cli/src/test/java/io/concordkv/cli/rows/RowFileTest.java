@@ -62,7 +62,7 @@ final class RowFileTest {
   void measurements_with_another_evident_reading_stop_the_import() throws IOException {
     for (var text : List.of("id;a\n1;1,2\n2;1,2,3\n3;4,5", "id,a\n1,1.250\n2,12.000\n3,900")) {
       assertThat(read(text.getBytes(StandardCharsets.UTF_8), List.of("a")))
-          .contains("several readings", "--decimal");
+          .contains("is ambiguous", "--decimal");
     }
   }
 

@@ -210,7 +210,7 @@ final class CallAttempt<Q, A> {
     @Override
     public void onCompleted() {
       if (value == null) {
-        onError(Status.INTERNAL.withDescription("the answer is missing").asRuntimeException());
+        onError(Status.INTERNAL.withDescription("the response is missing").asRuntimeException());
         return;
       }
       member.served();
@@ -244,7 +244,7 @@ final class CallAttempt<Q, A> {
         underWay.clear();
       }
     }
-    others.forEach(call -> call.cancel("another member has answered", null));
+    others.forEach(call -> call.cancel("another member has responded", null));
   }
 
   private void failed(MemberConnection member, Status status, CallTrace trace, Throwable cause) {

@@ -419,7 +419,7 @@ final class CallRouter implements MemberOrder, AutoCloseable {
       throw new IllegalStateException(e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new CancellationException("interrupted while waiting for an answer");
+      throw new CancellationException("interrupted while waiting for a response");
     }
   }
 

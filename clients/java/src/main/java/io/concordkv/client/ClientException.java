@@ -198,7 +198,7 @@ public abstract sealed class ClientException extends RuntimeException {
           + reasons
           + " ("
           + (failures.size() == 1 ? "1 endpoint" : failures.size() + " endpoints")
-          + " tried, 0 answered)";
+          + " tried, 0 responded)";
     }
   }
 
@@ -236,7 +236,7 @@ public abstract sealed class ClientException extends RuntimeException {
           call
               + " at "
               + endpoint
-              + " was not answered within "
+              + " got no response within "
               + timeout.toMillis()
               + " ms: "
               + reason,

@@ -228,7 +228,7 @@ final class MemberConnection {
       case DEADLINE_EXCEEDED -> {
         var silence =
             Status.UNAVAILABLE.withDescription(
-                "no answer within " + dialTimeout.toMillis() + " ms");
+                "no response within " + dialTimeout.toMillis() + " ms");
         if (connected || trace.sent()) {
           yield new Health.Silent(silence);
         }

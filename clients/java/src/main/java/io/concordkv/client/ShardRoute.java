@@ -196,7 +196,7 @@ final class ShardRoute {
                   long id = page.getHeader().getClusterId();
                   if (!cluster.compareAndSet(0, id) && cluster.get() != id) {
                     throw calls.aborted(
-                        "another cluster has become the primary: begin the scan again");
+                        "another cluster has become the primary: restart the scan");
                   }
                   return page;
                 }));

@@ -100,7 +100,7 @@ public final class StoreClient implements StoreCalls {
       return CallRouter.await(calls.writeKeyspaces(StoreGrpc.getLockMethod(), request));
     } catch (ClientException.OutcomeUnknown failure) {
       // Nothing was written, and the cluster ends a lost lock.
-      throw calls.aborted("no answer to a request for a lock: " + failure.getMessage());
+      throw calls.aborted("no response to a lock request: " + failure.getMessage());
     }
   }
 

@@ -387,7 +387,7 @@ public final class Watcher implements AutoCloseable {
   }
 
   private void connect(MemberConnection member, boolean leaderKnown) {
-    disconnect("the watch goes on at another member");
+    disconnect("the watch continues at another member");
     // The search has shown whether the keyspace is sharded. A start revision is that of one shard.
     overShards |= calls.shards().sharded() && !position.known();
     var fresh = overShards ? watchShards(member) : watchKeyspace(member);

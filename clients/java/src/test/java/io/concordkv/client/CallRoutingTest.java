@@ -130,7 +130,7 @@ final class CallRoutingTest {
                   + other.endpoint()
                   + ": "
                   + reason
-                  + " (1 endpoint tried, 0 answered)");
+                  + " (1 endpoint tried, 0 responded)");
     }
   }
 
@@ -167,10 +167,10 @@ final class CallRoutingTest {
         var client = client(SHORT, LONG, silent.endpoint(), refusing, "nowhere.invalid:1")) {
       assertThatExceptionOfType(ClientException.Unreachable.class)
           .isThrownBy(() -> client.kv().put("k", "v"))
-          .withMessageContaining(silent.endpoint() + ": no answer within 3000 ms")
+          .withMessageContaining(silent.endpoint() + ": no response within 3000 ms")
           .withMessageContaining(refusing + ": connection refused")
           .withMessageContaining("nowhere.invalid:1: unknown host")
-          .withMessageContaining("(3 endpoints tried, 0 answered)");
+          .withMessageContaining("(3 endpoints tried, 0 responded)");
     }
   }
 

@@ -106,7 +106,7 @@ public final class EtcdDirectoryImport {
     return requests == 0
         ? Optional.empty()
         : Optional.of(
-            "the log of etcd has %d requests that its database lacks. They may be acknowledged writes, and a restoration of %s loses them"
+            "the log of etcd has %d requests that its database lacks. They may be acknowledged writes, and a restore of %s loses them"
                 .formatted(requests, files.describe(DATABASE)));
   }
 
@@ -115,7 +115,7 @@ public final class EtcdDirectoryImport {
     if (!files.exists(IMPORTING)) {
       if (!own.isEmpty()) {
         throw refused(
-            "%s has a restoration by etcdutl, and files of a node without its identity (%s): move \"member\" into an empty data directory. A --wal-dir must not have the log of an earlier member"
+            "%s has data restored by etcdutl, and files of a node without its identity (%s): move \"member\" into an empty data directory. A --wal-dir must not have the log of an earlier member"
                 .formatted(files.describe(""), own.getFirst()));
       }
       files.open(IMPORTING, FileSystem.Mode.CREATE).close();
@@ -169,7 +169,7 @@ public final class EtcdDirectoryImport {
     }
     if (log(files).restoredCluster() != null) {
       throw refused(
-          "%s has the data of a node, and a restoration by etcdutl that was not imported. To start from the restoration, move \"member\" into an empty data directory. To keep the present data, remove \"member\""
+          "%s has the data of a node, and data restored by etcdutl that was not imported. To start from the restored data, move \"member\" into an empty data directory. To keep the current data, remove \"member\""
               .formatted(files.describe("")));
     }
     return Optional.of(

@@ -256,7 +256,7 @@ public final class EtcdSnapshotTest {
     write(files, "snapshot", List.of(Bytes.wrap(HexFormat.of().parseHex(start))));
 
     assertThatThrownBy(() -> EtcdSnapshotFile.open(files, "snapshot"))
-        .hasMessageContaining("packed with " + program);
+        .hasMessageContaining("compressed with " + program);
   }
 
   @Test

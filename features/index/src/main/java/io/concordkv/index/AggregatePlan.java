@@ -40,7 +40,7 @@ final class AggregatePlan {
 
   AggregatePlan(IndexSchema schema, AggregateRequest request) {
     if (request.getByCount() > MAX_GROUPINGS || request.getMeasuresCount() > MAX_MEASURES) {
-      throw IndexSchema.badQuery("it may have 4 groupings and 32 measures");
+      throw IndexSchema.badQuery("it may have at most 4 groupings and 32 measures");
     }
     zone =
         FieldTime.zone(

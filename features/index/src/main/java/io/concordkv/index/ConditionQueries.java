@@ -56,7 +56,7 @@ final class ConditionQueries {
   private Query of(FieldCondition condition, int depth) {
     if (++conditions > MAX_CONDITIONS || depth > MAX_DEPTH) {
       throw IndexSchema.badQuery(
-          "it may have 128 conditions, nested 4 deep: put values into one list");
+          "it may have at most 128 conditions, nested 4 deep: put values into one list");
     }
     allowance.reserve(matchBytes);
     return holds(!condition.getNegated(), test(condition, depth));

@@ -60,7 +60,7 @@ record FieldTime(long millis, boolean local) {
     return ZoneNames.find(name)
         .orElseThrow(() ->
             IndexSchema.badQuery(
-                IndexSchema.quoted(name) + " is no time zone: write Europe/Paris or +02:00"));
+                IndexSchema.quoted(name) + " is not a time zone: write Europe/Paris or +02:00"));
   }
 
   /// The milliseconds of the same time in `zone`, as a local time or as an instant.

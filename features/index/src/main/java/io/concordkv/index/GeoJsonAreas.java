@@ -33,7 +33,7 @@ final class GeoJsonAreas {
 
   static Polygon[] parse(String text) {
     if (text.length() > MAX_CHARS) {
-      throw IndexSchema.badQuery("a polygon may have 512 KiB: simplify it");
+      throw IndexSchema.badQuery("a polygon may have at most 512 KiB: simplify it");
     }
     try (var json = SHALLOW_JSON.createParser(ObjectReadContext.empty(), text)) {
       require(json.nextToken() != null, "the text is empty");
@@ -89,7 +89,7 @@ final class GeoJsonAreas {
           list(object.get("features")).stream().flatMap(GeoJsonAreas::polygons);
       case "geometrycollection" ->
           list(object.get("geometries")).stream().flatMap(GeoJsonAreas::polygons);
-      default -> throw new IllegalArgumentException("the type " + type + " is no area");
+      default -> throw new IllegalArgumentException("the type " + type + " is not an area");
     };
   }
 

@@ -51,10 +51,11 @@ final class HitOrdering {
     zone = FieldTime.zone(request.getQuery().getTimeZone());
     limit = request.getLimit() == 0 ? DEFAULT_HITS : request.getLimit();
     if (limit < 0 || limit > MAX_HITS) {
-      throw IndexSchema.badQuery("a page may have 1,000 hits: read further pages with after");
+      throw IndexSchema.badQuery(
+          "a page may have at most 1,000 hits: read further pages with after");
     }
     if (request.getOrderCount() > MAX_ORDERS) {
-      throw IndexSchema.badQuery("it may be ordered by 4 fields");
+      throw IndexSchema.badQuery("it may be ordered by at most 4 fields");
     }
     if (request.getOrderCount() == 0 && !request.getQuery().getText().isBlank()) {
       criteria.add(criterion(schema, HitOrder.newBuilder().setField(BY_SCORE).build()));

@@ -90,7 +90,7 @@ public final class IndexSchema {
         || path.length() > MAX_PATH_CHARS
         || path.matches("(?s)\\$(key|score|\\..*)|\\..*|.*\\.")) {
       throw badDeclaration(
-          quoted(path) + " is no path: write address.city, or $ for the whole value");
+          quoted(path) + " is not a path: write address.city, or $ for the whole value");
     }
     if (type == IndexField.Type.UNSPECIFIED || type == IndexField.Type.UNRECOGNIZED) {
       throw badDeclaration(quoted(path) + " needs a type: TEXT, KEYWORD, NUMBER, TIME or GEO");

@@ -68,7 +68,7 @@ final class TextQueries extends SimpleQueryParser {
       throw IndexSchema.badQuery("the index has no text field: use a condition instead of words");
     }
     if (text.length() > MAX_CHARS) {
-      throw IndexSchema.badQuery("its text may have 1,000 characters: use fewer words");
+      throw IndexSchema.badQuery("its text may have at most 1,000 characters: use fewer words");
     }
     allowance.reserve((long) CHAR_BYTES * WordAnalyzer.expanded(text).length() * fields.size());
 

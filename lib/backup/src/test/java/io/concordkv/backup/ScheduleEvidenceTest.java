@@ -65,7 +65,7 @@ final class ScheduleEvidenceTest {
     var _ = world.unmount();
     RepositoryClaim.first(world.repository, false).take(ModelCluster.ID, world.cluster.identity());
     idle(world, 2000);
-    assertThat(world.state.error()).contains("another one than before");
+    assertThat(world.state.error()).contains("not the same as before");
 
     world.schedule = new BackupSchedule("test", 1_000_000, 1_000_000, 300, 2, 0, true);
     idle(world, 2000);

@@ -84,7 +84,7 @@ final class StoreDirectoryTest {
     assertThat(Backups.engineOf(store)).isEqualTo("bplustree");
     assertThatThrownBy(
             () -> ConcordDb.open(store, Options.DEFAULT.withEngine("lsm").withAttempts(1)))
-        .hasMessageContaining("'bplustree', not by 'lsm'");
+        .hasMessageContaining("'bplustree', not 'lsm'");
   }
 
   @Test
@@ -127,7 +127,7 @@ final class StoreDirectoryTest {
     assertThat(names(directory)).containsExactly("backups", "store");
     Backups.restore(backup, target);
     assertThatThrownBy(() -> Backups.restore(backup, target))
-        .hasMessage("cannot restore to " + target + ": there is something already");
+        .hasMessage("cannot restore to " + target + ": it already exists");
   }
 
   @Test

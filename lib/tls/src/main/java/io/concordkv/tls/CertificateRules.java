@@ -98,14 +98,14 @@ final class CertificateRules {
             && issuer.getVersion() < 3
             && issuer.getSubjectX500Principal().equals(issuer.getIssuerX500Principal());
     if (basic == null ? !oldRoot : !basic.authority()) {
-      throw refused(issuer, "may not sign others: an authority needs the basic constraint CA:TRUE");
+      throw refused(issuer, "may not sign certificates: a CA needs the basic constraint CA:TRUE");
     }
     if (!CertificateExtension.maySignCertificates(issuer)) {
-      throw refused(issuer, "may not sign others: an authority needs the key usage keyCertSign");
+      throw refused(issuer, "may not sign certificates: a CA needs the key usage keyCertSign");
     }
     var length = basic == null ? null : basic.pathLength();
     if (length != null && path.size() - 1 > length.longValue()) {
-      throw refused(issuer, "has more authorities below it than its path length, " + length);
+      throw refused(issuer, "has more CAs below it than its path length, " + length);
     }
     var child = path.get(path.size() - 1);
     if (child.getSigAlgName().startsWith("MD") || hasWeakKey(child) || hasWeakKey(issuer)) {
@@ -146,7 +146,7 @@ final class CertificateRules {
       CertPathValidator.getInstance("PKIX")
           .validate(CertificateFactory.getInstance("X.509").generateCertPath(path), parameters);
     } catch (GeneralSecurityException e) {
-      throw refused(path.get(0), "breaks the policy of its authorities: " + e.getMessage());
+      throw refused(path.get(0), "breaks the policy of its CAs: " + e.getMessage());
     }
   }
 

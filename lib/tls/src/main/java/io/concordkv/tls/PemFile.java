@@ -51,7 +51,7 @@ record PemFile(String path, byte[] bytes) {
     try (var in = Files.newInputStream(file)) {
       var bytes = in.readNBytes(MAX_BYTES + 1);
       if (bytes.length > MAX_BYTES) {
-        throw unreadable(path, "it is larger than 64 MiB, so it is no PEM file");
+        throw unreadable(path, "it is larger than 64 MiB, so it is not a PEM file");
       }
       return new PemFile(path, bytes);
     } catch (NoSuchFileException e) {

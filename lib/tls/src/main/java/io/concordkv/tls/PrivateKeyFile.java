@@ -37,7 +37,7 @@ final class PrivateKeyFile {
       return decode(block.get().der());
     } catch (GeneralSecurityException | IOException | RuntimeException e) {
       throw new TlsException(
-          "the private key in %s is damaged or of an unsupported kind (%s). RSA, EC (P-256, P-384, P-521) and Ed25519 work"
+          "the private key in %s is damaged or of an unsupported kind (%s). Use RSA, EC (P-256, P-384, P-521) or Ed25519"
               .formatted(file.path(), e.getMessage()),
           e);
     }

@@ -35,6 +35,6 @@ public final class RefusalLog {
     log.accept(
         missing == 0
             ? text
-            : text + " (" + missing + " more connections were refused since the last message)");
+            : text + " (" + missing + " more connections were rejected since the last message)");
   }
 }

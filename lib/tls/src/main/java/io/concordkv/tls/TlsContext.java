@@ -250,7 +250,7 @@ public final class TlsContext extends SslContext {
               false);
       return new Loaded(files, context, identity, check);
     } catch (GeneralSecurityException e) {
-      throw new TlsException("Java refuses the TLS settings: " + e.getMessage(), e);
+      throw new TlsException("Java rejects the TLS settings: " + e.getMessage(), e);
     }
   }
 

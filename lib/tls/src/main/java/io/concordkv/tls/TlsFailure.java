@@ -51,7 +51,7 @@ public final class TlsFailure {
     if (alert.find()) {
       var name = alert.group(1).replace('_', ' ');
       return name.contains("certificate") || name.equals("unknown ca")
-          ? "the other side refused the certificate of this one (" + name + ")"
+          ? "the other side rejected the certificate of this side (" + name + ")"
           : "the other side ended the TLS handshake (" + name + ")";
     }
     return message.endsWith("Empty client certificate chain")

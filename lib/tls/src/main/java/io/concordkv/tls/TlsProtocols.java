@@ -98,7 +98,7 @@ public record TlsProtocols(List<String> versions, List<String> cipherSuites) {
         usable.add(name);
       } else if (!OF_GO.contains(name)) {
         throw new TlsException(
-            "unexpected TLS cipher suite \"%s\": use names as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"
+            "unexpected TLS cipher suite \"%s\": use names such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"
                 .formatted(suite));
       }
     }

@@ -63,7 +63,7 @@ final class TrustedAuthorities {
                   : Stream.empty())
           .toList();
     } catch (GeneralSecurityException e) {
-      throw new TlsException("cannot read the authorities that Java trusts: " + e.getMessage(), e);
+      throw new TlsException("cannot read the CAs that Java trusts: " + e.getMessage(), e);
     }
   }
 

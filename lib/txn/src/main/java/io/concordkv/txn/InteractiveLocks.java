@@ -220,7 +220,7 @@ final class InteractiveLocks {
   }
 
   private static String prevented(Waiting request, Blocker blocker, long nowNanos) {
-    return "%s, and transaction %s has other locks and a later rank, so it must not wait"
+    return "%s, and transaction %s has other locks and is younger or has a lower priority, so it must not wait"
         .formatted(describe(blocker, nowNanos), request.rank().name());
   }
 

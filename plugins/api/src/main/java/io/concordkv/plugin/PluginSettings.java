@@ -56,7 +56,8 @@ public final class PluginSettings {
     return switch (text(name, "false").strip().toLowerCase(Locale.ROOT)) {
       case "true", "yes", "on" -> true;
       case "false", "no", "off" -> false;
-      default -> throw new IllegalArgumentException("the setting " + name + " is true or false");
+      default ->
+          throw new IllegalArgumentException("the setting " + name + " must be true or false");
     };
   }
 

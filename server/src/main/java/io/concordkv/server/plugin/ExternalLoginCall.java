@@ -54,7 +54,7 @@ public record ExternalLoginCall(
                     enroll(system.name() + "/" + name, groups, system.issuedMillis(secret));
                 case LoginVerdict.Refused(var reason) -> {
                   LOG.info(
-                      "login refused user={}: {}", PluginText.line(user), PluginText.line(reason));
+                      "login rejected user={}: {}", PluginText.line(user), PluginText.line(reason));
                   call.fail(ErrorCode.LOGIN_FAILED);
                 }
                 case null -> unavailable(failure);
@@ -66,14 +66,14 @@ public record ExternalLoginCall(
   private void unavailable(Throwable failure) {
     var problem =
         failure instanceof CancellationException
-            ? "the client gave up before the plugin answered"
+            ? "the client gave up before the plugin responded"
             : failure.getMessage();
     if (system.mayWarn()) {
       LOG.warn("login failed authenticator={}: {}", system.name(), PluginText.line(problem));
     }
     call.fail(
         Status.UNAVAILABLE.withDescription(
-            "concordkv: authenticator %s: plugin %s failed or did not answer: see the log of the member"
+            "concordkv: authenticator %s: plugin %s failed or did not respond: see the log of the member"
                 .formatted(system.name(), system.plugin())));
   }
 

@@ -42,7 +42,7 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
   private static final Status OTHER_KEYSPACE =
       Status.OUT_OF_RANGE.withDescription(
           "concordkv: the cursor does not belong to the shards of this range: read the range, and"
-              + " begin a new watch without a cursor");
+              + " start a new watch without a cursor");
 
   private static final Status MEMBER_BEHIND =
       Status.UNAVAILABLE.withDescription(
@@ -53,8 +53,8 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
   private static final Status COMPACTED =
       ErrorStatuses.of(ErrorCode.COMPACTED)
           .augmentDescription(
-              "concordkv: the events behind the cursor are deleted: read the range, and begin a new"
-                  + " watch without a cursor");
+              "concordkv: the events after the cursor are compacted: read the range, and start a"
+                  + " new watch without a cursor");
 
   private final StoreGateway gateway;
   private final KeyspaceCalls calls;

@@ -21,7 +21,7 @@ import io.grpc.Status;
 final class RootReset {
   private static final Status BAD_PASSWORD =
       Status.INVALID_ARGUMENT.withDescription(
-          "concordkv: the password of root has 1 to " + PasswordHasher.MAX_BYTES + " bytes");
+          "concordkv: the password of root must have 1 to " + PasswordHasher.MAX_BYTES + " bytes");
 
   private final String keyspace;
   private final KeyspaceChanges keyspaces;

@@ -80,7 +80,7 @@ final class ShadowMessages {
       return STALE_READS;
     }
     return problem.equals(status.getReport().getProblem())
-        ? "the follower reports an obstacle"
+        ? "the follower reports a problem"
         : problem;
   }
 

@@ -164,7 +164,7 @@ public record TenantService(Node node, HostedKeyspaces keyspaces, @Nullable Serv
               && map.bindings().find(certificate) != null
               && node.defaultShard().stateMachine().auth().user(certificate) != null) {
             throw refusal(
-                "default has a user with this name, which the certificate would then prove. Delete that user first, or omit --forget");
+                "default has a user with this name, and the certificate would then authenticate as that user. Delete that user first, or omit --forget");
           }
           return map.bindings().unbind(certificate, request.getForget());
         });
@@ -194,7 +194,7 @@ public record TenantService(Node node, HostedKeyspaces keyspaces, @Nullable Serv
   private static void requireClusterRoot(UnaryCall<?> call) {
     if (call.principal().name().isEmpty()) {
       throw refusal(
-          "the default keyspace has no authentication, so each client could bind its certificate to any keyspace. Run `concord user add root` and `concord auth enable` first");
+          "the default keyspace has no authentication, so any client could bind its certificate to any keyspace. Run `concord user add root` and `concord auth enable` first");
     }
   }
 

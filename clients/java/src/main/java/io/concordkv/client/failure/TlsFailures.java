@@ -33,7 +33,7 @@ final class TlsFailures {
   private static String refusal(String alert) {
     return switch (alert) {
       case "certificate_required" ->
-          "the server needs a certificate of the client: give it with --cert and --key or"
+          "the server requires a client certificate: give it with --cert and --key or"
               + " withCertificate";
       case "bad_certificate",
           "certificate_expired",
@@ -41,10 +41,10 @@ final class TlsFailures {
           "certificate_unknown",
           "unknown_ca",
           "unsupported_certificate" ->
-          "the server refused the certificate of the client (%s): use a valid one with --cert and --key or withCertificate"
+          "the server rejected the client certificate (%s): use a valid one with --cert and --key or withCertificate"
               .formatted(alert.replace('_', ' '));
       case "protocol_version", "handshake_failure" ->
-          "the server and the client have no version or cipher suite of TLS in common";
+          "the server and the client have no TLS version or cipher suite in common";
       default -> "the server ended the TLS handshake: " + alert.replace('_', ' ');
     };
   }

@@ -47,6 +47,6 @@ public final class TransactionLoop {
     throw conflict.apply(
         "other clients changed the keys of the transaction in each of "
             + MAX_RUNS
-            + " runs, so nothing was written: use fewer common keys, or a lock");
+            + " runs, so nothing was written: use fewer contended keys, or a lock");
   }
 }

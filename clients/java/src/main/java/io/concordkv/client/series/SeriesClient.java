@@ -141,7 +141,7 @@ public final class SeriesClient {
       var page = calls.call(SeriesGrpc.getRangeMethod(), next.build(), true);
       if (!page.getTimeZone().equals(request.getTimeZone())) {
         throw new UnsupportedOperationException(
-            "this member has only steps in UTC: upgrade it, or leave the time zone out");
+            "this member supports steps only in UTC: upgrade it, or leave the time zone out");
       }
       page.getSeriesList().forEach(receiver);
       next.setAfter(page.getNext());

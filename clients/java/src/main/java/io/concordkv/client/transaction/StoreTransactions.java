@@ -79,7 +79,7 @@ public final class StoreTransactions {
       throw conflict.apply(
           "other clients changed the keys of the transaction in each of "
               + MAX_RUNS
-              + " runs, so nothing was written: use fewer common keys"
+              + " runs, so nothing was written: use fewer contended keys"
               + reason);
     } finally {
       locks.end(committed);

@@ -110,7 +110,7 @@ final class ConcordCache implements Cache {
     var found = get(key);
     var value = found == null ? null : found.get();
     if (value != null && type != null && !type.isInstance(value)) {
-      throw new IllegalStateException("the cached value of " + key + " is no " + type.getName());
+      throw new IllegalStateException("the cached value of " + key + " is not a " + type.getName());
     }
     return (T) value;
   }

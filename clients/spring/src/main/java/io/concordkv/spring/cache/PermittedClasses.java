@@ -72,7 +72,7 @@ sealed interface PermittedClasses {
           && packages.stream().noneMatch(each -> element.startsWith(each + "."))
           && declared.stream().noneMatch(each -> each.getName().equals(element))) {
         throw new IllegalArgumentException(
-            element + " is no plain class of the JDK, and not in concord.cache.trusted-packages");
+            element + " is not a plain JDK class, and not in concord.cache.trusted-packages");
       }
     }
   }

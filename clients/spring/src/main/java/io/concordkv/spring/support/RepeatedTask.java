@@ -41,7 +41,7 @@ public final class RepeatedTask implements AutoCloseable {
         if (!closed && !logged.equals(failure.toString())) {
           logged = failure.toString();
           LOG.warn(
-              "the " + name + " has failed and is repeated: " + failure,
+              "the " + name + " has failed and will be retried: " + failure,
               failure.getCause() instanceof Error error ? error : null);
         }
       }

@@ -140,7 +140,7 @@ public final class AuditLog implements AutoCloseable {
 
   private String consequence() {
     return rules.required()
-        ? "All requests are refused until it works again"
+        ? "All requests are rejected until it works again"
         : "Requests continue; the log will state the number of missing entries";
   }
 
@@ -269,6 +269,6 @@ public final class AuditLog implements AutoCloseable {
     return admits()
         ? null
         : "concordkv: the audit log cannot be written, and this server serves no request without"
-            + " it: make room on its disk or correct the cause in the server's log";
+            + " it: free space on its disk or correct the cause in the server's log";
   }
 }

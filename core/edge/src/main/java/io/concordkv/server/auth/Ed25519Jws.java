@@ -19,7 +19,7 @@ final class Ed25519Jws extends BaseJWSProvider implements JWSSigner, JWSVerifier
   Ed25519Jws(JwtKeys keys) throws JOSEException {
     super(Set.of(JWSAlgorithm.EdDSA));
     if (!(keys.verifying() instanceof EdECKey key && key.getParams().getName().equals("Ed25519"))) {
-      throw new JOSEException("it is no Ed25519 key");
+      throw new JOSEException("it is not an Ed25519 key");
     }
     this.keys = keys;
   }

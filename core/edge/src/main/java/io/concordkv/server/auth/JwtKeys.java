@@ -40,7 +40,7 @@ record JwtKeys(@Nullable PrivateKey signing, PublicKey verifying) {
     }
     var known = verifying == null ? derived : verifying;
     if (known == null) {
-      throw new IllegalArgumentException("pub-key, the file of the public key, is necessary");
+      throw new IllegalArgumentException("pub-key, the file of the public key, is required");
     }
     return new JwtKeys(signing == null ? null : signing.signing, known);
   }

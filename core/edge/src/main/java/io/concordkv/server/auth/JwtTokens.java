@@ -160,7 +160,7 @@ public final class JwtTokens implements TokenVerifier {
 
   private static byte[] secret(String file) {
     if (file.isEmpty()) {
-      throw new IllegalArgumentException("priv-key, the file of the secret, is necessary");
+      throw new IllegalArgumentException("priv-key, the file of the secret, is required");
     }
     try {
       var secret = Files.readAllBytes(Path.of(file));

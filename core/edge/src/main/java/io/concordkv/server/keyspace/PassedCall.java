@@ -15,7 +15,7 @@ final class PassedCall<A> extends ServerCall.Listener<byte[]> {
   /// The other node has stopped during the call, or its connection has ended.
   private static final Status LOST =
       Status.UNAVAILABLE.withDescription(
-          "concordkv: the member that has the keyspace or shard does not answer. A change may have"
+          "concordkv: the member that has the keyspace or shard does not respond. A change may have"
               + " taken effect. `concord shard list` shows the members");
 
   private final ServerCall<byte[], A> from;

@@ -59,7 +59,7 @@ final class UnsentCalls implements ClientInterceptor {
     }
     var cause = failure.getCause();
     var reason = cause == null ? failure.getDescription() : TlsFailure.reason(cause);
-    LOG.report("cannot pass calls on to member=%s reason=\"%s\"".formatted(member, reason));
+    LOG.report("cannot forward calls to member=%s reason=\"%s\"".formatted(member, reason));
     return Status.UNAVAILABLE.withDescription(
         "%s: the call was not sent, because this member cannot connect to the member at %s: %s"
             .formatted(ErrorCode.NO_REPLICA_HERE.message(), member, reason));

@@ -94,7 +94,7 @@ public final class LimitTrailer implements ServerInterceptor {
     long now = System.nanoTime();
     long next = NEXT_LOG_NANOS.get();
     if (now - next >= 0 && NEXT_LOG_NANOS.compareAndSet(next, now + LOG_PAUSE_NANOS)) {
-      LOG.warn("refused a call method={} reason=\"{}\"", method.getFullMethodName(), limit);
+      LOG.warn("rejected a call method={} reason=\"{}\"", method.getFullMethodName(), limit);
     }
   }
 }

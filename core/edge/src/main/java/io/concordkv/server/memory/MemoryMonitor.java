@@ -197,7 +197,7 @@ public final class MemoryMonitor {
     if (!breaker.isTripped()) {
       breaker.trip();
       LOG.warn(
-          "the memory is nearly full, so the circuit breaker refuses large calls. Reduce the load,"
+          "the memory is nearly full, so the circuit breaker rejects large calls. Reduce the load,"
               + " or raise -Xmx in CONCORD_JAVA_OPTS {}",
           sizes());
     }

@@ -118,8 +118,8 @@ public final class ShardedRules {
     var first = shards.limit(2).toList();
     if (first.size() > 1) {
       throw refusal(
-          "the keys of this transaction are in several shards. Give them the same {tag} in a"
-              + " keyspace with --by=hash:tag, or use a transaction of ConcordKV, such as"
+          "the keys of this transaction or lock are in several shards. Give them the same {tag} in"
+              + " a keyspace with --by=hash:tag, or use a ConcordKV transaction, such as"
               + " client.transact");
     }
     return first.isEmpty() ? router.get().all().getFirst().id() : first.getFirst();

@@ -57,8 +57,9 @@ public record BackgroundLimits(
   }
 
   public BackgroundLimits {
-    Check.that(snapshotBytesPerSecond >= 0 && scrubBytesPerSecond >= 0, "a rate is not negative");
-    Check.that(quotaBytes >= 0, "a quota is not negative");
+    Check.that(
+        snapshotBytesPerSecond >= 0 && scrubBytesPerSecond >= 0, "a rate must not be negative");
+    Check.that(quotaBytes >= 0, "a quota must not be negative");
     Check.that(
         snapshotChunkBytes > 0 && snapshotChunkBytes <= ShardStateMachine.MAX_CHUNK_BYTES,
         "a chunk has a size (%d) that its receiver takes",

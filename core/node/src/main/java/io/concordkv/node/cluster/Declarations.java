@@ -81,7 +81,7 @@ public final class Declarations {
     }
     if (!NAME.matcher(declaration.name()).matches()) {
       throw refusal(
-          "a name has 1 to 63 letters, digits and the signs _ . - and begins with no sign");
+          "a name has 1 to 63 letters, digits and the characters _ . - and begins with a letter or digit");
     }
     checkRoom(
         "keyspace", of(declaration.keyspace()), declaration, MAX_IN_KEYSPACE, MAX_KEYSPACE_BYTES);

@@ -189,7 +189,7 @@ public final class ClusterJournals implements ClusterLink {
     warnedNanos.values().removeIf(nanos -> now - nanos > Duration.ofMinutes(1).toNanos());
     if (warnedNanos.putIfAbsent(shard, now) == null) {
       warnings.accept(
-          "the journal of shard %d of keyspace %s exceeds --journal-bytes or the free disk, and drops unread changes. A backup or standby must copy the shard anew: see `concord backup status` and `concord standby status`"
+          "the journal of shard %d of keyspace %s exceeds --journal-bytes or the free disk, and drops unread changes. A backup or standby must copy the shard again: see `concord backup status` and `concord standby status`"
               .formatted(shard, context.map().nameOfShard(shard)));
     }
   }

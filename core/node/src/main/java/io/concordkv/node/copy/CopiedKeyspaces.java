@@ -191,7 +191,7 @@ final class CopiedKeyspaces {
     if (source.shards().isEmpty()
         || !source.shards().stream().allMatch(CopiedKeyspaces::hasBuckets)
         || (!like.isSharded() && (source.shards().size() > 1 || !covers(source.shards())))) {
-      throw refusal("the keyspace " + name + " has impossible shards");
+      throw refusal("the keyspace " + name + " has an invalid shard layout");
     } else if (!KeyspaceDescriptor.isValidName(name.replaceFirst("~replaced-\\d+$", ""))) {
       throw refusal("a keyspace name has 1 to 63 lower-case letters, digits and hyphens");
     } else if (isDefault && like.isSharded()) {

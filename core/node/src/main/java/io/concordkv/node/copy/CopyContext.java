@@ -120,7 +120,8 @@ public record CopyContext(
       env.loop().after(POLL, () -> when(reached, patience.minus(POLL), reply, task));
     } else {
       reply.failed(
-          CopyErrors.of(ErrorCode.TIMEOUT, "the cluster continues the command. Check its status"));
+          CopyErrors.of(
+              ErrorCode.TIMEOUT, "the command is still running in the cluster. Check its status"));
     }
   }
 

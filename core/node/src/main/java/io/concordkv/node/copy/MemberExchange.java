@@ -109,7 +109,7 @@ final class MemberExchange {
           .failed(
               CopyErrors.of(
                   ErrorCode.TIMEOUT,
-                  "no leader of shard " + request.shard + " (" + name + ") has answered"));
+                  "no leader of shard " + request.shard + " (" + name + ") has responded"));
       return;
     }
     long to = request.member == LEADER ? leader(request.shard, sent.attempts++) : request.member;

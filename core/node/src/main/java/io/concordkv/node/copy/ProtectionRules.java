@@ -60,7 +60,7 @@ record ProtectionRules(
         .anyMatch(
             each -> each.getValue().enabled() && (!guessed || each.getKey().equals(replaced)))) {
       throw SinkCalls.refusal(
-          "the saved keyspace is sharded, so it cannot keep the users of the present one. With --users=saved, it gets those of default");
+          "the saved keyspace is sharded, so it cannot keep the users of the current one. With --users=saved, it gets those of default");
     } else if (inherited != null
         && !guessed
         && cluster.roles().stream()
@@ -102,7 +102,7 @@ record ProtectionRules(
       throw SinkCalls.refusal(
           "this may be a copy of the protected keyspace "
               + inherited.from
-              + ". Repeat it with the present release of `concord`");
+              + ". Repeat it with the current release of `concord`");
     }
     return new Guard(inherited.from, AuthCopy.NONE);
   }
@@ -165,7 +165,7 @@ record ProtectionRules(
               + " is new or has another password. Keep the users of the backup with --users=saved"
               + (replaced == null
                   ? ""
-                  : ", or give the data to the present users with --users=target"));
+                  : ", or give the data to the current users with --users=target"));
     }
   }
 
@@ -223,9 +223,9 @@ record ProtectionRules(
           && !has.containsAll(role.permissionsIn(name))) {
         throw otherOwner(
             present,
-            "the saved role %s of default would gain access to it. Keep the present users, or drop that keyspace first. If it has the same owner, grant the saved permissions first%s"
+            "the saved role %s of default would gain access to it. Keep the current users, or drop that keyspace first. If it has the same owner, grant the saved permissions first%s"
                 .formatted(
-                    role.name(), counts ? "" : ", and revoke the role from its present users"));
+                    role.name(), counts ? "" : ", and revoke the role from its current users"));
       }
     }
     return "root, and these saved users of default: "
@@ -235,7 +235,7 @@ record ProtectionRules(
 
   private static ConcordException otherOwner(KeyspaceDescriptor namesake, String reason) {
     return SinkCalls.refusal(
-        "the present keyspace %s is not the saved one, and may have another owner: %s"
+        "the current keyspace %s is not the saved one, and may have another owner: %s"
             .formatted(namesake.name(), reason));
   }
 
@@ -243,7 +243,7 @@ record ProtectionRules(
   static String access(@Nullable Guard guard, AuthCopy saved, boolean closed) {
     if (guard != null) {
       return guard.users.enabled()
-          ? "the present users of " + guard.from + ": " + names(guard.users.users())
+          ? "the current users of " + guard.from + ": " + names(guard.users.users())
           : "only the cluster's root";
     } else if (saved.enabled()) {
       return "the saved users: " + names(saved.users());
@@ -288,9 +288,9 @@ record ProtectionRules(
     }
     var kept =
         guard.users.enabled()
-            ? "Kept the present users, roles and passwords of %s: %s has authentication"
+            ? "Kept the current users, roles and passwords of %s: %s has authentication"
                 .formatted(guard.from, name)
-            : "Kept the present protection of %s: only the cluster's root may use %s"
+            : "Kept the current protection of %s: only the cluster's root may use %s"
                 .formatted(guard.from, name);
     return kept + ". --users=saved restores the users of the backup";
   }

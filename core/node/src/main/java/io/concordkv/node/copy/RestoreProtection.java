@@ -145,7 +145,7 @@ final class RestoreProtection {
                 error.code() != ErrorCode.TIMEOUT
                     ? error
                     : SinkCalls.refusal(
-                        "the present users of the keyspace are unknown: it has no leader, or one of an older release. Repair that, or accept the users of the backup with --users=saved")));
+                        "the current users of the keyspace are unknown: it has no leader, or one of an older release. Repair that, or accept the users of the backup with --users=saved")));
   }
 
   /// Replies who would have access to a restored keyspace. Fails as [#check] does, and if a

@@ -142,12 +142,12 @@ final class SinkCalls {
     } else if (plan == null) {
       throw new ConcordException(ErrorCode.COPY_OUTDATED);
     } else if (copies.pair().role() != PairRole.ALONE && copies.pair().role() != PairRole.PRIMARY) {
-      throw refusal("this cluster is no primary. Restore into " + copies.pair().peer());
+      throw refusal("this cluster is not the primary. Restore into " + copies.pair().peer());
     } else if (sink.phase() == Phase.COPYING) {
-      throw refusal("another restore has begun: " + copies.describeRestore());
+      throw refusal("another restore is in progress: " + copies.describeRestore());
     } else if (sink.phase() != Phase.IDLE) {
       throw refusal(
-          "the cluster still completes an earlier restore. Check `concord backup status`");
+          "the cluster is still completing an earlier restore. Check `concord backup status`");
     } else if (plan.scope() == RestoreSink.Scope.EMPTY_CLUSTER && !context.isEmpty()) {
       throw refusal(
           "the cluster is not empty. Use a new one, or restore one keyspace with --as or --replace");
@@ -325,7 +325,7 @@ final class SinkCalls {
           if (!sink.isRestoring()) {
             return List.of();
           } else if (sink.phase() == Phase.SETTLING || sink.phase() == Phase.OPENING) {
-            throw refusal("it is too late to cancel: the cluster completes the restore");
+            throw refusal("it is too late to cancel: the cluster is completing the restore");
           }
           return List.of(ClusterCopies.row(sink.cancel("it was cancelled")));
         },

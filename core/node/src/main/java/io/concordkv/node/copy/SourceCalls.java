@@ -118,7 +118,7 @@ public final class SourceCalls {
         || pair.role() == PairRole.DETACHING) {
       throw CopyErrors.of(
           ErrorCode.STANDBY_REFUSED,
-          "a standby is no source of copies. Use the primary, " + pair.peer());
+          "a standby cannot be the source of a copy. Use the primary, " + pair.peer());
     }
   }
 

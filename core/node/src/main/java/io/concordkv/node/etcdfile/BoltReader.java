@@ -58,8 +58,8 @@ final class BoltReader {
       var packing = packing();
       throw damaged(
           packing == null
-              ? "it has no valid meta data: it is no snapshot of etcd, or its start is damaged"
-              : "it is packed with " + packing + ": unpack it first");
+              ? "it has no valid meta data: it is not an etcd snapshot, or its start is damaged"
+              : "it is compressed with " + packing + ": unpack it first");
     }
     pageBytes = newest.getInt(BoltPage.HEADER_BYTES + 8);
     root = newest.getLong(BoltPage.HEADER_BYTES + 16);
@@ -206,7 +206,7 @@ final class BoltReader {
       }
       visited++;
       if (path.size() == MAX_DEPTH || visited > pages) {
-        throw damaged("its pages form a circle");
+        throw damaged("its pages form a cycle");
       }
       path.push(place);
     }

@@ -101,7 +101,7 @@ public final class DiskWatch {
       return stalled("has not completed a write of the log", write);
     }
     var check = Duration.ofNanos(checking ? env.clock().nanos() - checkNanos : 0);
-    return check.compareTo(CHECK_LIMIT) >= 0 ? stalled("has not answered", check) : null;
+    return check.compareTo(CHECK_LIMIT) >= 0 ? stalled("has not responded", check) : null;
   }
 
   private MemberCondition stalled(String what, Duration time) {

@@ -87,7 +87,7 @@ public final class ClusterFounding {
               .orElseThrow();
       return new Outcome.Exists(!best.leaderUrls().isEmpty(), best.reason());
     } else if (!silent.isEmpty()) {
-      return new Outcome.Incomplete("no answer from " + String.join(", ", silent));
+      return new Outcome.Incomplete("no response from " + String.join(", ", silent));
     } else if (grouped && expected == 0) {
       return new Outcome.Invalid(
           "a URL of --join is not the peer URL of one member. Give the number of members with --members");
@@ -97,13 +97,13 @@ public final class ClusterFounding {
           "each member needs its own name and peer URL, but they are " + names + " at " + places);
     } else if (expected != 0 && founders.size() != expected) {
       return new Outcome.Incomplete(
-          "%d members are expected, but these answer: %s".formatted(expected, names));
+          "%d members are expected, but these respond: %s".formatted(expected, names));
     }
     for (var founder : founders) {
       var url = founder.peerUrls().getFirst();
       if (!calls.apply(url, new JoinMessage.Survey()).contains(new JoinMessage.Empty(founder))) {
         return new Outcome.Incomplete(
-            founder.name() + " has restarted, or does not answer at its advertised URL " + url);
+            founder.name() + " has restarted, or does not respond at its advertised URL " + url);
       }
     }
     var voters =

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// [#request] to all [#targets] in rounds, until it has a [#bootstrap]. Not thread-safe.
 public final class EmptyMember {
   private static final String NO_CLUSTER =
-      "no cluster answers at the URLs of --join. For a new cluster, run `concord cluster init` once";
+      "no cluster responds at the URLs of --join. For a new cluster, run `concord cluster init` once";
 
   static final String RUNBOOK =
       ". If the wait does not end, the cluster may have lost its quorum: see docs/operate/recovery.md#lost-quorum";

@@ -64,7 +64,7 @@ public final class MemberAdmission {
       var members = List.copyOf(state.members());
       return new JoinMessage.Admitted(new Bootstrap.Existing(node.cluster(), id, members), false);
     } else if (leader() != node.id()) {
-      return pending("the leader does not answer at its peer URL, or runs without --join");
+      return pending("the leader does not respond at its peer URL, or runs without --join");
     }
     var predecessor = predecessor(candidate);
     if (predecessor != null
@@ -87,7 +87,9 @@ public final class MemberAdmission {
     var failure = id == lastCandidate && !lastFailure.isEmpty() ? ": " + lastFailure : "";
     change(candidate, predecessor);
     return pending(
-        (predecessor == null ? "the cluster adds this member" : "the cluster replaces this member")
+        (predecessor == null
+                ? "the cluster is adding this member"
+                : "the cluster is replacing this member")
             + failure);
   }
 

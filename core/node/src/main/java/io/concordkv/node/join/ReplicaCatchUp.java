@@ -58,7 +58,7 @@ public final class ReplicaCatchUp {
     if (behind.isEmpty()) {
       then.accept("");
     } else if (polls == 0 || stopped) {
-      then.accept("the replicas of these keyspaces catch up: " + String.join(", ", behind));
+      then.accept("the replicas of these keyspaces are catching up: " + String.join(", ", behind));
     } else {
       env.loop().after(POLL, () -> check(polls - 1, then));
     }

@@ -56,7 +56,7 @@ public final class ReturningMember {
       case JoinMessage.Located(var sender, var members) -> lists.put(sender, members);
       case JoinMessage.Removed _ -> removed = true;
       case JoinMessage.Rejected(var reason) ->
-          throw new ConcordException(ErrorCode.MEMBER_EXISTS, "cannot take part: " + reason);
+          throw new ConcordException(ErrorCode.MEMBER_EXISTS, "cannot rejoin: " + reason);
       default -> {}
     }
   }

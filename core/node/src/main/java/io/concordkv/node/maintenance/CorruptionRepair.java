@@ -144,7 +144,7 @@ public final class CorruptionRepair implements ShardComponent {
       readFailed(damage);
     }
     if (alarms.raised(DamageAlarms.Part.STATE) && !replica.renewing()) {
-      alarms.settle(DamageAlarms.Part.STATE, "the state was built anew from a peer's");
+      alarms.settle(DamageAlarms.Part.STATE, "the state was rebuilt from a peer's");
     }
     if (alarms.raised(DamageAlarms.Part.LOG) && !host.trimmingDamage()) {
       alarms.settle(DamageAlarms.Part.LOG, "the state contains its entries, and it was trimmed");

@@ -127,7 +127,7 @@ public final class ClusterUpgrade {
         ErrorCode.MEMBERS_TOO_OLD,
         behind.stream()
             .map(each ->
-                each.name + (each.level == 0 ? " does not answer" : " runs format " + each.format))
+                each.name + (each.level == 0 ? " does not respond" : " runs format " + each.format))
             .collect(Collectors.joining(", ", reason, "")));
   }
 

@@ -130,7 +130,7 @@ public record MemberIdentity(
   private void refuseOther(MemberIdentity wanted, boolean lenient, FileSystem files) {
     var founders = places(false);
     var named = wanted.places(false);
-    var changed = "if the members have changed since, say --initial-cluster-state existing";
+    var changed = "if the members have changed since, use --initial-cluster-state existing";
     String problem;
     if (founders.containsAll(wanted.places(true))) {
       problem =
@@ -194,7 +194,7 @@ public record MemberIdentity(
                     .formatted(member, cluster)
                 + "add it again, which gives it a new id, and start it with an empty data directory. "
                 + howToEmpty("that directory")
-                + ". With --join, the setting --rejoin-after does all this at a start");
+                + ". With --join, the setting --rejoin-after does this automatically at startup");
     error.initCause(new Removal());
     return error;
   }
@@ -266,8 +266,8 @@ public record MemberIdentity(
         throw new CorruptionError(
             files.describe(FILE),
             0,
-            "its checksum does not match. It says who this node is; replace the member rather than"
-                + " guess");
+            "its checksum does not match. It holds the identity of this node: replace the member,"
+                + " and do not edit the file");
       }
       var in = new ByteReader(bytes.slice(0, bytes.length() - 4));
       if (in.u32() != MAGIC || in.u8() != VERSION) {

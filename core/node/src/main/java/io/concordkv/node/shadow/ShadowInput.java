@@ -92,7 +92,7 @@ public final class ShadowInput {
               }
               case Operation.Range _, Operation.GuardedCommit _ -> false;
             };
-        require(plain, "a change is no plain put or deletion");
+        require(plain, "a change is not a plain put or deletion");
       }
     }
     require(large <= MAX_LARGE_CHANGES, "there are too many deletions of ranges");

@@ -130,7 +130,7 @@ final class HalfCopier {
     if (why.code() == ErrorCode.NO_SPACE) {
       impossible.accept("a half exceeds its quota, or a member lacks the memory or disk for it");
     } else if (why.code() == ErrorCode.REQUEST_TOO_LARGE) {
-      impossible.accept("a pair is too large for the copy: raise --max-request-bytes");
+      impossible.accept("a key-value pair is too large for the copy: raise --max-request-bytes");
     }
   }
 }

@@ -135,7 +135,7 @@ final class SplitJob {
     }
     return split.phase() == Phase.DRAINING
         ? "its transactions do not end: see `concord transaction list`"
-        : "its halves do not answer";
+        : "its halves do not respond";
   }
 
   /// A copy that cannot end would take the room of other writes meanwhile.

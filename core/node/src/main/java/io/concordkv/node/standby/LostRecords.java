@@ -54,7 +54,7 @@ final class LostRecords {
             },
             _ -> {
               var peer = settings.context().copies().pair().peer();
-              unknown.add("drops and settings (" + peer + " does not answer)");
+              unknown.add("drops and settings (" + peer + " does not respond)");
               readShards(0, reply);
             }));
   }

@@ -85,10 +85,10 @@ final class NewClusterHold {
                 + OR_ALONE
             : "";
       } else if (error == null) {
-        return "this cluster waits for the first answer of " + name + ". Try again";
+        return "this cluster waits for the first response from " + name + ". Try again";
       }
       return isUnused() && (rules.strictStart() || refuses())
-          ? "this cluster is new, and %s, which may have its data, does not answer (%s). Start it, and check --peer-cluster and its login"
+          ? "this cluster is new, and %s, which may have its data, does not respond (%s). Start it, and check --peer-cluster and its login"
                   .formatted(name, error.getMessage())
               + OR_ALONE
           : "";
@@ -169,7 +169,7 @@ final class NewClusterHold {
                 each.name.equals(partner)
                     && each.facts != null
                     && each.facts.pair().role().follows());
-    return "this cluster is new, and %s has the data of the pair. Run %s`concord standby follow %s` here"
+    return "this cluster is new, and %s has the existing data. Run %s`concord standby follow %s` here"
             .formatted(
                 partner, follows ? "`concord standby failover` there, and then " : "", partner)
         + OR_ALONE;

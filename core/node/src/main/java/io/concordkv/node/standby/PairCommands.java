@@ -85,7 +85,7 @@ final class PairCommands {
         List.of(allowed).contains(pair.role()),
         switch (pair.role()) {
           case ALONE ->
-              "this cluster belongs to no pair. Run `concord standby follow` on an empty cluster";
+              "this cluster is neither a primary nor a standby. Run `concord standby follow` on an empty cluster";
           case PRIMARY -> "this cluster is the primary of " + pair.peer();
           case STANDBY -> "this cluster is the standby of " + pair.peer();
           case FENCED ->
@@ -101,7 +101,7 @@ final class PairCommands {
     return () -> {
       require(
           cluster == copies.pair().peerCluster(),
-          "the other cluster belongs to another pair, or to none");
+          "the other cluster is not paired with this one");
       work.run();
     };
   }
@@ -169,7 +169,7 @@ final class PairCommands {
         () -> {
           require(
               copies.pair().role() == PairRole.PRIMARY,
-              "the primary has not handed over in time. It does not during a restore, a drop or a split, while a shard has no leader, or while a keyspace is a shadow of etcd. Check `concord standby status` there, or repeat the command there");
+              "the primary has not handed over in time. It cannot hand over during a restore, a drop or a split, while a shard has no leader, or while a keyspace is a shadow of etcd. Check `concord standby status` there, or repeat the command there");
           reply.done(true);
         };
     status(
@@ -222,7 +222,7 @@ final class PairCommands {
                             + copies.pair().peer()
                             + (facts.names(context)
                                 ? " is alive. Use `concord standby switchover`, or stop all its members first"
-                                : " is alive, and has ended the pair. `concord standby detach` makes this copy an independent cluster")));
+                                : " is alive, and has detached from this standby. `concord standby detach` makes this copy an independent cluster")));
               } else {
                 promote.run();
               }
@@ -337,7 +337,7 @@ final class PairCommands {
           } else if (other.clusterId() == copies.pair().peerCluster()) {
             left.run();
           } else {
-            reply.failed(refusal("the other cluster belongs to another pair, or to none"));
+            reply.failed(refusal("the other cluster is not paired with this one"));
           }
         }));
   }
@@ -373,7 +373,7 @@ final class PairCommands {
           require(!watch.isSuperseded(), "the cluster " + pair.peer() + " has taken over");
           require(
               released || pair.fenceMillis() == 0 || !strictDetach,
-              "the fence has just begun. Try again");
+              "fencing has just started. Try again");
           var alone =
               PairState.of(
                       PairRole.ALONE,

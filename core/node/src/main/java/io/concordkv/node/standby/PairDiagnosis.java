@@ -121,16 +121,17 @@ final class PairDiagnosis {
     var other = watch.answer();
     var name = pair.peer();
     if (other == null) {
-      return name + " has not answered yet";
+      return name + " has not responded yet";
     } else if (other.pair().generation() == 0) {
       return name
-          + " has left the pair: a new cluster is at its address. "
+          + " is no longer paired with this cluster: a new cluster is at its address. "
           + (pair.role().follows()
               ? "This standby has the data. Run `concord standby failover` here, and then"
               : "Run")
           + " `concord standby follow` there";
     } else if (watch.partner() == null) {
-      return name + " has left the pair. End it here with `concord standby detach`";
+      return name
+          + " is no longer paired with this cluster. Detach this one, too, with `concord standby detach`";
     } else if (clones.isClone()) {
       return clones.problem();
     }
@@ -148,7 +149,7 @@ final class PairDiagnosis {
           ? List.of()
           : List.of(
               pair.peer()
-                  + " has not given up the fence. After a failover there, both clusters would serve until the link returns. Stop it, or detach it, too");
+                  + " has not confirmed the detach, and still relies on fencing. After a failover there, both clusters would serve until the link returns. Stop it, or detach it, too");
     }
     var warnings = new ArrayList<String>();
     var own = PeerFacts.of(context);
@@ -159,14 +160,14 @@ final class PairDiagnosis {
           "%s has no backup schedule, so %s. Run `concord backup schedule` %s"
               .formatted(
                   lacking,
-                  primary ? "nobody makes backups now" : "backups end when it becomes the primary",
+                  primary ? "no backups are made now" : "backups end when it becomes the primary",
                   own.scheduled() ? "there" : "here"));
     }
     var partner = watch.partner();
     if (partner != null && partner.copy().encrypted() != own.copy().encrypted()) {
       warnings.add(
           (own.copy().encrypted() ? pair.peer() : "this cluster")
-              + " stores the data of the pair without encryption");
+              + " stores the replicated data without encryption");
     }
     return warnings;
   }

@@ -113,7 +113,7 @@ final class PairDriver {
   static @Nullable String obstacle(CopyContext context) {
     var map = context.map();
     if (context.copies().sink().phase() != SinkState.Phase.IDLE) {
-      return "a restore runs";
+      return "a restore is in progress";
     } else if (map.keyspaces().stream().anyMatch(KeyspaceDescriptor::closing)) {
       return "a keyspace is being dropped";
     }

@@ -95,7 +95,7 @@ final class PairSetup {
     require(
         fence.isZero()
             || (fence.compareTo(LEAST_FENCE) >= 0 && fence.compareTo(LONGEST_FENCE) <= 0),
-        "--fence-after is between 3s and 1h");
+        "--fence-after must be between 3s and 1h");
     var pair = copies.pair();
     if (pair.role() == PairRole.STANDBY
         && pair.peer().equals(peer)
@@ -127,7 +127,7 @@ final class PairSetup {
   private void checkPrimary(String peer, PeerFacts primary, Set<Consent> consents) {
     require(
         haveIds(primary) || primary.clusterId() != context.clusterId(),
-        "a cluster cannot follow itself. Two clusters with equal ids can be a pair once all their members run this release");
+        "a cluster cannot follow itself. Two clusters with equal ids can be paired once all their members run this release");
     require(
         !haveIds(primary) || primary.ids().founding() != context.ids().founding(),
         "a cluster cannot follow itself, or a copy of its data directories. Check --peer-cluster");
@@ -143,7 +143,8 @@ final class PairSetup {
             || consents.contains(Consent.OPEN),
         "this cluster has authentication, which the copy would turn off: %s has none%s. Enable it there, or give --allow-open"
             .formatted(
-                peer, primary.ids().isKnown() ? "" : ", or runs a release that does not tell"));
+                peer,
+                primary.ids().isKnown() ? "" : ", or runs a release that does not report it"));
   }
 
   /// Refuses keyspaces that are open in the primary, but are or would be closed here.
@@ -231,13 +232,13 @@ final class PairSetup {
     var role = copies.pair().role();
     require(
         role != PairRole.STANDBY && role != PairRole.PRIMARY,
-        "this cluster is in a pair with "
+        "this cluster is already paired with "
             + copies.pair().peer()
             + ". End that first with `concord standby detach`");
     commands.requireRole(PairRole.ALONE, discard ? PairRole.FENCED : PairRole.ALONE);
     require(
         copies.sink().phase() == SinkState.Phase.IDLE,
-        "a restore runs. End it with `concord backup restore --cancel`");
+        "a restore is in progress. End it with `concord backup restore --cancel`");
     require(
         discard || context.isEmpty(),
         "this cluster has data, which the copy would replace. Use an empty cluster, or give --discard");
@@ -271,7 +272,7 @@ final class PairSetup {
     var pair = copies.pair();
     require(
         pair.role() == PairRole.ALONE || pair.role() == PairRole.PRIMARY,
-        "the other cluster is no primary");
+        "the other cluster is not a primary");
     require(
         hold.partner().isEmpty(),
         "the other cluster is new, and waits to become a standby itself. Check `concord standby status` there");

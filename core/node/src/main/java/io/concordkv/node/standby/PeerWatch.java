@@ -146,7 +146,7 @@ final class PeerWatch {
               error -> {
                 open--;
                 if (now - validNanos >= 0) {
-                  failure = copies.pair().peer() + " does not answer: " + error.getMessage();
+                  failure = copies.pair().peer() + " does not respond: " + error.getMessage();
                 }
               }));
     }
@@ -186,7 +186,7 @@ final class PeerWatch {
       return notPrimary(
           "the standby "
               + pair.peer()
-              + " is silent and may take over. If it is lost, run `concord standby detach --standby-is-stopped`");
+              + " does not respond and may take over. If it is lost, run `concord standby detach --standby-is-stopped`");
     }
     return null;
   }

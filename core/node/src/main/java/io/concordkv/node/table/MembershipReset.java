@@ -50,7 +50,7 @@ public final class MembershipReset {
     if (journal.isLoading() || tables.shadow().mode() == ShadowMode.LOADING) {
       throw new ConcordException(
           ErrorCode.SNAPSHOT_BASE,
-          "the snapshot was taken amid a restore or a new copy: use another one");
+          "the snapshot was taken during a restore or a new copy: use another one");
     }
     var old = tables.members();
     var batch = new WriteBatch();
@@ -58,8 +58,9 @@ public final class MembershipReset {
       if (old.get(founder.id()) != null || old.wasRemoved(founder.id())) {
         throw new ConcordException(
             ErrorCode.MEMBER_EXISTS,
-            "the cluster that the snapshot is of had a member with the same peer URLs and token as"
-                + " %s: give the new cluster an --initial-cluster-token of its own, here and when its"
+            "the source cluster of the snapshot had a member with the same peer URLs and token as"
+                + " %s: give the new cluster an --initial-cluster-token of its own, here and when"
+                + " its"
                     .formatted(founder.peerUrls())
                 + " members are started, so that both clusters have different ids");
       }

@@ -110,7 +110,7 @@ public final class DropCheck {
               .distinct()
               .toList();
       if (!silent.isEmpty()) {
-        reasons.add("keyspaces that may wait for its outcomes do not answer: " + some(silent));
+        reasons.add("keyspaces that may wait for its outcomes do not respond: " + some(silent));
       }
       if (!reasons.isEmpty()) {
         return inDoubt(String.join("; ", reasons));

@@ -159,7 +159,7 @@ final class EtcdDirectoryImportTest {
     var files = restored("n0", "member/wal", log("a"));
 
     assertThatThrownBy(() -> EtcdDirectoryImport.check(files))
-        .hasMessageContaining("a restoration by etcdutl that was not imported");
+        .hasMessageContaining("data restored by etcdutl that was not imported");
   }
 
   @Test

@@ -50,7 +50,7 @@ final class JoinTest {
     var outcome =
         ClusterFounding.attempt(
             List.of(at(0).url), 0, (url, request) -> world.call(null, url, request));
-    assertThat(outcome).isEqualTo(new Outcome.Incomplete("no answer from " + at(2).url));
+    assertThat(outcome).isEqualTo(new Outcome.Incomplete("no response from " + at(2).url));
     world.run(WHILE);
     assertThat(world.all).allMatch(each -> each.node == null);
   }
@@ -139,7 +139,7 @@ final class JoinTest {
     at(1).start();
     var waiting = requireNonNull(at(1).empty);
     waiting.receive(
-        new JoinMessage.Pending("the cluster replaces this member", List.of(at(0).url)));
+        new JoinMessage.Pending("the cluster is replacing this member", List.of(at(0).url)));
     List.of(at(0), at(2)).forEach(Machine::kill);
     world.run(WHILE);
     assertThat(waiting.reason()).containsOnlyOnce("docs/operate/recovery.md#lost-quorum");
@@ -385,7 +385,7 @@ final class JoinTest {
     at(0).start();
     var catchUp = at(0).catchUp();
     world.run(WHILE);
-    assertThat(problem(catchUp)).endsWith("catch up: pair");
+    assertThat(problem(catchUp)).endsWith("catching up: pair");
     world.run(WHILE.multipliedBy(2));
     assertThat(problem(catchUp)).isEmpty();
   }

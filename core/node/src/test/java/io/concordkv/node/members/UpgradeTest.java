@@ -210,7 +210,7 @@ final class UpgradeTest {
     assertThatThrownBy(() -> finalizeAt(nodes.one("n0")))
         .hasMessage(
             ErrorCode.MEMBERS_TOO_OLD.message()
-                + ": nothing was finalized, because n1 runs format 7, n2 does not answer");
+                + ": nothing was finalized, because n1 runs format 7, n2 does not respond");
     assertThat(storedLevels()).containsOnly(OF_FORMAT_7);
   }
 

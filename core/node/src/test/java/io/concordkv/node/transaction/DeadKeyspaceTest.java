@@ -168,7 +168,7 @@ final class DeadKeyspaceTest {
   @Test
   void a_participant_that_is_down_during_a_forced_drop_commits_later() {
     applyInOne();
-    assertThat((ConcordException) drop("cache")).hasMessageContaining("do not answer: b");
+    assertThat((ConcordException) drop("cache")).hasMessageContaining("do not respond: b");
     assertThat(force("cache").map().keyspace("cache")).isNull();
     // No timer deletes the proof of the commit.
     nodes.simulation.runFor(Duration.ofSeconds(30));
@@ -278,7 +278,7 @@ final class DeadKeyspaceTest {
     assertThat(drop("cache"))
         .isInstanceOfSatisfying(
             ConcordException.class,
-            refused -> assertThat(refused).hasMessageContaining("do not answer: a, b"));
+            refused -> assertThat(refused).hasMessageContaining("do not respond: a, b"));
     List.of("n1", "n2", "n3").forEach(this::start);
     assertThat(List.of(count(a), count(b))).containsExactly(1L, 1L);
     nodes.until("the drop ends", () -> map().keyspace("cache") == null);

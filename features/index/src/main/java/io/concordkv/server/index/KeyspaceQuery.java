@@ -132,7 +132,8 @@ record KeyspaceQuery(
     }
     throw new ConcordException(
         ErrorCode.INDEX_NOT_READY,
-        ErrorCode.INDEX_NOT_READY.message() + ": compactions overtake it. Keep more history");
+        ErrorCode.INDEX_NOT_READY.message()
+            + ": compactions remove revisions before it has indexed them. Keep more history");
   }
 
   private SearchResponse search(SearchRequest request, MergedHits hits) throws StatusException {

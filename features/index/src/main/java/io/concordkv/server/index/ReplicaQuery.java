@@ -79,7 +79,7 @@ record ReplicaQuery(LocalIndexes indexes, HostedShard replica, QueryCall call) {
       }
       if (!query.getSerializable() && !version.has(mark)) {
         throw notReady(
-            "it is %d revisions behind the writes, which a serializable query accepts"
+            "it is %d revisions behind the writes; a serializable query accepts this lag"
                 .formatted(mark.revision() - version.revision()));
       }
       // A waiting query keeps the deletion marks of its view.

@@ -55,7 +55,7 @@ record RoutedShards(ShardedRules rules, ShardRequests requests) implements Keysp
     return noQuorum
         ? Status.UNAVAILABLE
             .withDescription(
-                "concordkv: shard %d does not answer (%s). A serializable query needs no quorum"
+                "concordkv: shard %d does not respond (%s). A serializable query needs no quorum"
                     .formatted(shard, failure.getStatus().getDescription()))
             .asException()
         : failure;

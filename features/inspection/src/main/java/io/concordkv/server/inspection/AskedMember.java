@@ -58,7 +58,7 @@ final class AskedMember<A> extends ClientCall.Listener<A> {
     var open = call;
     if (open != null && !memory.tryAdd(PARSED_BYTES * bytes)) {
       lacksMemory = true;
-      open.cancel("no memory for the answer", null);
+      open.cancel("no memory for the response", null);
     }
   }
 
@@ -107,11 +107,11 @@ final class AskedMember<A> extends ClientCall.Listener<A> {
         switch (reason) {
           case NO_ADDRESS ->
               member.started() ? "it has no client URL with http or https" : "it has never run";
-          case TIMEOUT -> "no answer within one second";
+          case TIMEOUT -> "no response within one second";
           case OLDER_RELEASE -> "it runs an older release";
           case UNREACHABLE, REFUSED, UNRECOGNIZED -> {
             if (lacksMemory) {
-              yield "the called member has no memory for the answer";
+              yield "the called member has no memory for the response";
             }
             yield cause == null
                 ? String.valueOf(status.getDescription())
@@ -158,6 +158,6 @@ final class AskedMember<A> extends ClientCall.Listener<A> {
             ? Status.FAILED_PRECONDITION
             : Status.UNAVAILABLE)
         .withDescription(
-            "concordkv: the member " + name + " does not answer: " + silence.getMessage());
+            "concordkv: the member " + name + " does not respond: " + silence.getMessage());
   }
 }

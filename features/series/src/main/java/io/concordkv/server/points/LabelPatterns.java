@@ -51,7 +51,7 @@ final class LabelPatterns {
     size += size(expression);
     if (size > MAX_SIZE || expression.chars().filter(each -> each == '(').count() > MAX_GROUPS) {
       throw SeriesName.invalid(
-          "regular expressions may have 100 groups and 2,000 characters, with their repetitions written out");
+          "regular expressions may have at most 100 groups and 2,000 characters, with their repetitions written out");
     }
     if (IGNORES_CASE.matcher(expression).find() && hasUnfoldable(expression)) {
       throw SeriesName.invalid(

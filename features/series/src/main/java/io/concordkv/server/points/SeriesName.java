@@ -39,7 +39,7 @@ public record SeriesName(String name, Map<String, String> labels) {
       characters += each.getKey().length() + each.getValue().length();
     }
     if (labels.size() > MAX_LABELS || characters > MAX_CHARACTERS) {
-      throw invalid(name + " may have 128 labels with 8,192 characters in all");
+      throw invalid(name + " may have at most 128 labels with 8,192 characters in all");
     }
     if (labels.containsKey("") || labels.containsKey(NAME_LABEL)) {
       throw invalid("each label of " + name + " needs a name other than " + NAME_LABEL);

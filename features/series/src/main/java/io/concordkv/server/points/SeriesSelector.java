@@ -22,11 +22,11 @@ public final class SeriesSelector {
   public SeriesSelector(String text, List<LabelMatcher> more, LongConsumer reserve) {
     if (text.length() + more.stream().mapToLong(LabelMatcher::getSerializedSize).sum()
         > MAX_CHARACTERS) {
-      throw SeriesName.invalid("a selector may have 16,384 characters");
+      throw SeriesName.invalid("a selector may have at most 16,384 characters");
     }
     matchers = Stream.concat(SelectorText.parse(text).stream(), more.stream()).toList();
     if (matchers.size() > MAX_MATCHERS) {
-      throw SeriesName.invalid("a selector may have 256 conditions");
+      throw SeriesName.invalid("a selector may have at most 256 conditions");
     }
     var patterns = new LabelPatterns(reserve);
     tests = matchers.stream().map(each -> test(each, patterns)).toList();

@@ -27,7 +27,7 @@ public final class StepGrid {
     return ZoneNames.find(zone)
         .orElseThrow(() ->
             SeriesName.invalid(
-                "%.60s is no time zone: write Asia/Shanghai or +08:00".formatted(zone)));
+                "%.60s is not a time zone: write Asia/Shanghai or +08:00".formatted(zone)));
   }
 
   /// The begin of the step that has the time `millis`.

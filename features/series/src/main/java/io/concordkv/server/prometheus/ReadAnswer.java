@@ -44,7 +44,7 @@ final class ReadAnswer {
   void samples(List<List<SelectedSeries>> results) {
     long size = results.stream().mapToLong(result -> elementBytes(resultBytes(result))).sum();
     if (size > Integer.MAX_VALUE) {
-      throw SeriesName.invalid("an answer with samples may have 2 GiB: select fewer");
+      throw SeriesName.invalid("a response with samples may have at most 2 GiB: select fewer");
     }
     response.start(
         200, Map.of("Content-Type", "application/x-protobuf", "Content-Encoding", "snappy"));

@@ -31,7 +31,7 @@ final class RemoteRead {
                     SeriesName.invalid(
                         "remote read has the response types SAMPLES and STREAMED_XOR_CHUNKS"));
     if (request.getQueriesCount() > MAX_QUERIES) {
-      throw SeriesName.invalid("a remote read may have 100 queries");
+      throw SeriesName.invalid("a remote read may have at most 100 queries");
     }
     calls.reserve(ReadAnswer.WORKING_BYTES);
     var results = new ArrayList<List<SelectedSeries>>();

@@ -90,7 +90,7 @@ public final class RemoteStorage implements MetricSource {
           } catch (ConcordException e) {
             fail(response, ErrorStatuses.of(e));
           } catch (IOException | io.airlift.compress.v3.MalformedInputException _) {
-            fail(response, 400, "the body is no protobuf message in the block format of Snappy");
+            fail(response, 400, "the body is not a protobuf message in Snappy's block format");
           } catch (RuntimeException e) {
             LoggerFactory.getLogger(RemoteStorage.class)
                 .error("request failed path={}", request.path(), e);
@@ -150,7 +150,7 @@ public final class RemoteStorage implements MetricSource {
     long size = CodedInputStream.newInstance(body).readRawVarint64();
     if (size < 0 || size > MAX_BODY_BYTES) {
       throw SeriesName.invalid(
-          "a request may have 32 MiB before compression: lower max_samples_per_send");
+          "a request may have at most 32 MiB before compression: lower max_samples_per_send");
     }
     calls.reserve(size);
     var plain = new byte[(int) size];

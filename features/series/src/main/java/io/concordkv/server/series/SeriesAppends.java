@@ -38,7 +38,7 @@ final class SeriesAppends {
     long labels = request.getSeriesList().stream().mapToLong(SeriesPoints::getLabelsCount).sum();
     if (request.getSeriesCount() > MAX_SERIES || points > SeriesWriter.MAX_POINTS) {
       throw SeriesName.invalid(
-          "an append may have 10,000 series with 100,000 points in all: divide it");
+          "an append may have at most 10,000 series and 100,000 points in total: split it");
     }
     return points * SortedPoints.MERGE_BYTES
         + labels * LABEL_BYTES

@@ -40,7 +40,8 @@ final class SeriesDeclarations {
     }
     partitions = wanted.hasPartitions() ? wanted.getPartitions() : partitions;
     if (partitions != 0 && (partitions < shards || partitions > SeriesPartition.MAX_COUNT)) {
-      throw SeriesName.invalid("a keyspace needs a partition for each shard, and may have 4,096");
+      throw SeriesName.invalid(
+          "a keyspace needs a partition for each shard, and may have at most 4,096");
     }
     return partitions == 0 ? DEFAULTS : DEFAULTS.toBuilder().setPartitions(partitions).build();
   }

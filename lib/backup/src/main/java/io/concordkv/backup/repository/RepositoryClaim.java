@@ -177,9 +177,9 @@ public final class RepositoryClaim {
     if (owner == null ? used : id != 0 && owner.id != id) {
       throw new BackupException(
           BackupException.Kind.TARGET,
-          "the repository at %s is %s. Mount it again. If it is lost, go on with `concord backup schedule NAME --adopt`"
+          "the repository at %s is %s. Mount it again. If it is lost, continue with `concord backup schedule NAME --adopt`"
               .formatted(
-                  repository.location(), owner == null ? "gone" : "another one than before"));
+                  repository.location(), owner == null ? "gone" : "not the same as before"));
     }
     return owner;
   }

@@ -52,7 +52,7 @@ public record BackupSchedule(
     } else if (uploadMillis != 0 && (uploadMillis < 100 || uploadMillis > LONGEST_UPLOAD_MILLIS)) {
       return "the period of uploads must be from 100 ms to 1 hour";
     } else if (proveMillis != 0 && (proveMillis < 1000 || proveMillis > LONGEST_MILLIS)) {
-      return "the period of proofs must be 0, or from 1 second to 100 years";
+      return "the period of test restores must be 0, or from 1 second to 100 years";
     }
     return null;
   }

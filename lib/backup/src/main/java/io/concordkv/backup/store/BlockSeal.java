@@ -104,7 +104,7 @@ public final class BlockSeal {
   private Bytes decode(String name, Bytes block) {
     var in = new ByteReader(block);
     if (in.u32() != MAGIC) {
-      throw BackupException.damaged(name, "it is no part of a backup");
+      throw BackupException.damaged(name, "it is not part of a backup");
     } else if (in.u8() != VERSION) {
       throw BackupException.refused(
           "a newer release has written the object " + name + ": use that release");

@@ -136,7 +136,7 @@ public final class DirectoryStore implements ObjectStore {
     return new BackupException(
         BackupException.Kind.TARGET,
         failed.kind() == FileException.Kind.NO_SPACE
-            ? "the target %s is full. Its earlier backups are intact. Make room, for example with `concord backup prune`"
+            ? "the target %s is full. Its earlier backups are intact. Free space, for example with `concord backup prune`"
                 .formatted(location())
             : "the target %s cannot be used: %s. Check that it is a mounted directory, and its permissions"
                 .formatted(location(), failed.getMessage()));

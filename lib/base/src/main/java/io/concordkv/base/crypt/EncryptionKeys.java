@@ -36,7 +36,7 @@ public final class EncryptionKeys {
       if (keys.putIfAbsent(key.id(), key) != null || keys.size() > MAX_KEYS) {
         throw bad(
             source + ", line " + number,
-            "the id " + key.id() + " stands there twice, or there are over " + MAX_KEYS + " keys");
+            "the id " + key.id() + " appears twice, or there are over " + MAX_KEYS + " keys");
       }
     }
     if (keys.isEmpty()) {

@@ -8,9 +8,9 @@ public final class FileException extends RuntimeException {
   /// The failures that a caller may handle differently.
   public enum Kind {
     NOT_FOUND("it does not exist"),
-    EXISTS("there is something already"),
+    EXISTS("it already exists"),
     LOCKED("it is open already, here or in another process"),
-    NO_SPACE("there is no room"),
+    NO_SPACE("no space is left"),
     FAILED("it failed");
 
     private final String said;

@@ -87,9 +87,9 @@ public record StoreIdentity(long id, EngineDirectory current, @Nullable EngineDi
           ErrorCode.BAD_SETTING,
           "the store in "
               + files.describe(prefix)
-              + " is kept by the engine '"
+              + " uses the engine '"
               + found.current.engine
-              + "', not by '"
+              + "', not '"
               + engine
               + "'");
     }

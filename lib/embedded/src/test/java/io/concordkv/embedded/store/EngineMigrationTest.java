@@ -84,7 +84,7 @@ final class EngineMigrationTest {
     assertThatThrownBy(() ->
             Store.open(
                 world.simulation.env("n"), StoreConfigs.of(SMALL.withEngine("hash")), null, world))
-        .hasMessageContaining("is kept by the engine");
+        .hasMessageContaining("uses the engine");
   }
 
   @Test
@@ -253,7 +253,7 @@ final class EngineMigrationTest {
           return;
         }
       } catch (ConcordException other) {
-        assertThat(other).hasMessageContaining("is kept by the engine");
+        assertThat(other).hasMessageContaining("uses the engine");
         again.simulation.kill("n");
       }
     }

@@ -390,7 +390,7 @@ final class StoreTest {
             Store.open(
                 world.simulation.env("n"), StoreConfigs.of(SMALL.withEngine("array")), null, world))
         .isInstanceOf(ConcordException.class)
-        .hasMessageContaining("'hash', not by 'array'");
+        .hasMessageContaining("'hash', not 'array'");
   }
 
   @Test

@@ -34,7 +34,7 @@ public final class PluginDirectory {
     if (!directory.isEmpty()) {
       if (!Files.isDirectory(Path.of(directory))) {
         throw new IllegalArgumentException(
-            directory + " is no directory: name the one that has a folder for each plugin");
+            directory + " is not a directory: name the one that has a folder for each plugin");
       }
       all.add(Path.of(directory));
     }

@@ -72,7 +72,7 @@ public final class PluginThreads {
                 result.completeExceptionally(
                     failure instanceof TimeoutException
                         ? new PluginException(
-                            plugin, "no answer within " + limit.toMillis() + " ms", null)
+                            plugin, "no response within " + limit.toMillis() + " ms", null)
                         : failure);
               }
             });

@@ -24,7 +24,7 @@ final class PluginThreadsTest {
   void a_call_that_hangs_times_out_and_frees_its_thread() {
     assertThatThrownBy(threads.call(Duration.ofMillis(50), this::hang)::join)
         .hasCauseInstanceOf(PluginException.class)
-        .hasMessageContaining("no answer within 50 ms");
+        .hasMessageContaining("no response within 50 ms");
     assertThat(threads.call(LONG, () -> "next").join()).isEqualTo("next");
   }
 

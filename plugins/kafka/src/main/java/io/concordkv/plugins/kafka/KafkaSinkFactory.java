@@ -103,7 +103,7 @@ public final class KafkaSinkFactory implements ChangeSinkFactory {
               + "; the settings are topic, keep-stale-keys and those of Kafka's producer, such as bootstrap.servers");
     }
     if (name.equals("compression.type") && !List.of("none", "gzip", "lz4").contains(value)) {
-      throw new IllegalArgumentException("the setting compression.type is none, gzip or lz4");
+      throw new IllegalArgumentException("the setting compression.type must be none, gzip or lz4");
     }
     if (!FIXED.getOrDefault(name, value).equalsIgnoreCase(value)
         || name.equals("transactional.id")

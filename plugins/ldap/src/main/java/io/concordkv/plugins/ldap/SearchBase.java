@@ -22,7 +22,8 @@ record SearchBase(String setting, List<DN> choices) {
     try {
       return new DN(settings.required(name));
     } catch (LDAPException e) {
-      throw new IllegalArgumentException("the setting " + name + " is no DN: " + e.getMessage(), e);
+      throw new IllegalArgumentException(
+          "the setting " + name + " is not a DN: " + e.getMessage(), e);
     }
   }
 

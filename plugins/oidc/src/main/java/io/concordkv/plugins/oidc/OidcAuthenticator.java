@@ -72,7 +72,7 @@ final class OidcAuthenticator implements Authenticator {
       token = SignedJWT.parse(secret.strip());
     } catch (ParseException | RuntimeException malformed) {
       // Its message may quote the secret.
-      return new LoginVerdict.Refused("the password is no signed JWT");
+      return new LoginVerdict.Refused("the password is not a signed JWT");
     }
     try {
       return verdict(name, tokens.process(token, null));

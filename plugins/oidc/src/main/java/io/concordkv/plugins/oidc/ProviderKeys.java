@@ -96,7 +96,7 @@ final class ProviderKeys {
     try {
       return JSONObjectUtils.parse(http.retrieveResource(url).getContent());
     } catch (ParseException e) {
-      throw new IOException(url + " is no JSON object", e);
+      throw new IOException(url + " is not a JSON object", e);
     } catch (IOException e) {
       throw String.valueOf(e.getMessage()).matches(".* 40[13]\\b.*")
           ? new IOException(

@@ -81,7 +81,7 @@ final class WebhookSink implements ChangeSink {
     if (status / 100 == 2) {
       return;
     }
-    var text = "the receiver answered with the status " + status;
+    var text = "the receiver responded with the status " + status;
     var pause =
         answer.headers().firstValue("Retry-After").map(WebhookSink::pause).orElse(Duration.ZERO);
     throw switch (status) {

@@ -211,7 +211,7 @@ class HandoverTest {
                 reply::failed));
     sites.run(east, Standby::switchover);
     assertThat(node(east).standby().warnings().toString())
-        .contains("west has no backup schedule, so nobody");
+        .contains("west has no backup schedule, so no backups");
     sites.pass(3);
     sites.run(east, Standby::switchover);
     east.stop();
@@ -219,6 +219,6 @@ class HandoverTest {
     sites.pass(5);
     sites.failover(west, true);
     assertThat(node(west).standby().warnings().toString())
-        .contains("this cluster has no backup schedule, so nobody");
+        .contains("this cluster has no backup schedule, so no backups");
   }
 }

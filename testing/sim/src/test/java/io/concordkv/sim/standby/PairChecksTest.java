@@ -74,7 +74,7 @@ final class PairChecksTest {
     assertThat(loss.keyspaces()).isEmpty();
 
     west.stop();
-    assertThat(lost().keyspaces()).containsExactly("drops and settings (west does not answer)");
+    assertThat(lost().keyspaces()).containsExactly("drops and settings (west does not respond)");
   }
 
   @Test

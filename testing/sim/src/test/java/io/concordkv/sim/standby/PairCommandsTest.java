@@ -50,7 +50,7 @@ class PairCommandsTest {
   @Test
   void wrong_commands_are_refused_with_the_reason() {
     sites.put(west, "default", "own");
-    assertThatThrownBy(() -> sites.failover(west, true)).hasMessageContaining("belongs to no pair");
+    assertThatThrownBy(() -> sites.failover(west, true)).hasMessageContaining("nor a standby");
     assertThatThrownBy(() -> sites.follow(west, 0)).hasMessageContaining("has data");
     assertThatThrownBy(() -> sites.follow(west, 1, Standby.Consent.DISCARD))
         .hasMessageContaining("between 3s and 1h");
@@ -66,7 +66,7 @@ class PairCommandsTest {
     assertThatThrownBy(() -> sites.failover(west, false))
         .hasMessageContaining("--primary-is-stopped");
     assertThatThrownBy(() -> sites.run(west, Standby::switchover))
-        .hasMessageContaining("east does not answer");
+        .hasMessageContaining("east does not respond");
     sites.failover(west, true);
     assertThat(sites.keys(west, "default")).isEmpty();
   }
@@ -146,7 +146,7 @@ class PairCommandsTest {
     west.pairWith(stranger);
     sites.pass(10);
     assertThat(TwoSites.names(west)).contains("a");
-    assertThat(sites.ask(node(west).standby()::status).problem()).contains("has left the pair");
+    assertThat(sites.ask(node(west).standby()::status).problem()).contains("no longer paired");
   }
 
   @Test

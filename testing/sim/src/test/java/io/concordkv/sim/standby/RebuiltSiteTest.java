@@ -127,7 +127,7 @@ class RebuiltSiteTest {
     east.stop();
     west.wipe();
     neverServes(sites, west);
-    assertThat(problem(west)).contains("does not answer", "detach");
+    assertThat(problem(west)).contains("does not respond", "detach");
     east.start();
     sites.until(() -> serves(west) && serves(east));
     sites.put(east, "default", "k");
@@ -197,7 +197,7 @@ class RebuiltSiteTest {
     sites.put(east, "default", "b");
     sites.run(east, Standby::switchover);
     sites.pass(3);
-    assertThat(problem(former)).contains("has left the pair");
+    assertThat(problem(former)).contains("no longer paired");
     sites.run(east, Standby::switchover);
     sites.run(former, Standby::detach);
     assertThat(sites.keys(former, "default")).containsExactly("a");

@@ -42,9 +42,9 @@ final class RestoredAccessIT {
           options -> member.ok(ROOT + "backup restore " + options, repository);
 
       assertThat(restore.apply("--keyspace=team --as=team-old"))
-          .contains("Kept the present users", "Closed");
-      assertThat(restore.apply("--keyspace=team --replace")).contains("Kept the present users");
-      assertThat(restore.apply("--keyspace=default --replace")).contains("Kept the present users");
+          .contains("Kept the current users", "Closed");
+      assertThat(restore.apply("--keyspace=team --replace")).contains("Kept the current users");
+      assertThat(restore.apply("--keyspace=default --replace")).contains("Kept the current users");
       assertThat(restore.apply("--keyspace=plain --as=plain-old -w json"))
           .contains("Closed, unlike in the backup: plain-old");
       assertThat(restore.apply("--keyspace=wide"))

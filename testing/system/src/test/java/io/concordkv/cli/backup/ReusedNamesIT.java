@@ -51,8 +51,8 @@ final class ReusedNamesIT {
       // The successor of a replaced keyspace has the same owner.
       for (var options : new String[] {"--replace", "--replace", "--as=copy"}) {
         var ran = member.run(restore("--keyspace=team " + options));
-        assertThat(ran.succeeded()).contains("Kept the present users");
-        assertThat(ran.err()).containsSubsequence("the present users of team: root\n", "Restoring");
+        assertThat(ran.succeeded()).contains("Kept the current users");
+        assertThat(ran.err()).containsSubsequence("the current users of team: root\n", "Restoring");
       }
       member.ok(ROOT + "keyspace drop team");
       assertThat(member.run(restore("--keyspace=team --dry-run")).err())
@@ -96,7 +96,7 @@ final class ReusedNamesIT {
       withUsers(member, save());
       // The first replacement changes the id.
       for (var options : new String[] {"--replace", "--replace", "--as=copy"}) {
-        assertThat(member.ok(restore(team + options))).contains("Kept the present users");
+        assertThat(member.ok(restore(team + options))).contains("Kept the current users");
       }
 
       Stream.of(

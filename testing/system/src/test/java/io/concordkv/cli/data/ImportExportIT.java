@@ -93,11 +93,11 @@ final class ImportExportIT {
     assertThat(ran.exit()).isEqualTo(3);
     assertThat(ran.err())
         .contains(
-            "line 3: no JSON",
+            "line 3: invalid JSON",
             "line 4: the row has no ID",
             "line 5: line 1 has the same key",
             "line 6: etcdserver: request is too large",
-            "refused rows: 4");
+            "rejected rows: 4");
     assertThat(server.client("default").kv().scanPrefix("row/"))
         .map(pair -> pair.getKey().toStringUtf8())
         .containsExactly("row/{1}", "row/{3.0}");
@@ -155,7 +155,7 @@ final class ImportExportIT {
             server
                 .run("time,v\n2026-01-01,1e400\n2026-01-02,1e-400\n2026-01-03,0e5", command)
                 .err())
-        .contains("out of the range", "refused rows: 2");
+        .contains("out of the range", "rejected rows: 2");
     var unclear = server.run("time;v\n2026-01-01;1.234", command);
     assertThat(unclear.exit()).isEqualTo(3);
     assertThat(unclear.err()).contains("--decimal");

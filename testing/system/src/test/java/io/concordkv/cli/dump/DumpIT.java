@@ -270,7 +270,7 @@ final class DumpIT {
     assertThat(dump("snapshot", directory).err()).contains("is not a data directory");
     assertThat(dump("wal", directory.resolve("nowhere")).err()).contains("there is no ");
     assertThat(dump("pb", "Nonsense", other).err()).contains("there is no message \"Nonsense\"");
-    assertThat(dump("wal", other, "-o", "xml").err()).contains("text and json");
+    assertThat(dump("wal", other, "-o", "xml").err()).contains("text or json");
     assertThat(dump().err()).contains("dump wal");
     assertThat(LocalCommand.help("dump")).contains("wal", "snapshot", "sst", "manifest", "pb");
     assertThat(LocalCommand.help("dump wal")).contains("--committed");

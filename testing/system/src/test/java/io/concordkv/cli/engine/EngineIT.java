@@ -114,14 +114,14 @@ final class EngineIT {
         .contains("is not the directory of an embedded store");
     var wrong = migrate("hash", "bplustree");
     assertThat(wrong.exit()).isEqualTo(1);
-    assertThat(wrong.err()).contains("kept by the engine 'lsm', not by 'hash'");
+    assertThat(wrong.err()).contains("uses the engine 'lsm', not 'hash'");
     var refused = migrate("lsm", "nonesuch");
     assertThat(refused.exit()).isEqualTo(1);
     assertThat(refused.err()).contains("there is no engine 'nonesuch'");
 
     var there = migrate("lsm", "bplustree");
     assertThat(there)
-        .isEqualTo(new Ran(0, "moved " + pairs + " pairs from lsm to bplustree\n", ""));
+        .isEqualTo(new Ran(0, "moved " + pairs + " key-value pairs from lsm to bplustree\n", ""));
     assertThat(count("bplustree")).isEqualTo(pairs);
     assertThat(migrate("bplustree", "lsm").exit()).isZero();
     assertThat(count("lsm")).isEqualTo(pairs);
@@ -148,7 +148,7 @@ final class EngineIT {
 
   private void checkCompaction() throws IOException {
     fill();
-    assertThat(engine("compact", store().toString()).succeeded()).startsWith("gave back ");
+    assertThat(engine("compact", store().toString()).succeeded()).startsWith("freed ");
     long full = bytes(".sst");
     for (int round = 0; round < 3; round++) {
       fill();
@@ -164,11 +164,11 @@ final class EngineIT {
     assertThat(compacted.err()).isEmpty();
     assertThat(compacted.succeeded())
         .isEqualTo(
-            "gave back %,d of %,d bytes%n".formatted(Math.max(0, before - bytes("")), before));
+            "freed %,d of %,d bytes%n".formatted(Math.max(0, before - bytes("")), before));
     // The size of the log depends on what earlier background work has already deleted.
     assertThat(bytes(".sst")).isLessThan(full * 2 / 3);
     assertThat(count("lsm")).isEqualTo(left).isLessThan(pairs);
-    assertThat(engine("compact", store().toString()).succeeded()).startsWith("gave back ");
+    assertThat(engine("compact", store().toString()).succeeded()).startsWith("freed ");
 
     assertThat(engine("compact", directory.toString()).err())
         .contains("is not the directory of an embedded store");
@@ -221,7 +221,7 @@ final class EngineIT {
     var store = store().toString();
     var names = files.stream().map(Path::toString).toList();
     assertThat(engine("ingest", store, names.get(0), names.get(1)))
-        .isEqualTo(new Ran(0, "took in 2 tables\n", ""));
+        .isEqualTo(new Ran(0, "ingested 2 tables\n", ""));
     try (var db = ConcordDb.open(store(), Options.DEFAULT)) {
       assertThat(db.count(KeyRange.ALL)).isEqualTo(5);
       assertThat(db.get(Bytes.of("b"))).isEqualTo(Bytes.of("new"));
@@ -318,7 +318,7 @@ final class EngineIT {
     try (var _ = ConcordDb.open(store(), Options.DEFAULT.withEngine("lsm"))) {
       return "lsm";
     } catch (ConcordException other) {
-      assertThat(other).hasMessageContaining("kept by the engine 'bplustree'");
+      assertThat(other).hasMessageContaining("uses the engine 'bplustree'");
       return "bplustree";
     }
   }
@@ -378,7 +378,7 @@ final class EngineIT {
     assertThat(list).contains("NAME", "COMMITS", "mon", "full", "1-1", "tue", "files", "2-3");
     assertThat(list).contains("verified");
 
-    assertThat(restore("tue").succeeded()).contains("up to commit 3, kept by the engine lsm");
+    assertThat(restore("tue").succeeded()).contains("up to commit 3, with the engine lsm");
     assertThat(restored()).isEqualTo(3);
     assertThat(restore("mon").exit()).isZero();
     assertThat(restore("mon").err()).contains("cannot restore to");
@@ -390,10 +390,10 @@ final class EngineIT {
         .contains("up to commit 2");
     assertThat(restored()).isEqualTo(2);
     assertThat(restore("mon", mon, "--until-time=2099-01-01T00:00:00Z").succeeded())
-        .contains("up to commit 3", "that is all there is");
+        .contains("up to commit 3", "reached the end");
     assertThat(restored()).isEqualTo(3);
 
-    assertThat(restore("mon", "--until-time=noon").err()).contains("'noon' is no time");
+    assertThat(restore("mon", "--until-time=noon").err()).contains("'noon' is not a valid time");
     assertThat(restore("mon", "--until-time=" + between, "--until-commit=1").err())
         .contains("not both");
     assertThat(restore("tue", "--until-commit=1").err()).contains("restore an older one");

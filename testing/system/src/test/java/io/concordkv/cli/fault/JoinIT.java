@@ -135,11 +135,11 @@ final class JoinIT {
     joinFirst(1);
     start(0);
     awaitProbe(0, "/livez", "200 ok");
-    awaitProbe(0, "/readyz", "503 [-]member failed: no cluster answers");
+    awaitProbe(0, "/readyz", "503 [-]member failed: no cluster responds");
     var wrong = Files.writeString(directory.resolve("wrong"), "fedcba9876543210");
     assertThat(init("--join-secret-file=" + wrong, "--wait=0").err())
-        .contains("no cluster was founded", "another join secret");
-    assertThat(init().succeeded()).contains("Founded a cluster of n1");
+        .contains("no cluster was created", "another join secret");
+    assertThat(init().succeeded()).contains("Created a cluster of n1");
     awaitReady(0);
     assertThat(init().succeeded()).contains("exists already");
 
@@ -168,7 +168,7 @@ final class JoinIT {
       throws IOException {
     joinFirst(1);
     start(0);
-    assertThat(init().succeeded()).contains("Founded");
+    assertThat(init().succeeded()).contains("Created");
     var log = directory.resolve("other-disk");
     String[] more = {"--rejoin-after=1h", "--wal-dir=" + log};
     try (var second = launch(1, more)) {
@@ -306,7 +306,7 @@ final class JoinIT {
     assertThat(cluster.refused("member shrink 3")).contains("would remove n4, n5");
     assertThat(cluster.ok("member shrink 3 --yes")).contains("Removed n5\nRemoved n4");
     Stream.of(3, 4).forEach(index -> take(index).stopRemoved());
-    assertThat(cluster.ok("member shrink 3")).isEqualTo("No member is left over");
+    assertThat(cluster.ok("member shrink 3")).isEqualTo("No surplus members remain");
     assertThat(cluster.ok("member list").lines()).hasSize(3);
     assertThat(cluster.ok("--keyspace=shop get k")).endsWith("v");
   }

@@ -147,13 +147,13 @@ final class MemberChangeIT {
       TestCluster.delete(cluster.dataDirectory(2));
       cluster.restart(2);
       assertThat(cluster.server(2).awaitExit(EXIT)).isEqualTo(1);
-      assertThat(cluster.server(2).output()).contains("know this member with other data");
+      assertThat(cluster.server(2).output()).contains("this member has lost its data");
 
       TestCluster.delete(cluster.dataDirectory(2));
       cluster.settings(2, cluster.all(), "--initial-cluster-state=existing");
       cluster.restart(2);
       assertThat(cluster.server(2).awaitExit(EXIT)).isEqualTo(1);
-      assertThat(cluster.server(2).output()).contains("has taken part already");
+      assertThat(cluster.server(2).output()).contains("has already run");
 
       remove(client, 2);
       var added = MemberChanges.add(cluster, client, 2, false);

@@ -111,7 +111,7 @@ interface ClientCases extends InspectedCluster {
       var elsewhere =
           until(
               () -> concord("watchers", "cancel", id),
-              ran -> !ran.err().contains("does not answer"));
+              ran -> !ran.err().contains("does not respond"));
       assertThat(elsewhere.err()).contains("another keyspace");
       // A shard that moves gives its watch a new id.
       var _ =
@@ -159,7 +159,7 @@ interface ClientCases extends InspectedCluster {
       var _ =
           until(
               () -> concord("connections", "close", listed.getId()),
-              ran -> !ran.err().contains("does not answer"));
+              ran -> !ran.err().contains("does not respond"));
       assertThatThrownBy(() -> stream.read(60, TimeUnit.SECONDS))
           .isInstanceOf(StatusException.class);
     } finally {

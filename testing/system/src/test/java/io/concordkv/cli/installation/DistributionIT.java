@@ -174,7 +174,7 @@ final class DistributionIT {
       var commands = String.join(" &&", suggested);
       assertThat(Ran.program(Map.of(), "", List.of("sh", "-c", "cd / &&" + commands)).succeeded())
           .contains("greeting\nhello\n")
-          .endsWith("Stopped 1 nodes.\n");
+          .endsWith("Stopped 1 node.\n");
     } finally {
       run(Map.of(), "concord", "cluster", "delete");
       Files.delete(home.resolve("config.env"));

@@ -414,12 +414,12 @@ final class EtcdMigrationIT {
       run.says("the target has all changes");
       target.kill(0);
       var _ = from.kv().put("while-the-target-is-down", "1");
-      run.says("the target does not answer");
+      run.says("the target does not respond");
       target.restart(0);
       target.server(0).awaitReady(LIMIT);
-      run.says("the target answers again");
+      run.says("the target responds again");
       source.kill(0);
-      run.says("etcd does not answer");
+      run.says("etcd does not respond");
       source.restart(0);
       source.server(0).awaitReady(LIMIT);
       var _ = from.kv().put("after-the-restart", "1");

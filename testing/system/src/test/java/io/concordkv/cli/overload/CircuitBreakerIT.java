@@ -82,7 +82,7 @@ final class CircuitBreakerIT {
       succeeds(calls, KVGrpc.getCompactMethod(), compaction.build());
       assertThat(page("/readyz")).startsWith("ok");
       assertThat(page("/metrics")).contains("\nconcordkv_memory_breaker_cancelled_calls_total 1\n");
-      assertThat(member.output()).contains("the circuit breaker refuses large calls");
+      assertThat(member.output()).contains("the circuit breaker rejects large calls");
 
       Files.write(ballast, new byte[0]);
       var _ =

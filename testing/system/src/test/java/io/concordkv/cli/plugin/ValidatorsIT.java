@@ -256,7 +256,7 @@ class ValidatorsIT {
     kv.put("g/a", "1");
     kv.put("free", "x");
     hanging.forEach(each ->
-        assertThatThrownBy(each::join).hasMessageContaining("plugin faulty: no answer within"));
+        assertThatThrownBy(each::join).hasMessageContaining("plugin faulty: no response within"));
     kv.put("f/a", "java.lang.String");
 
     var lacking = client(1, "").kv();

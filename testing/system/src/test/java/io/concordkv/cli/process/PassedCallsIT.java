@@ -255,6 +255,6 @@ final class PassedCallsIT {
     Eventually.holds(
         "the cause is logged",
         TestCluster.READY,
-        () -> servers.getFirst().output().contains("cannot pass calls on to member=etcd_1"));
+        () -> servers.getFirst().output().contains("cannot forward calls to member=etcd_1"));
   }
 }

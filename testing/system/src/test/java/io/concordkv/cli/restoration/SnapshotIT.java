@@ -49,7 +49,7 @@ final class SnapshotIT {
 
       var snapshots = cluster.dataDirectory(0).resolve("snapshots");
       var more = snapshots.resolve("more").toString();
-      assertThat(concord("snapshot", "verify", more).succeeded()).contains("is whole");
+      assertThat(concord("snapshot", "verify", more).succeeded()).contains("is intact");
       var target = "--data-dir=" + cluster.dataDirectory(1);
       var member = "--initial-cluster=n2=" + cluster.peerUrl(1);
       assertThat(concord("snapshot", "restore", "--name", "n2", member, target, more).succeeded())

@@ -61,7 +61,7 @@ final class ProductionIT {
       assertThat(ran.exit()).isOne();
       assertThat(ran.out())
           .startsWith("Not ready for production: 2 passed, 13 failed, 0 could not be checked")
-          .contains("passed   memory ", "admit each client: orders", "--cors=none");
+          .contains("passed   memory ", "admit any client: orders", "--cors=none");
       assertThat(ran.out().split("next: ", -1)).hasSize(14);
 
       var allButMemory =
@@ -85,12 +85,12 @@ final class ProductionIT {
       // The users of the cluster do not protect the keyspace, but its own ones do.
       var asRoot = "doctor --production --user=root:secret";
       assertThat(cluster.run(asRoot).out())
-          .contains("passed   users ", "admit each client: orders");
+          .contains("passed   users ", "admit any client: orders");
       cluster.ok("--keyspace=orders user add root:other");
       cluster.ok("--keyspace=orders auth enable");
       assertThat(cluster.run(asRoot).out())
           .contains("New keyspaces start open")
-          .doesNotContain("admit each client");
+          .doesNotContain("admit any client");
     }
   }
 

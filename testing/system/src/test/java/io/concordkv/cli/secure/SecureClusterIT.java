@@ -96,7 +96,7 @@ final class SecureClusterIT {
       assertThat(concord(url, List.of(), "get", "a").err())
           .contains("unknown authority", "give its CA with --cacert");
       assertThat(concord(url, all.subList(0, 1), "get", "a").err())
-          .contains("the server needs a certificate of the client");
+          .contains("the server requires a client certificate");
       assertThat(
               concord(
                       url.replace("127.0.0.1", "127.0.0.2"),

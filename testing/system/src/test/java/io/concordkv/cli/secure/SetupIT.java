@@ -98,7 +98,7 @@ final class SetupIT {
   void a_shrink_guesses_no_name_and_a_hook_needs_no_cluster() throws IOException {
     try (var cluster = start("a", false)) {
       assertThat(cluster.ok("member shrink 1 --if-running=" + cluster.address(0)))
-          .isEqualTo("No member is left over");
+          .isEqualTo("No surplus members remain");
       cluster.ok("member add n0 --learner --peer-urls=https://127.0.0.1:1");
       assertThat(cluster.refused("member shrink 1 --yes --if-running=" + cluster.address(0)))
           .contains("has not started");

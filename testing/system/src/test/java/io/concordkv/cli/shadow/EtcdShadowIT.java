@@ -132,7 +132,7 @@ final class EtcdShadowIT {
         .isSubstringOf(etcd.url(2));
     etcd.kill(2);
     switching.endsWith(0, "The switch is complete");
-    spare.endsWith(0, "no longer answers");
+    spare.endsWith(0, "no longer responds");
 
     returnTo(target, open(new BusyWriter(into, "x")), lease);
   }
@@ -317,7 +317,7 @@ final class EtcdShadowIT {
     Stores.fill(into, "k", 300, _ -> 0);
     var _ = client(other.options()).kv().put("theirs", "1");
     assertThat(target.refused("shadow reverse --yes --etcd=" + other.endpoints()))
-        .contains("no copy of the keyspace");
+        .contains("not a copy of the keyspace");
     assertThat(Stores.revision(client(other.options()))).isEqualTo(2);
 
     var reverse =

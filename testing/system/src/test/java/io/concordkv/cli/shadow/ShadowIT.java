@@ -89,7 +89,7 @@ final class ShadowIT {
       etcd.ok("put late 1");
       follower.says("etcd has accepted changes after the switch");
       etcd.close();
-      follower.endsWith(0, "etcd no longer answers");
+      follower.endsWith(0, "etcd no longer responds");
       var repeated = target.run("shadow switch");
       assertThat(repeated.err()).contains("accepted changes after the switch");
       assertThat(repeated.exit()).isEqualTo(7);

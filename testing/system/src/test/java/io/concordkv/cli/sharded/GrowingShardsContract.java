@@ -283,7 +283,7 @@ abstract class GrowingShardsContract {
   final void an_impossible_split_is_refused_with_its_reason() {
     assertThat(run("shard split 1").err()).contains("not sharded");
     assertThat(run("shard split 999").err()).contains("no such shard");
-    assertThat(run("shard split one").err()).contains("is no id");
+    assertThat(run("shard split one").err()).contains("is not a shard id");
     assertThat(run("shard split").err()).contains("one shard is needed");
   }
 

@@ -138,7 +138,8 @@ final class StandbyPairIT {
       Eventually.holds(
           "the standby reports its problem",
           Trial.PATIENCE,
-          () -> concord(EAST, "standby status").err().contains("the pair has a problem"));
+          () ->
+              concord(EAST, "standby status").err().contains("standby replication has a problem"));
       assertThat(concord(EAST, "doctor").out()).contains("has no current copy");
       client.kv().put("k", "3");
     }

@@ -34,7 +34,7 @@ final class BackupChecks {
                             : " The error is: " + each.getError() + "."))
                 .setRemedy(
                     each.getError().contains("--adopt")
-                        ? "Follow the error. For lost writes, see docs/operate/recovery.md#lost-writes."
+                        ? "Follow the advice in the error. For lost writes, see docs/operate/recovery.md#lost-writes."
                         : "Correct the cause. The schedule then continues by itself.")
                 .setCommand("concord backup status"));
   }
@@ -90,7 +90,7 @@ final class BackupChecks {
         .filter(restore -> !restore.isEmpty())
         .map(restore ->
             finding("restore-unfinished", WARNING, "A restore is not finished")
-                .setCause("At present, " + restore + ".")
+                .setCause("Currently, " + restore + ".")
                 .setRemedy(
                     "Complete or cancel it. It holds disk space, and blocks switchovers and other restores.")
                 .setCommand("concord backup status"));

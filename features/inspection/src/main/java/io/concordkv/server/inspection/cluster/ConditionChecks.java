@@ -26,7 +26,7 @@ final class ConditionChecks {
                     Severity.WARNING,
                     "The witness " + names + " stores entries late or not at all")
                 .setCause(
-                    "It answers heartbeats, but an acknowledgement has taken an election timeout or more.")
+                    "It responds to heartbeats, but an acknowledgement has taken an election timeout or more.")
                 .setRemedy("Check its disk and its files. Its /health names a stall or a loss."));
   }
 
@@ -49,7 +49,7 @@ final class ConditionChecks {
         Kind.DISK_STALLED,
         "The disk of %s hangs",
         "Check the device or the volume, and the kernel log of its machine. The member continues by"
-            + " itself when the disk answers. If it does not, replace the member.");
+            + " itself when the disk responds. If it does not, replace the member.");
   }
 
   static Stream<Finding.Builder> applyStalled(ClusterFacts facts) {
@@ -74,7 +74,7 @@ final class ConditionChecks {
     return of(
         facts,
         Kind.DISK_FULL,
-        "The disk of %s is full, so it refuses new data",
+        "The disk of %s is full, so it rejects new data",
         "Enlarge the disk, delete other files, or delete keys and compact the history. Writes resume"
             + " by themselves.");
   }

@@ -36,15 +36,15 @@ final class DataChecks {
             finding(
                     "alarm-nospace",
                     SERIOUS,
-                    "The keyspace %s refuses writes: alarm NOSPACE".formatted(shard.getKeyspace()))
+                    "The keyspace %s rejects writes: alarm NOSPACE".formatted(shard.getKeyspace()))
                 .setKeyspace(shard.getKeyspace())
                 .setCause(
                     "A write has exceeded a limit of the stored data. "
                         + usage(shard)
-                        + " Reads and deletions go on.")
+                        + " Reads and deletions still work.")
                 .setRemedy(
-                    "Delete keys or raise the quota. Then delete the history and end the alarm with"
-                        + " these commands.")
+                    "Delete keys or raise the quota. Then delete the history and disarm the alarm"
+                        + " with these commands.")
                 .setCommand(
                     shard.getRevision() > shard.getCompactRevision()
                         ? compaction(shard, shard.getRevision()) + " && " + disarming(shard)
@@ -58,7 +58,7 @@ final class DataChecks {
           return finding(
                   "alarm-corrupt",
                   SERIOUS,
-                  "The keyspace %s refuses requests: alarm CORRUPT".formatted(shard.getKeyspace()))
+                  "The keyspace %s rejects requests: alarm CORRUPT".formatted(shard.getKeyspace()))
               .setKeyspace(shard.getKeyspace())
               .setMember(member)
               .setCause(
@@ -70,7 +70,7 @@ final class DataChecks {
                   (member == 0
                           ? "Restore a snapshot, or replace the wrong members"
                           : "Replace that member")
-                      + ". Then end the alarm with this command.")
+                      + ". Then disarm the alarm with this command.")
               .setCommand(disarming(shard));
         });
   }
@@ -90,8 +90,8 @@ final class DataChecks {
                         .setKeyspace(shard.getKeyspace())
                         .setCause(String.join("; ", replica.getDamagesList()))
                         .setRemedy(
-                            "The member fetches the damaged parts from the others. Check its disk. A"
-                                + " member without others needs a snapshot.")));
+                            "The member fetches the damaged parts from the others. Check its disk."
+                                + " A single-member cluster needs a snapshot.")));
   }
 
   static Stream<Finding.Builder> quota(ClusterFacts facts) {
@@ -104,7 +104,7 @@ final class DataChecks {
                     "The keyspace %s uses %d %% of its quota"
                         .formatted(shard.getKeyspace(), usedPercent(shard)))
                 .setKeyspace(shard.getKeyspace())
-                .setCause(usage(shard) + " At the quota, it refuses writes.")
+                .setCause(usage(shard) + " At the quota, it rejects writes.")
                 .setRemedy(
                     "Delete keys and compact the history, or raise %s."
                         .formatted(

@@ -104,7 +104,7 @@ final class MemberChecks {
                         .formatted(name(member), size(member.getReport().getDiskFreeBytes())))
                 .setMember(member.getId())
                 .setCause(
-                    "A member refuses new data when its log and its compactions need the remaining space.")
+                    "A member rejects new data when its log and its compactions need the remaining space.")
                 .setRemedy(
                     "Enlarge the disk, delete old snapshots, or delete keys and compact the history."));
   }
@@ -162,8 +162,8 @@ final class MemberChecks {
     names.forEach((version, members) -> groups.add(listed(members) + ": " + version));
     return Stream.of(
         finding("mixed-versions", NOTICE, "The members run different releases")
-            .setCause(groups + " New functions wait until all members have them.")
-            .setRemedy("Finish the upgrade, one member at a time."));
+            .setCause(groups + " New features are unavailable until all members support them.")
+            .setRemedy("Finish the rolling upgrade."));
   }
 
   static Stream<Finding.Builder> openUpgrade(ClusterFacts facts) {
@@ -174,7 +174,7 @@ final class MemberChecks {
     return Stream.of(
         finding("upgrade-not-finalized", NOTICE, "The upgrade is not finalized")
             .setCause(
-                "The cluster still writes data format %d, so a rollback is possible. Features that need format %d are refused."
+                "The cluster still writes data format %d, so a rollback is possible. Features that need format %d are rejected."
                     .formatted(format, ClusterFeature.FORMAT_VERSION))
             .setRemedy(
                 "When all members run the new release and you want to keep it, run concord upgrade finalize. This cannot be undone.")
@@ -195,8 +195,8 @@ final class MemberChecks {
                             counted(member.getReport().getLaggingWatchers(), "lagging watcher")))
                 .setMember(member.getId())
                 .setCause(
-                    "Their clients read too slowly, or began at an old revision. A compaction ends a"
-                        + " watch that is behind it.")
+                    "Their clients read too slowly, or began at an old revision. A watch is"
+                        + " canceled when a compaction removes revisions that it still needs.")
                 .setRemedy(
                     "Find the clients in the list of watchers. Let them read faster, or watch fewer keys.")
                 .setCommand("concord watchers"));

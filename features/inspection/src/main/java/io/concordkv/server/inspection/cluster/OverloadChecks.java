@@ -43,12 +43,14 @@ final class OverloadChecks {
   private static String cause(KeyspaceOverload overload) {
     var limit = overload.exceeded();
     var waits =
-        "Its calls have waited up to %d ms for their turn.".formatted(overload.waitMillis());
+        "Its calls have waited up to %d ms in the queue.".formatted(overload.waitMillis());
     var text =
         limit == null
             ? waits
             : "The limit is %d calls a second. %s"
-                .formatted(limit.callsPerSecond(), limit.reportOnly() ? "It only reports." : waits);
+                .formatted(
+                    limit.callsPerSecond(),
+                    limit.reportOnly() ? "It is not enforced, only reported." : waits);
     return overload.client().isEmpty()
         ? text
         : "%s Its busiest client is %s, with %d%% of its load."
@@ -61,7 +63,7 @@ final class OverloadChecks {
         OVERLOAD,
         Severity.WARNING,
         "sends more calls than %s can serve",
-        "Other keyspaces keep their turns. Slow that client down, give the members more processors, or set a limit with concord keyspace alter %s --rate-limit=CALLS.");
+        "Other keyspaces keep their fair share. Slow that client down, give the members more processors, or set a limit with concord keyspace alter %s --rate-limit=CALLS.");
   }
 
   static Stream<Finding.Builder> rateLimit(ClusterFacts facts) {

@@ -18,14 +18,14 @@ final class PairChecks {
     }
     var found =
         pair.getWaiting()
-            ? finding("cluster-waiting", WARNING, "This new cluster serves nobody")
+            ? finding("cluster-waiting", WARNING, "This new cluster serves no clients")
                 .setRemedy("Make it a standby, or let it serve alone.")
             : finding(
                     "standby-failing",
                     WARNING,
-                    "The pair with " + pair.getPeer() + " has no current copy")
+                    "Replication with " + pair.getPeer() + " has no current copy")
                 .setRemedy(
-                    "Correct the cause. Until then, a failover loses all further writes. If the primary is lost for good, follow docs/operate/recovery.md#lost-site.");
+                    "Correct the cause. Until then, a failover loses all further writes. If the primary is permanently lost, follow docs/operate/recovery.md#lost-site.");
     return Stream.of(
         found
             .setCause("The problem is: " + pair.getProblem() + ".")
@@ -40,7 +40,7 @@ final class PairChecks {
             finding(
                     "standby-differs",
                     NOTICE,
-                    "The clusters of the pair protect the data differently")
+                    "The primary and the standby protect the data differently")
                 .setCause("The difference is: " + String.join("; ", warnings) + ".")
                 .setRemedy(
                     "Backup schedules and encryption are not copied. Set them up in both clusters.")

@@ -48,10 +48,10 @@ final class QuorumChecks {
                         listed(lost),
                         voters / 2 + 1))
             .setRemedy(
-                "Start the missing members, or repair the network. Only if they are lost for good,"
-                    + " follow docs/operate/recovery.md#lost-quorum: stop the remaining members, copy"
-                    + " their directories, and compare with the backup. This command comes last, and"
-                    + " can lose the latest writes.")
+                "Start the missing members, or repair the network. Only if they are permanently"
+                    + " lost, follow docs/operate/recovery.md#lost-quorum: stop the remaining"
+                    + " members, copy their directories, and compare with the backup. This command"
+                    + " is the last resort, and can lose the latest writes.")
             .setCommand(
                 "concord recover --unsafe --data-dir DIRECTORY --cluster-id "
                     + Long.toHexString(facts.description().getClusterId())));
@@ -259,7 +259,7 @@ final class QuorumChecks {
                                     .distinct()
                                     .toList())))
                 .setRemedy(
-                    "Start these members. If they are lost for good, follow docs/operate/recovery.md#lost-quorum."));
+                    "Start these members. If they are permanently lost, follow docs/operate/recovery.md#lost-quorum."));
   }
 
   static Stream<Finding.Builder> shardsWithoutLeader(ClusterFacts facts) {
