@@ -74,9 +74,8 @@ final class PeerDialer implements MemberDialer {
 
   /// Opens the peer port for its paths alone. It refuses all members.
   PeerTransport listenWithoutCluster() {
-    var config =
-        PeerConfig.of(
-            1, 0, 0, "", ListenAddresses.of(options.listenPeer()), env.random("wait"), _ -> {});
+    var listen = ListenAddresses.of(options.listenPeer());
+    var config = PeerConfig.of(1, 0, 0, "", listen, env.random("wait"), PeerDialer::report);
     var opened = PeerTransport.open(env.loop(), config, wire(), env.fileBudget());
     var page = new Roster.Page(0, "[]", this::probe);
     opened.roster(new Roster(new TreeMap<>(), new TreeMap<>(), new TreeSet<>(), page));
@@ -100,13 +99,17 @@ final class PeerDialer implements MemberDialer {
                         : "%s:%d".formatted(advertised.getHostString(), advertised.getPort()),
                     ListenAddresses.of(options.listenPeer()),
                     env.random("dial"),
-                    problem -> LOG.warn("peers problem=\"{}\"", problem))
+                    PeerDialer::report)
                 .withQueuesUpTo(env.memory().limitBytes(MemoryUse.LOG)),
             wire(),
             env.fileBudget());
     opened.onExpelled(expelled);
     transport = opened;
     return new MeasuredTransport(opened, env.clock(), options.server().httpRules().metrics());
+  }
+
+  private static void report(String problem) {
+    LOG.warn("peers problem=\"{}\"", problem);
   }
 
   private Wire.Maker wire() {

@@ -69,6 +69,10 @@ public final class Accepted {
 
   /// Reports a refused hello once: its sender repeats it on each lane, many times a second.
   void refused(Handshake.Hello said, Handshake.Answer answer) {
+    if (config.cluster() == 0) {
+      // Members keep dialing the address of a lost member while its replacement waits to join.
+      return;
+    }
     if (reported.size() >= MAX_REPORTED) {
       reported.clear();
     }

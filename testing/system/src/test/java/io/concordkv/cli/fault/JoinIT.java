@@ -156,6 +156,19 @@ final class JoinIT {
     assertThat(cluster.refused("member can-stop n2")).contains("no quorum: default");
   }
 
+  @Test
+  void a_waiting_member_logs_why_it_rejects_a_peer_certificate() {
+    cluster.withTls();
+    common.addAll(cluster.certificates().serverFlags());
+    joinFirst(1);
+    common.add("--peer-client-cert-file=" + cluster.certificates().file("client.pem"));
+    common.add("--peer-client-key-file=" + cluster.certificates().file("client.key"));
+    try (var member = launch(0, "--peer-cert-allowed-cn=server")) {
+      assertThat(Eventually.until(member::output, text -> text.contains("closed a connection")))
+          .contains("its common name must be server");
+    }
+  }
+
   private ServerUnderTest launch(int index, String... more) {
     var arguments = flags(index, more);
     arguments.addFirst("server");
