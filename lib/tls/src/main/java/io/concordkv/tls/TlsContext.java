@@ -207,12 +207,6 @@ public final class TlsContext extends SslContext {
         substitute != null
             ? TlsIdentity.of(substitute)
             : settings.certFile().isEmpty() ? null : TlsIdentity.of(files.get(0), files.get(1));
-    if (side != Side.CLIENT && identity != null && identity.isEd448()) {
-      throw new TlsException(
-          ("the private key in %s is an Ed448 key, which is not supported. Use RSA, EC (P-256,"
-                  + " P-384, P-521) or Ed25519")
-              .formatted(settings.keyFile()));
-    }
     var authorities =
         !settings.authoritiesFile().isEmpty()
             ? new TrustedAuthorities(CertificateFile.usable(files.get(2), problems))

@@ -7,7 +7,6 @@ import java.security.Principal;
 import java.security.PrivateKey;
 import java.security.Signature;
 import java.security.cert.X509Certificate;
-import java.security.interfaces.EdECKey;
 import java.security.interfaces.RSAPrivateCrtKey;
 import java.security.interfaces.RSAPublicKey;
 import java.util.List;
@@ -101,11 +100,6 @@ final class TlsIdentity extends X509ExtendedKeyManager {
 
   X509Certificate certificate() {
     return chain.get(0);
-  }
-
-  /// Whether the key is an Ed448 key. Java can use it, but Go's clients cannot verify it.
-  boolean isEd448() {
-    return key instanceof EdECKey edwards && edwards.getParams().getName().equals("Ed448");
   }
 
   private @Nullable String alias(String... keyTypes) {
