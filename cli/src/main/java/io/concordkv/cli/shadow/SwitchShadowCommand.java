@@ -50,6 +50,9 @@ final class SwitchShadowCommand extends ShadowCommands.Confirmed {
     var status = first;
     if (phase != Phase.SWITCHED && !ShadowFollower.isSwitching(phase)) {
       requireReady(keyspace, first);
+      if (!first.getReport().getReversed() && first.getAuthEnabled() && !first.getCopiesUsers()) {
+        say("The keyspace has its own users. Clients of etcd without one will be denied access.");
+      }
       confirm(effect(first.getReport()));
       status = keyspace.update(edit -> request(edit, first.getReport(), pause));
     }

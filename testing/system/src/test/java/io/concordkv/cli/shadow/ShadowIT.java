@@ -126,6 +126,19 @@ final class ShadowIT {
   }
 
   @Test
+  void the_switch_warns_that_a_keyspace_with_its_own_users_may_deny_clients() {
+    target.ok("user add root:pw");
+    target.ok("auth enable");
+    try (var _ = follower("--users=keyspace --user=root:pw").says("loaded")) {
+      var _ =
+          Eventually.until(
+              () -> target.run("shadow switch --user=root:pw").out(),
+              text -> text.contains("Clients of etcd without one will be denied access"));
+      etcd.ok("put unconfirmed 1");
+    }
+  }
+
+  @Test
   @Tag("long")
   void a_wrong_value_or_version_in_the_keyspace_is_reported_and_prevents_the_switch() {
     Stores.fill(from, "k", 10, _ -> 0);
