@@ -258,14 +258,16 @@ final class KeyspaceFormat {
   }
 
   private static ByteWriter escape(ByteWriter writer, Bytes key) {
-    int start = 0;
+    if (zeros(key) == 0) {
+      return writer.raw(key);
+    }
     for (int i = 0; i < key.length(); i++) {
+      writer.u8(key.at(i));
       if (key.at(i) == 0) {
-        writer.raw(key.slice(start, i + 1)).u8(0xFF);
-        start = i + 1;
+        writer.u8(0xFF);
       }
     }
-    return writer.raw(start == 0 ? key : key.slice(start));
+    return writer;
   }
 
   private static Bytes unescape(Bytes escaped) {
