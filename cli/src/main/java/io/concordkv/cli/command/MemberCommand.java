@@ -305,8 +305,7 @@ final class MemberCommand {
 
     private void replaceByNew() {
       if (arguments.size() != 2) {
-        throw badArguments(
-            "give the ID of the member to replace and the name of the new member");
+        throw badArguments("give the ID of the member to replace and the name of the new member");
       }
       needUrls();
       checkUrls();

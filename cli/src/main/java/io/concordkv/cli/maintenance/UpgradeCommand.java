@@ -81,7 +81,7 @@ public final class UpgradeCommand {
       return allowsRollback(upgrade)
           ? "The upgrade to format %d is not finalized. A rollback to format %d is possible."
               .formatted(upgrade.getNewestFormat(), upgrade.getFormat())
-          : "The cluster is finalized at format %d. No rollback is possible."
+          : "The cluster is finalized at format %d. No rollback is possible to older formats."
               .formatted(upgrade.getFormat());
     }
 

@@ -20,9 +20,7 @@ public enum OutputFormat {
     }
     throw new CommandFailure(
         ExitCode.BAD_FEATURE,
-        "unsupported output format \""
-            + text
-            + "\" (use simple, json, fields, table or protobuf)");
+        "unsupported output format \"" + text + "\" (use simple, json, fields, table or protobuf)");
   }
 
   /// Returns the failure of a command that does not have this format.

@@ -54,8 +54,7 @@ final class PeerCertificates implements PeerTls {
     var files = secure.isEmpty() ? options.peerTls() : OwnCertificate.ofPeers(options);
     if (secure.isEmpty() && (files.usable() || files.authenticated())) {
       LOG.warn(
-          "no peer URL begins with https://, so certificates are neither used nor"
-              + " required");
+          "no peer URL begins with https://, so certificates are neither used nor" + " required");
     }
     if (!secure.isEmpty()) {
       files.gaps(options.listenPeer()).forEach(PeerCertificates::report);

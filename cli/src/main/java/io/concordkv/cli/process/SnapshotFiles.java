@@ -196,8 +196,7 @@ public final class SnapshotFiles {
     EncryptionSettings.use(settings);
     given.flags().keySet().stream()
         .filter(flag -> !RESTORING.contains(flag))
-        .forEach(
-            flag -> System.err.println("warning: --" + flag + " has no effect on a restore"));
+        .forEach(flag -> System.err.println("warning: --" + flag + " has no effect on a restore"));
     var bootstrap =
         new Bootstrap(
             options.name(), options.token(), new TreeMap<>(options.initialCluster()), List.of());

@@ -195,8 +195,7 @@ final class ShardRoute {
                   // The id of this shard may name another one in the other cluster of a pair.
                   long id = page.getHeader().getClusterId();
                   if (!cluster.compareAndSet(0, id) && cluster.get() != id) {
-                    throw calls.aborted(
-                        "another cluster has become the primary: restart the scan");
+                    throw calls.aborted("another cluster has become the primary: restart the scan");
                   }
                   return page;
                 }));

@@ -100,8 +100,7 @@ final class PairCommands {
   private Runnable fromPeer(long cluster, Runnable work) {
     return () -> {
       require(
-          cluster == copies.pair().peerCluster(),
-          "the other cluster is not paired with this one");
+          cluster == copies.pair().peerCluster(), "the other cluster is not paired with this one");
       work.run();
     };
   }

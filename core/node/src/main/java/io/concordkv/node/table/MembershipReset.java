@@ -60,8 +60,7 @@ public final class MembershipReset {
             ErrorCode.MEMBER_EXISTS,
             "the source cluster of the snapshot had a member with the same peer URLs and token as"
                 + " %s: give the new cluster an --initial-cluster-token of its own, here and when"
-                + " its"
-                    .formatted(founder.peerUrls())
+                + " its".formatted(founder.peerUrls())
                 + " members are started, so that both clusters have different ids");
       }
     }

@@ -178,8 +178,7 @@ public final class RepositoryClaim {
       throw new BackupException(
           BackupException.Kind.TARGET,
           "the repository at %s is %s. Mount it again. If it is lost, continue with `concord backup schedule NAME --adopt`"
-              .formatted(
-                  repository.location(), owner == null ? "gone" : "not the same as before"));
+              .formatted(repository.location(), owner == null ? "gone" : "not the same as before"));
     }
     return owner;
   }

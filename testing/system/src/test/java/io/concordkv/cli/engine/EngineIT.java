@@ -163,8 +163,7 @@ final class EngineIT {
 
     assertThat(compacted.err()).isEmpty();
     assertThat(compacted.succeeded())
-        .isEqualTo(
-            "freed %,d of %,d bytes%n".formatted(Math.max(0, before - bytes("")), before));
+        .isEqualTo("freed %,d of %,d bytes%n".formatted(Math.max(0, before - bytes("")), before));
     // The size of the log depends on what earlier background work has already deleted.
     assertThat(bytes(".sst")).isLessThan(full * 2 / 3);
     assertThat(count("lsm")).isEqualTo(left).isLessThan(pairs);

@@ -84,8 +84,7 @@ final class ProductionIT {
 
       // The users of the cluster do not protect the keyspace, but its own ones do.
       var asRoot = "doctor --production --user=root:secret";
-      assertThat(cluster.run(asRoot).out())
-          .contains("passed   users ", "admit any client: orders");
+      assertThat(cluster.run(asRoot).out()).contains("passed   users ", "admit any client: orders");
       cluster.ok("--keyspace=orders user add root:other");
       cluster.ok("--keyspace=orders auth enable");
       assertThat(cluster.run(asRoot).out())

@@ -42,8 +42,7 @@ final class OverloadChecks {
 
   private static String cause(KeyspaceOverload overload) {
     var limit = overload.exceeded();
-    var waits =
-        "Its calls have waited up to %d ms in the queue.".formatted(overload.waitMillis());
+    var waits = "Its calls have waited up to %d ms in the queue.".formatted(overload.waitMillis());
     var text =
         limit == null
             ? waits

@@ -88,7 +88,7 @@ public final class TableIngestion implements Intake {
     if (paths.isEmpty() || paths.size() > MAX_FILES) {
       throw new ConcordException(
           ErrorCode.BAD_TABLE,
-          "1 to " + MAX_FILES + " files are taken in at once, not " + paths.size());
+          "1 to " + MAX_FILES + " files can be ingested at once, not " + paths.size());
     }
     for (var path : paths) {
       inputs.add(new Input(path, Table.openPrepared(from, path)));
@@ -155,7 +155,7 @@ public final class TableIngestion implements Intake {
   }
 
   private static CorruptionError refuse(Input input, String why) {
-    return new CorruptionError(input.path, 0, why + ". Nothing of it was taken in; make it anew");
+    return new CorruptionError(input.path, 0, why + ". Nothing was ingested; create it again");
   }
 
   @Override
