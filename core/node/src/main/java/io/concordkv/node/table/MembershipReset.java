@@ -58,9 +58,9 @@ public final class MembershipReset {
       if (old.get(founder.id()) != null || old.wasRemoved(founder.id())) {
         throw new ConcordException(
             ErrorCode.MEMBER_EXISTS,
-            "the source cluster of the snapshot had a member with the same peer URLs and token as"
-                + " %s: give the new cluster an --initial-cluster-token of its own, here and when"
-                + " its".formatted(founder.peerUrls())
+            "the source cluster of the snapshot had a member with the same peer URLs and token as "
+                + founder.peerUrls()
+                + ": give the new cluster an --initial-cluster-token of its own, here and when its"
                 + " members are started, so that both clusters have different ids");
       }
     }
