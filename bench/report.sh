@@ -12,6 +12,20 @@ fail() { echo "bench-report: $1" >&2; exit 1; }
 for part; do
   case " $known " in *" $part "*) ;; *) fail "there is no part $part: choose from $known" ;; esac
 done
+# Without its end, the results of a part would replace the text after them.
+awk '
+  /^<!-- results: / { if (open) exit; open = 1 }
+  $0 == "<!-- end -->" { open = 0 }
+  END { exit open }' "$page" || fail "a part of $page lacks its line <!-- end -->"
+
+# Whether a table has another figure than 0 in its last column, `errors`.
+has_failed_calls() {
+  awk '
+    !/^\|/ { counted = 0 }
+    counted && !/^\|-/ && !/\| 0 \|$/ { failed = 1 }
+    /\| errors \|$/ { counted = 1 }
+    END { exit !failed }' "$1"
+}
 
 commands() {
   awk -v mark="<!-- results: $1 -->" '
@@ -43,6 +57,7 @@ for part in ${*:-$known}; do
   out=target/bench/$part
   sh -ec "$(commands "$part")" >"$out" || fail "$part has failed, and its figures are unchanged: see $out"
   [ -s "$out" ] || fail "$part has printed nothing"
+  ! has_failed_calls "$out" || fail "calls of $part have failed, so its figures are unchanged: see $out"
   { echo "Measured with commit $commit on $(nproc) cores of ${processor:-an unknown processor}:" && as_markdown "$out"; } >"$out.md"
   awk -v mark="<!-- results: $part -->" -v file="$out.md" '
     $0 == "<!-- end -->" { old = 0 }

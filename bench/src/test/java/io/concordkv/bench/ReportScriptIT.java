@@ -1,0 +1,80 @@
+package io.concordkv.bench;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Runs `bench/report.sh` in a checkout whose page has commands that only print a table.
+final class ReportScriptIT {
+  private static final Path SCRIPT =
+      Path.of(System.getProperty("concord.root", ".."), "bench/report.sh");
+
+  private static final String PAGE =
+      """
+      ```sh
+      echo '| load | errors |'
+      echo '|---|---:|'
+      echo '| put | 0 |'
+      ```
+      <!-- results: puts -->
+      earlier figures
+      <!-- end -->
+      The method.
+      """;
+
+  @TempDir Path root;
+
+  private record Run(int exit, String output, String page) {}
+
+  private Run report(String text) throws IOException, InterruptedException {
+    var script = Files.createDirectory(root.resolve("bench")).resolve("report.sh");
+    Files.writeString(script, Files.readString(SCRIPT));
+    var page = Files.createDirectory(root.resolve("docs")).resolve("benchmarks.md");
+    Files.writeString(page, text);
+    Files.createSymbolicLink(
+        Files.createDirectory(root.resolve("bin")).resolve("concord"), Path.of("/bin/echo"));
+    var command = new ProcessBuilder("sh", script.toString()).redirectErrorStream(true);
+    command.environment().put("ETCD", "/bin/echo");
+    var process = command.start();
+    var output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    return new Run(process.waitFor(), output, Files.readString(page));
+  }
+
+  @Test
+  void the_output_of_the_commands_replaces_only_the_results() throws Exception {
+    var run = report(PAGE);
+
+    assertThat(run.exit()).as(run.output()).isZero();
+    assertThat(run.page())
+        .startsWith(PAGE.substring(0, PAGE.indexOf("earlier")))
+        .doesNotContain("earlier figures")
+        .endsWith("|---|---:|\n| put | 0 |\n\n<!-- end -->\nThe method.\n");
+  }
+
+  @Test
+  void a_run_with_failed_calls_changes_nothing() throws Exception {
+    var page = PAGE.replace("| 0 |", "| 10 |");
+
+    var run = report(page);
+
+    assertThat(run.exit()).isOne();
+    assertThat(run.output()).contains("calls of puts have failed");
+    assertThat(run.page()).isEqualTo(page);
+  }
+
+  @Test
+  void a_part_without_its_end_changes_nothing() throws Exception {
+    var page = PAGE.replace("<!-- end -->\n", "") + PAGE.replace("puts", "gets");
+
+    var run = report(page);
+
+    assertThat(run.exit()).isOne();
+    assertThat(run.output()).contains("lacks its line <!-- end -->");
+    assertThat(run.page()).isEqualTo(page);
+  }
+}
