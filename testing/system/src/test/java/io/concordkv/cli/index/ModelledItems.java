@@ -3,6 +3,8 @@ package io.concordkv.cli.index;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.index.FieldConditions;
 import io.concordkv.client.index.IndexAggregation;
@@ -89,7 +91,7 @@ final class ModelledItems {
     var written = random.ints(0, 200).distinct().limit(count).mapToObj(this::item).toList();
     if (random.nextInt(4) == 0) {
       var prefix = "item/" + random.nextInt(2, 20);
-      client.kv().deletePrefix(prefix);
+      deletePrefix(client, prefix);
       items.keySet().removeIf(key -> key.startsWith(prefix));
     }
     client.transact(
@@ -102,6 +104,21 @@ final class ModelledItems {
         });
     written.forEach(each -> items.put(each.key, each));
     items.remove(written.getFirst().key);
+  }
+
+  /// A deletion over shards is not atomic, so its error asks the caller to repeat it.
+  private static void deletePrefix(ConcordClient client, String prefix) {
+    Eventually.holds(
+        "all shards delete the prefix",
+        Duration.ofSeconds(60),
+        () -> {
+          try {
+            client.kv().deletePrefix(prefix);
+            return true;
+          } catch (ClientException.OutcomeUnknown _) {
+            return false;
+          }
+        });
   }
 
   private Item item(int number) {
