@@ -135,7 +135,8 @@ deb: stamp $(starter) ## make a Debian package with a systemd service; RUNTIME=o
 	@packaging/deb.sh '$(RUNTIME)'
 
 install: ## install the Java modules in the local Maven repository, with sources and Javadoc
-	@$(maven) -q -Pdocumented -Dmaven.test.skip=true -pl :client,:embedded,:junit,:concordkv-spring-boot-starter -am install
+	@$(maven) -q -Pdocumented $(if $(filter sample,$(AMOUNT)),-Dmaven.javadoc.skip=true) \
+	  -Dmaven.test.skip=true -pl :client,:embedded,:junit,:concordkv-spring-boot-starter -am install
 
 deps: ## download all dependencies
 	@$(maven) -q dependency:go-offline -DexcludeGroupIds=io.concordkv
@@ -191,9 +192,14 @@ $(compiled): $(sources) $(shell find */pom.xml */*/pom.xml $(wildcard */src/main
 test: $(compiled) ## run the quick tests of all Java modules; only some: MODULE=storage CLASS='Lsm*,WalIT'
 	@$(call quick-tests,$(CLASS))
 
-check: ## test and lint the modules with uncommitted changes, or else those of the last commit; BASE=main: all since that one
+checkers := testing/lint/target/checkers
+$(checkers): testing/lint/checkers.xml
+	@$(maven) -q -f $< dependency:build-classpath -Dmdep.outputFile="$$PWD/$@" && touch $@
+
+check: $(checkers) ## test and lint the modules with uncommitted changes, or else those of the last commit; BASE=main: all since that one
 	@modules=$$(testing/select.sh --changed '$(BASE)') || exit; [ -z "$$modules" ] || \
-	  { $(maven) -T 2 -Dselected -Dlint.selected -Dlint.folder= -pl "$$modules" -am verify; }
+	  { $(maven) -T 2 -Dselected -Pfor-runner -DskipTests=false -pl "$$modules" -am verify && \
+	    $(maven) -q -pl "$$modules" spotless:check && testing/lint/check.sh $$(echo "$$modules" | tr , ' '); }
 
 test-long: $(compiled) ## run the long tests: more seeds, crashes at every disk operation, data races, chaos; MODULE, CLASS, AMOUNT=sample
 	@$(call long-tests,long | scaled,$(CLASS))
@@ -201,8 +207,9 @@ test-long: $(compiled) ## run the long tests: more seeds, crashes at every disk 
 test-upgrade: $(compiled) ## build the older commit FROM=8026e547, and upgrade, roll back and finalize its cluster under writes
 	@old=$$(testing/build-release.sh '$(FROM)') && $(call long-tests,upgrade,RollingUpgradeIT) -Dconcord.old="$$old"
 
-lint: ## check the code with Error Prone and NullAway, its format, and for unused dependencies
-	@$(maven) -T 3 -Plint process-test-classes
+lint: $(compiled) $(checkers) ## check the code with Error Prone and NullAway, its format, and for unused dependencies
+	@$(maven) -q -T 2 spotless:check
+	@testing/lint/check.sh $$(testing/select.sh --folders)
 
 test-all: lint lint-queries lint-chart test test-long test-upgrade test-protocol test-etcd conformance test-console test-java test-clients test-kubernetes sim ## run all checks and tests, then many simulated clusters
 
@@ -233,17 +240,17 @@ test-etcd: $(compiled) ## follow real etcd clusters with a shadow, switch and re
 	@$(call long-tests,protocol,EtcdShadowIT) -Detcd.programs='$(ETCDS)'
 
 test-protocol: $(compiled) ## run h2spec and the interop cases of gRPC, with and without TLS; it needs Go
-	@cd testing/protocol && go build -o target/ tool
+	@cd testing/protocol && nice go build -o target/ tool
 	@$(call long-tests,protocol,ConformanceIT) -Dprotocol.programs="$$PWD/testing/protocol/target"
 
 conformance: build ## run the storage tests of Kubernetes and etcd's robustness validators, also with ETCD=path; it needs Linux and Go
-	@AMOUNT='$(AMOUNT)' testing/conformance/check.sh '$(ETCD)'
+	@testing/conformance/check.sh '$(ETCD)'
 
 test-console: build ## check types and lint of the web console, and test it in Chromium
 	@features/console/check.sh
 
 test-cpp: build ## lint and test the C++ client with this build, and with ETCD=path or the etcd in the PATH
-	@AMOUNT='$(AMOUNT)' clients/cpp/check.sh '$(ETCD)'
+	@clients/cpp/check.sh '$(ETCD)'
 
 test-python: build ## the same for the Python client
 	@clients/python/check.sh '$(ETCD)'

@@ -81,8 +81,6 @@
     <prometheus.version>1.8.0</prometheus.version>
     <aws.version>2.59.7</aws.version>
     <jspecify.version>1.0.1</jspecify.version>
-    <errorprone.version>2.50.0</errorprone.version>
-    <nullaway.version>0.14.3</nullaway.version>
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
     <guava-testlib.version>33.6.0-jre</guava-testlib.version>
@@ -106,8 +104,6 @@
     <test.compiler.level>1</test.compiler.level>
     <!-- The time limit of a test that sets none. -->
     <test.limit>10m</test.limit>
-    <!-- The results of the linter are below the target folder, unless `make check` builds with it. -->
-    <lint.folder>/lint</lint.folder>
     <test.jvm.args>"@${maven.multiModuleProjectDirectory}/testing/jvm.args" -XX:TieredStopAtLevel=${test.compiler.level}</test.jvm.args>
   </properties>
 
@@ -343,7 +339,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- `make test` only builds with Maven. Then testing/runner runs the tests with these class paths. -->
+      <!-- `make test` only builds with Maven. Then testing/runner and testing/lint use these class paths. -->
       <id>for-runner</id>
       <properties>
         <skipTests>true</skipTests>
@@ -360,67 +356,9 @@
                 <goals><goal>build-classpath</goal></goals>
                 <configuration><outputFile>${project.build.directory}/test-classpath</outputFile></configuration>
               </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <profile>
-      <!-- testing/select.sh marks the modules whose tests are to run. Their dependencies are only built. -->
-      <id>not-selected</id>
-      <activation>
-        <property><name>selected</name></property>
-        <file><missing>${basedir}/target/selected</missing></file>
-      </activation>
-      <properties>
-        <maven.test.skip>true</maven.test.skip>
-      </properties>
-    </profile>
-    <profile>
-      <!-- `make lint` compiles everything with Error Prone and NullAway, which takes three times as long. It has its
-           own directory for results, and so never mixes with other builds. -->
-      <id>lint</id>
-      <activation>
-        <property><name>lint.selected</name></property>
-        <file><exists>${basedir}/target/selected</exists></file>
-      </activation>
-      <build>
-        <directory>${project.basedir}/target${lint.folder}</directory>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-compiler-plugin</artifactId>
-            <configuration>
-              <compilerArgs combine.children="append">
-                <arg>-XDcompilePolicy=simple</arg>
-                <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false -Xep:DoNotCallSuggester:OFF -Xep:ImmutableEnumChecker:OFF -Xep:MissingSummary:OFF -Xep:InvalidLink:OFF -Xep:StringSplitter:OFF -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR</arg>
-              </compilerArgs>
-              <annotationProcessorPaths>
-                <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
-                <path><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version></path>
-              </annotationProcessorPaths>
-            </configuration>
-          </plugin>
-          <plugin>
-            <groupId>com.diffplug.spotless</groupId>
-            <artifactId>spotless-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>format</id>
-                <phase>process-test-classes</phase>
-                <goals><goal>check</goal></goals>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-dependency-plugin</artifactId>
-            <executions>
               <execution>
                 <id>unused-dependencies</id>
-                <phase>process-test-classes</phase>
+                <phase>package</phase>
                 <goals><goal>analyze-only</goal></goals>
                 <configuration>
                   <failOnWarning>true</failOnWarning>
@@ -436,6 +374,17 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <profile>
+      <!-- testing/select.sh marks the modules whose tests are to run. Their dependencies are only built. -->
+      <id>not-selected</id>
+      <activation>
+        <property><name>selected</name></property>
+        <file><missing>${basedir}/target/selected</missing></file>
+      </activation>
+      <properties>
+        <maven.test.skip>true</maven.test.skip>
+      </properties>
     </profile>
     <profile>
       <!-- `make dist` lists the dependencies of the shipped modules. Those of the console have the scope `provided`. -->

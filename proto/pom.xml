@@ -33,7 +33,6 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
           <compilerArgs combine.self="override"/>
-          <annotationProcessorPaths combine.self="override"/>
         </configuration>
       </plugin>
       <plugin>
@@ -42,12 +41,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <!-- The linter checks no generated code, so it uses the classes of the ordinary build. -->
-      <id>lint</id>
-      <build><directory>${project.basedir}/target</directory></build>
-    </profile>
-  </profiles>
 </project>

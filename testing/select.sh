@@ -2,8 +2,7 @@
 # Prints the folders of modules.
 #   select.sh --folders [MODULE]  all modules, or one by its name or its folder
 #   select.sh --changed [BASE]    the modules with changes since BASE, for `mvn -pl`. Without it: those with uncommitted changes,
-#                                 or else those of the last commit. It marks them for a build with -Dselected, and deletes
-#                                 their classes, so that the linter sees all of them.
+#                                 or else those of the last commit. It marks them for a build with -Dselected.
 set -eu
 cd "$(dirname "$0")/.."
 modules=$(for pom in */pom.xml */*/pom.xml; do
@@ -28,7 +27,6 @@ if echo "$files" | grep -qx -e pom.xml -e Makefile -e plugins/pom.xml; then
   echo "check: the build itself has changed, which only  make test lint  checks" >&2
 fi
 for folder in $folders; do
-  rm -rf "$folder/target/classes" "$folder/target/test-classes"
   mkdir -p "$folder/target" && : >"$folder/target/selected"
 done
 echo "$folders" | paste -sd , -

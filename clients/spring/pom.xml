@@ -39,7 +39,7 @@
         <!-- Describes the properties for editors. -->
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
-          <annotationProcessorPaths combine.children="append">
+          <annotationProcessorPaths>
             <path><groupId>org.springframework.boot</groupId><artifactId>spring-boot-configuration-processor</artifactId><version>${boot.version}</version></path>
           </annotationProcessorPaths>
         </configuration>

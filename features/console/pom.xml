@@ -123,7 +123,6 @@
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
           <execution>
-            <!-- `make lint` and `make test-unit` end before this phase. -->
             <id>bundle</id>
             <phase>prepare-package</phase>
             <goals><goal>exec</goal></goals>
