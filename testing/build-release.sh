@@ -29,7 +29,7 @@ if [ ! -d "$release" ]; then
   MAVEN_OPTS=${MAVEN_OPTS--XX:+UseSerialGC -XX:TieredStopAtLevel=1 --sun-misc-unsafe-memory-access=allow}
   export JAVA_HOME MAVEN_OPTS
   # shellcheck disable=SC2086 # MVN may have options
-  (cd "$work/source" && ${MVN:-mvn} -B -ntp -q -Dmaven.test.skip=true -pl :cli -am package) >&2
+  (cd "$work/source" && nice ${MVN:-mvn} -B -ntp -q -Dmaven.test.skip=true -pl :cli -am package) >&2
   mkdir -p "$work/release/cli/target"
   mv "$work/source/bin" "$work/release"
   mv "$work/source/cli/target/concord.jar" "$work/source/cli/target/lib" "$work/release/cli/target"

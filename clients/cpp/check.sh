@@ -47,7 +47,7 @@ build() { # DIRECTORY OPTION...
   directory=$out/$1
   shift
   cmake -G Ninja -S . -B "$directory" "$@" >"$directory.log" 2>&1 || { cat "$directory.log" >&2; exit 1; }
-  cmake --build "$directory" -j "$jobs" >"$directory.log" 2>&1 || { cat "$directory.log" >&2; exit 1; }
+  nice cmake --build "$directory" -j "$jobs" >"$directory.log" 2>&1 || { cat "$directory.log" >&2; exit 1; }
 }
 mkdir -p "$out"
 
@@ -75,7 +75,7 @@ fi
 
 step lints
 find "$out/address" -name 'unity_*.cxx' -print0 |
-  xargs -0 -n 1 -P "$jobs" clang-tidy -p "$out/address" --quiet --config-file="$PWD/.clang-tidy"
+  xargs -0 -n 1 -P "$jobs" nice clang-tidy -p "$out/address" --quiet --config-file="$PWD/.clang-tidy"
 
 export CONCORDKV_TEST_EXAMPLE="$out/readme/readme"
 run() { # SANITIZER SERVER

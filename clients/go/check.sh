@@ -1,6 +1,7 @@
 #!/bin/sh
 # Lints and tests the Go client: with the ConcordKV of this checkout, which must be built, and with the etcd
 # that the first argument or the PATH names. It needs Go. With a C compiler, it also searches for data races.
+# AMOUNT=sample leaves out etcd and that search, which needs a second build of all libraries.
 set -eu
 cd "$(dirname "$0")"
 etcd=$(command -v "${1:-etcd}") || etcd=
@@ -14,13 +15,14 @@ if [ -n "$unformatted" ]; then
   echo "run  gofmt -w clients/go  to format these files:" "$unformatted" >&2
   exit 1
 fi
-go vet ./...
-go run honnef.co/go/tools/cmd/staticcheck@v0.6.1 ./...
+nice go vet ./...
+nice go run honnef.co/go/tools/cmd/staticcheck@v0.6.1 ./...
 race=
 [ "$(go env CGO_ENABLED)" = 0 ] || race=-race
+[ "${AMOUNT:-full}" = full ] || race='' etcd=''
 
 # Compilers would starve the servers of running tests. Those mostly wait, so both runs share the processors.
-go test $race -c -o /dev/null ./...
+nice go test $race -c -o /dev/null ./...
 logs=$(mktemp -d)
 trap 'rm -rf "$logs"' EXIT
 if [ -n "$etcd" ]; then

@@ -1,9 +1,11 @@
 #!/bin/sh
 # Checks the format, the lint rules and the types of the Python client. Then tests it with the ConcordKV of this
 # checkout, which must be built, and with the etcd that the first argument or the PATH names.
+# AMOUNT=sample leaves out etcd.
 set -eu
 cd "$(dirname "$0")"
 etcd=${1:-$(command -v etcd || true)}
+[ "${AMOUNT:-full}" = full ] || etcd=
 work=$(cd ../.. && pwd)/target/python
 tools=$work/tools
 if ! cmp -s requirements-test.txt "$tools/installed.txt"; then

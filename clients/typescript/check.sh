@@ -1,10 +1,12 @@
 #!/bin/sh
 # Checks the types, the lint rules, the format and the package of the TypeScript client. Then tests it with the
 # ConcordKV of this checkout, which must be built, and with the etcd that the first argument or the PATH names.
+# AMOUNT=sample leaves out etcd.
 set -eu
 cd "$(dirname "$0")"
 command -v npm >/dev/null || { echo "The TypeScript client needs Node 20 or newer, with npm." >&2; exit 1; }
 etcd=${1:-$(command -v etcd || true)}
+[ "${AMOUNT:-full}" = full ] || etcd=
 if ! cmp -s package-lock.json node_modules/installed-lock.json; then
   npm ci --ignore-scripts --no-audit --no-fund --loglevel=error
   cp package-lock.json node_modules/installed-lock.json

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Tests the Helm chart and the set-ups of kubeadm with a real control plane of Kubernetes. The arguments go to pytest.
-# The argument `lint` only checks these scripts, and lints and renders the chart. `--prepare` only installs programs.
+# The argument `lint` only checks these scripts, and lints and renders the chart.
 # It needs Linux with user namespaces, iproute2, Python 3.11 and micromamba, and installs all other programs in target/kubernetes.
 set -eu
 cd "$(dirname -- "$0")"
@@ -39,7 +39,6 @@ if [ "$*" = lint ]; then
 fi
 
 conda_tools tools kubernetes-server=1.34 kubernetes-client=1.34 bubblewrap
-[ "$*" != --prepare ] || exit 0
 PATH=$PATH:/usr/sbin:/sbin
 command -v ip >/dev/null || { echo "install iproute2" >&2; exit 1; }
 [ -d "$root/clients/python/src/concordkv/proto" ] || python "$root/clients/python/hatch_build.py"

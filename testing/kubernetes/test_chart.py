@@ -18,7 +18,7 @@ from standin.api import CORE, ApiError
 from standin.control_plane import ControlPlane
 from standin.kubelet import Kubelet
 from standin.probes import http_get
-from standin.support import WORK, until
+from standin.support import IS_SAMPLE, WORK, until
 from writes import Writer
 
 
@@ -152,7 +152,7 @@ def test_a_failed_upgrade_grants_nothing_and_its_removed_member_returns(release,
 
 def test_a_deleted_pod_returns_at_a_new_address(release, event, report):
     members = release.members()
-    for number in range(3):
+    for number in range(1 if IS_SAMPLE else 3):
         name = f"{NAME}-{number}"
         old = release.kubelet.pod(name)
         with event(f"{name} is deleted"):

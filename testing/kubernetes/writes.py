@@ -7,6 +7,8 @@ import time
 
 from concordkv import ConcordError, prefix
 
+from standin.support import IS_SAMPLE
+
 
 class Writer(threading.Thread):
     """Puts new keys one after the other, and remembers each acknowledged one."""
@@ -21,7 +23,7 @@ class Writer(threading.Thread):
     def run(self):
         number = 0
         with self.connect() as client:
-            while not self.stopped.wait(0.05):
+            while not self.stopped.wait(0.25 if IS_SAMPLE else 0.05):
                 number += 1
                 key = f"/app/{id(self)}/{number}"
                 with contextlib.suppress(ConcordError):

@@ -10,11 +10,14 @@ import subprocess
 from collections.abc import Callable
 from pathlib import Path
 
-from standin.support import ROOT, WORK, Json
+from standin.support import IS_SAMPLE, ROOT, WORK, Json
 
 _DOCKERFILE = (ROOT / "deploy/Dockerfile").read_text().replace("\\\n", " ")
 _SYSTEM = ["/usr", "/bin", "/sbin", "/lib", "/lib64", "/sys", "/etc/alternatives", "/etc/ssl"]
 _BINARY_UNITS = {"Mi": "m", "Gi": "g"}
+
+# The pods live too briefly to gain from the optimizing compiler. Only a full run has the options of a real pod.
+_JAVA_OPTIONS = ["-XX:TieredStopAtLevel=1"] if IS_SAMPLE else []
 
 
 def _instruction(name: str) -> str:
@@ -63,8 +66,10 @@ class Container:
             environment = dict(each.split("=", 1) for each in _instruction("ENV").split())
             environment["PATH"] = environment["PATH"].replace("$PATH", "/usr/bin:/bin")
             environment["JAVA_HOME"] = os.environ["JAVA_HOME"]
+            options = list(_JAVA_OPTIONS)
             if limit := spec.get("resources", {}).get("limits", {}).get("memory"):
-                environment["CONCORD_JAVA_OPTS"] = f"-XX:MaxRAM={limit[:-2]}{_BINARY_UNITS[limit[-2:]]}"
+                options.append(f"-XX:MaxRAM={limit[:-2]}{_BINARY_UNITS[limit[-2:]]}")
+            environment["CONCORD_JAVA_OPTS"] = " ".join(options)
             workdir = _instruction("WORKDIR")
             words += ["--ro-bind", WORK / "image", "/opt/concordkv", "--dir", workdir, "--chdir", workdir]
         words += ["--uid", security.get("runAsUser", user)]

@@ -1,5 +1,6 @@
 """Paths, commands and waits."""
 
+import os
 import subprocess
 import time
 from collections.abc import Callable
@@ -8,6 +9,8 @@ from typing import Any, TypeVar
 
 ROOT = Path(__file__).resolve().parents[3]
 WORK = ROOT / "target/kubernetes"
+
+IS_SAMPLE = os.environ.get("AMOUNT") == "sample"
 
 Json = dict[str, Any]
 T = TypeVar("T")
