@@ -39,8 +39,8 @@ class SimSeedsTest {
   @TestFactory
   Stream<DynamicTest> a_cluster_passes_all_checks_with_more_seeds() {
     return Stream.concat(
-        Repetitions.sample(3, 4, 8).mapToObj(seed -> keepsItsPromises(seed, 3)),
-        Repetitions.sample(3, 2, 6).mapToObj(seed -> keepsItsPromises(seed, 5)));
+        Repetitions.sample(5, 4, 8).mapToObj(seed -> keepsItsPromises(seed, 3)),
+        Repetitions.sample(5, 2, 6).mapToObj(seed -> keepsItsPromises(seed, 5)));
   }
 
   @Test

@@ -15,7 +15,7 @@ public abstract class FaultContract {
   private static final int ROOM_BYTES = 700;
 
   /// An odd number, so that runs with and without a power cut alternate.
-  private static final int CALL_STEP = Repetitions.of(5, 1);
+  private static final int CALL_STEP = Repetitions.of(5, 1) | 1;
 
   protected abstract ScriptedEngine run(long seed);
 

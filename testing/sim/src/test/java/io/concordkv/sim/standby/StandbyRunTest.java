@@ -29,7 +29,7 @@ class StandbyRunTest {
   @Test
   @Tag("long")
   void more_seeds_pass_and_repeat() {
-    for (long seed : Repetitions.sample(5, 2, 20).toArray()) {
+    for (long seed : Repetitions.sample(10, 2, 20).toArray()) {
       assertThat(StandbyRun.run(seed, _ -> {}).violation()).as("seed " + seed).isNull();
     }
     assertThat(StandbyRun.run(2, _ -> {}).trace()).isEqualTo(StandbyRun.run(2, _ -> {}).trace());

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.programs.Ran;
+import io.concordkv.testkit.Repetitions;
 import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// The launcher scripts. Their jar exists, because tests with processes run after packaging.
@@ -106,9 +108,14 @@ final class LauncherIT {
     assertThat(Ran.program(Map.of(), "", command).succeeded()).contains("key: \"a\"");
   }
 
+  static List<String> variables() {
+    return Repetitions.sample(
+        3, List.of("CONCORD_JAVA_OPTS", "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS"));
+  }
+
   @Tag("long")
   @ParameterizedTest
-  @ValueSource(strings = {"CONCORD_JAVA_OPTS", "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS"})
+  @MethodSource("variables")
   void options_of_the_user_take_precedence(String variable) {
     for (var options :
         List.of(

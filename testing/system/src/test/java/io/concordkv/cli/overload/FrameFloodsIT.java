@@ -20,6 +20,7 @@ import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.WatchProgressRequest;
 import io.concordkv.proto.etcdserverpb.WatchRequest;
+import io.concordkv.testkit.Repetitions;
 import io.grpc.Status;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
@@ -320,6 +321,8 @@ final class FrameFloodsIT {
     var ignored = message(WorstCalls.watch(ByteString.copyFrom(new byte[60_000]), 0));
     // A field that the member does not know, so it keeps no watch.
     ignored[5] = (15 << 3) | 2;
-    flood(250, client -> client.send(client.begin(headers(WATCH), false), ignored, 1, false));
+    flood(
+        Repetitions.of(20, 250),
+        client -> client.send(client.begin(headers(WATCH), false), ignored, 1, false));
   }
 }

@@ -8,6 +8,7 @@ import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.storage.engine.lsm.options.LsmOptions;
 import io.concordkv.testkit.Gen;
 import io.concordkv.testkit.PowerCut;
+import io.concordkv.testkit.Repetitions;
 import io.concordkv.testkit.Simulation;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +25,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 final class DeterministicFilesProperty {
   private static final int REPLICAS = 3;
   private static final int CHANGES = 1500;
-  private static final int SEEDS = 4;
+  private static final int SEEDS = Repetitions.of(1, 4);
 
   static List<String> settings() {
     return List.of(

@@ -7,6 +7,7 @@ import io.concordkv.storage.engine.lsm.DeterministicFilesProperty.History;
 import io.concordkv.storage.engine.lsm.options.LsmOptions;
 import io.concordkv.storage.engine.lsm.transfer.FilePiece;
 import io.concordkv.testkit.PowerCut;
+import io.concordkv.testkit.Repetitions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -19,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// of the sender after each flush point.
 final class FileReplacementProperty {
   private static final int SEEDS = 1;
-  private static final int MORE_SEEDS = 5;
+  private static final int MORE_SEEDS = Repetitions.of(SEEDS, 5);
   private static final int JOINERS = 3;
 
   /// The files of the sender at a flush point.
