@@ -1,9 +1,10 @@
 #!/bin/sh
 # Lints this module, and runs its checkers: against the ConcordKV of this checkout, which must be built, and then against
 # the etcd that the first argument names. AMOUNT=sample runs fewer workloads and faults. It needs Linux and Go.
+# With the argument `--prepare`, it only lints and compiles.
 set -eu
 etcd=
-if [ -n "${1:-}" ]; then
+if [ -n "${1:-}" ] && [ "$1" != --prepare ]; then
   etcd=$(command -v "$1") || { echo "there is no program $1" >&2 && exit 1; }
   case $etcd in /*) ;; *) etcd=$PWD/$etcd ;; esac
 fi
@@ -25,6 +26,7 @@ go_quickly() {
 export GOGC=400
 go_quickly test -vet=off -c -o target/conformance.test
 go_quickly vet .
+[ "${1:-}" != --prepare ] || exit 0
 
 short=false
 if [ "${AMOUNT:-full}" != full ]; then
