@@ -34,6 +34,11 @@ final class TlsIdentity extends X509ExtendedKeyManager {
     var chain = CertificateFile.parse(certificates);
     var key = PrivateKeyFile.parse(keys);
     if (!belongs(key, chain.get(0))) {
+      if (key.getAlgorithm().equals("EC") && !canSign(key)) {
+        throw new TlsException(
+            "the private key in %s has an unsupported curve: use P-256, P-384, P-521, Ed25519 or RSA"
+                .formatted(keys.path()));
+      }
       boolean order = chain.stream().anyMatch(each -> belongs(key, each));
       throw new TlsException(
           "the private key in %s does not belong to the first certificate in %s, %s: %s"
@@ -50,6 +55,17 @@ final class TlsIdentity extends X509ExtendedKeyManager {
 
   static TlsIdentity of(IssuedCertificate issued) {
     return new TlsIdentity(List.of(issued.certificate()), issued.keys().getPrivate());
+  }
+
+  /// Java reads keys of more curves than it can sign with, such as secp256k1.
+  private static boolean canSign(PrivateKey ecKey) {
+    try {
+      var signature = Signature.getInstance("SHA256withECDSA");
+      signature.initSign(ecKey);
+      return signature.sign().length > 0;
+    } catch (GeneralSecurityException e) {
+      return false;
+    }
   }
 
   private static boolean belongs(PrivateKey key, X509Certificate certificate) {

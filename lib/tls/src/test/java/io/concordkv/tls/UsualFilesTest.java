@@ -14,6 +14,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.spec.ECGenParameterSpec;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Date;
@@ -30,6 +32,7 @@ import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
 import org.bouncycastle.cert.X509v2CRLBuilder;
+import org.bouncycastle.jce.provider.BouncyCastleProvider;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.junit.jupiter.api.Test;
@@ -177,6 +180,20 @@ final class UsualFilesTest {
       assertThatThrownBy(() -> TlsIdentity.of(certificate, PemFile.read(key)))
           .hasMessageContaining("does not belong");
     }
+  }
+
+  @Test
+  void a_key_of_an_unsupported_curve_is_not_called_the_wrong_key() throws Exception {
+    var generator = KeyPairGenerator.getInstance("EC", new BouncyCastleProvider());
+    generator.initialize(new ECGenParameterSpec("secp256k1"));
+    var keys = generator.generateKeyPair();
+    var certificate = PemFile.read(handshake.file(leaf("CN=a").keys(keys).signedBy(root).pem()));
+    var own = handshake.file(block("PRIVATE KEY", keys.getPrivate().getEncoded()));
+    assertThatThrownBy(() -> TlsIdentity.of(certificate, PemFile.read(own)))
+        .hasMessageContaining("unsupported curve");
+    var other = handshake.file(block("PRIVATE KEY", root.keys().getPrivate().getEncoded()));
+    assertThatThrownBy(() -> TlsIdentity.of(certificate, PemFile.read(other)))
+        .hasMessageContaining("does not belong");
   }
 
   @Test
