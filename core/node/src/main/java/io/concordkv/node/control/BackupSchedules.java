@@ -138,8 +138,8 @@ public final class BackupSchedules {
           var problem =
               targets.containsKey(name)
                   ? wanted.problem()
-                  : "the member has no target of this name, only "
-                      + targets()
+                  : "the member has no target"
+                      + (targets.isEmpty() ? "" : " of this name, only " + targets())
                       + ". Start all members with --backup-target=NAME=URL";
           if (problem == null && (wanted.adopts() || table().schedules().containsKey(name))) {
             submit(new ScheduleChange.Put(wanted), reply);
