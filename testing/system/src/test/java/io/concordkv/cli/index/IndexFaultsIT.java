@@ -36,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class IndexFaultsIT {
   /// A multiple of 100, also in a sample.
   private static final int KEYS = Integer.getInteger("index.keys", Repetitions.of(3_750, 60_000));
+
   private static final Duration PATIENCE = IndexedServer.PATIENCE.multipliedBy(1 + KEYS / 500_000);
 
   private static ConcordClient client(TestCluster cluster, int member, String keyspace) {

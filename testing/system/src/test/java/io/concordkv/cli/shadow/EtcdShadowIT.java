@@ -238,7 +238,10 @@ final class EtcdShadowIT {
     var _ = from.auth().changePassword("ann", "new");
     var switched = target.run("shadow switch --yes --wait=0s --user=root:first");
 
-    assertThat(switched.out()).as(switched.err()).contains("The keyspace is open");
+    assertThat(switched.out())
+        .as(switched.err())
+        .contains("The keyspace is open")
+        .doesNotContain("will be denied access");
     assertThat(target.ok("get a --user=ann:new")).contains("1");
     assertThat(target.refused("get a --user=ann:old")).contains("authentication failed");
     assertThat(target.refused("put a 2 --user=ann:new")).contains("permission denied");
