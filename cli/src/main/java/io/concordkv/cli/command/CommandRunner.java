@@ -100,7 +100,7 @@ public final class CommandRunner {
     if (exit == ExitCode.INTERRUPTED) {
       err.println("interrupted");
     } else {
-      err.println("Error: " + text(failure));
+      err.println("Error: " + text(failure, session.keyspace()));
     }
     return exit.number();
   }
@@ -109,7 +109,7 @@ public final class CommandRunner {
     return String.valueOf(refused.getMessage()).contains("authentication failed, ");
   }
 
-  private static String text(Exception failure) {
+  private static String text(Exception failure, String keyspace) {
     var message = failure.getMessage() == null ? failure.toString() : failure.getMessage();
     return switch (failure) {
       case ClientException.Unreachable _ ->
@@ -128,8 +128,12 @@ public final class CommandRunner {
           message + ". Has the cluster lost its quorum? try: concord status --cluster";
       case ClientException.Rejected refused when refused.errorName().equals("USER_EMPTY") ->
           message + ". The cluster needs a login; try: --user=name";
+      case ClientException.Rejected rejected
+          when refusesLogin(rejected) && !keyspace.isEmpty() && !keyspace.equals("default") ->
+          "%s. If the keyspace %s has its own users, log in as one of them: it does not accept the cluster's users, including root"
+              .formatted(message, keyspace);
       case ClientException.Rejected rejected when !message.startsWith("etcdserver:") ->
-          rejected.endpoint() + " answered: " + message;
+          rejected.endpoint() + " responded: " + message;
       default -> message;
     };
   }

@@ -128,6 +128,11 @@ public final class CommandSession implements AutoCloseable {
     return client;
   }
 
+  /// The keyspace of the last client, or empty if it named none.
+  String keyspace() {
+    return options == null ? "" : options.keyspace();
+  }
+
   @Override
   public void close() {
     if (client != null) {

@@ -55,7 +55,9 @@ final class RestoredAccessIT {
       }
       assertThat(member.ok("--keyspace=team-old --user=root:t get k")).endsWith("saved");
       assertThat(member.ok(ROOT + "user list")).isEqualTo("ann\nroot");
-      assertThat(member.refused("--user=ann:old get k")).contains("authentication failed");
+      assertThat(member.refused("--user=ann:old get k"))
+          .contains("authentication failed")
+          .doesNotContain("its own users");
       assertThat(member.refused("--keyspace=wide --user=ann:new get a/1"))
           .contains("permission denied");
       assertThat(

@@ -109,7 +109,7 @@ final class BoundCertificatesIT {
     assertThat(client(member, "root").ok("--keyspace=a du")).contains("total");
     NODES.runAt(member, "--keyspace=a alarm disarm").succeeded();
     assertThat(NODES.runAt(member, "--keyspace=a get owner").err())
-        .contains("authentication failed");
+        .contains("authentication failed", "If the keyspace a has its own users");
     for (var line : List.of("du", "alarm list")) {
       assertThat(client(member, "stranger").run("--keyspace=a " + line).exit()).isEqualTo(1);
       assertThat(client(member, "api-b").run("--keyspace=a " + line).err()).contains(CONFINED);
