@@ -171,7 +171,7 @@ void CallRoute::search_after(Member& member, const Status& status) {
 
 Error CallRoute::late() const {
   if (!copies_.empty()) {
-    const Status silence{.code = Code::deadline_exceeded, .text = "no answer in time"};
+    const Status silence{.code = Code::deadline_exceeded, .text = "no response in time"};
     const auto& member = *copies_.front().member;
     return method_.kind.repeatable ? overdue(method_.name(), member, silence)
                                    : outcome_unknown(method_.name(), member, silence);

@@ -84,7 +84,7 @@ Error describe(ErrorKind kind, const std::string& call, const Member& member, co
     error.cause = advice->cause;
     error.next_step = advice->next_step;
   } else if (status.code == Code::deadline_exceeded) {
-    error.cause = "no answer in time";
+    error.cause = "no response in time";
     error.next_step = "check that the server is not overloaded, or allow more time";
   } else {
     error.next_step = "check that the server runs";

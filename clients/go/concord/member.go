@@ -35,7 +35,7 @@ const (
 )
 
 var (
-	errSilent     = errors.New("no answer in time")
+	errSilent     = errors.New("no response in time")
 	errLeaderless = errors.New("the member knows no leader")
 	errDeposed    = errors.New("the member follows a leader that has just failed")
 	errLearner    = errors.New("the member is a learner, which serves only serializable reads")

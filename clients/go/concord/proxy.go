@@ -71,7 +71,7 @@ func dialThrough(ctx context.Context, proxy *url.URL, address string) (net.Conn,
 		answer, err = http.ReadResponse(reader, request)
 	}
 	if err == nil && answer.StatusCode != http.StatusOK {
-		err = fmt.Errorf("the proxy answers %s", answer.Status)
+		err = fmt.Errorf("the proxy responded with %s", answer.Status)
 	}
 	if err != nil {
 		_ = connection.Close()

@@ -223,7 +223,7 @@ func (tx *Tx) commit() (bool, error) {
 	result, err := tx.client.commit(tx.ctx, r, txn)
 	if err == nil && !result.Succeeded && doubt {
 		// Either an earlier copy has changed the keys, or another client.
-		cause := errors.New("the connection was lost before the answer, and the keys have changed since")
+		cause := errors.New("the connection was lost before the response, and the keys have changed since")
 		err = &Error{Op: r.op, MayHaveApplied: true, Err: cause, Next: "read the keys before you repeat it"}
 	}
 	return result.Succeeded, err

@@ -106,7 +106,7 @@ async def test_a_silent_connection_ends(endpoints: list[str], monkeypatch: pytes
     monkeypatch.setattr(_http2, "_TICK_SECONDS", 0.5)
     async with relay_to(endpoints[0]) as relay, AsyncClient(relay.endpoint, timeout=PATIENCE) as client:
         relay.silence_at = b"unanswered"
-        with pytest.raises(OutcomeUnknownError, match="not answered a ping"):
+        with pytest.raises(OutcomeUnknownError, match="not respond to a ping"):
             await client.put("unanswered", "")
 
 

@@ -45,7 +45,7 @@ export class Lease implements AsyncDisposable {
   /** Whether the cluster is certain to keep the lease. It reads the clock, so it is right after a blocked event loop. */
   get alive(): boolean {
     if (performance.now() >= this.#renewed + this.#ttlMillis) {
-      this.#life.abort(new LeaseLostError("no renewal of the lease was answered in time", { cause: this.#failure }));
+      this.#life.abort(new LeaseLostError("no lease renewal was acknowledged in time", { cause: this.#failure }));
     }
     return !this.signal.aborted;
   }

@@ -129,7 +129,7 @@ export class Member {
     const stream = new Stream<A>(this, call);
     try {
       if (!(await stream.ready(millis, signal))) {
-        throw new RejectedError(`no answer in time${this.via}`, grpc.status.DEADLINE_EXCEEDED, this.endpoint.text);
+        throw new RejectedError(`no response in time${this.via}`, grpc.status.DEADLINE_EXCEEDED, this.endpoint.text);
       }
       await stream.next;
       return stream;

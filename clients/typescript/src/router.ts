@@ -142,7 +142,7 @@ export class Router {
       if (isNamed(failure, "NO_LEADER")) throw failure;
     }
     const reasons = candidates
-      .map((member) => `${member.endpoint.text}: ${failures.get(member)?.reason ?? `no answer in time${member.via}`}`)
+      .map((member) => `${member.endpoint.text}: ${failures.get(member)?.reason ?? `no response in time${member.via}`}`)
       .join("; ");
     throw new UnreachableError(`cannot reach ${reasons}. Check the endpoints, and whether they need https://`);
   }
@@ -166,6 +166,6 @@ function finalError(route: Route<unknown>, error: RejectedError): ConcordError |
     const text = `${call} may or may not have been applied: ${error.message}; check before you repeat it`;
     return new OutcomeUnknownError(text, { cause: route.signal.reason, errorName });
   }
-  if (late) return new OverdueError(`${call} was not answered in time: ${error.message}`, { errorName });
+  if (late) return new OverdueError(`${call} got no response in time: ${error.message}`, { errorName });
   return error.code === status.UNAVAILABLE || isNetworkFailure(error) ? undefined : error;
 }

@@ -16,7 +16,7 @@ enum class ErrorKind {
   unreachable,
   /// A change was sent, and no clear answer came.
   outcome_unknown,
-  /// A read or a wait got no answer in time.
+  /// A read or a wait got no response in time.
   timeout,
   /// The requested revision no longer exists, or belongs to another history.
   compacted,

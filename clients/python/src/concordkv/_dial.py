@@ -64,7 +64,7 @@ class Dialer:
                 return await self._connect(endpoint, proxy)
         except (OSError, UnicodeError) as error:
             if limit.expired():
-                raise RejectedError(f"{way}no answer in time", StatusCode.DEADLINE_EXCEEDED, endpoint.text) from None
+                raise RejectedError(f"{way}no response in time", StatusCode.DEADLINE_EXCEEDED, endpoint.text) from None
             # asyncio replaces the text of the system, such as `Connection refused`.
             known = isinstance(error, ConnectionError) and error.errno
             reason = os.strerror(known) if known else str(error) or "the other side has closed the connection"
@@ -130,11 +130,11 @@ async def _tunnel(plain: socket.socket, proxy: Proxy, target: str) -> None:
     while not head.endswith((b"\n\r\n", b"\n\n")):
         byte = await loop.sock_recv(plain, 1)  # the bytes behind the head are those of the server
         if not byte or len(head) == _MAX_PROXY_ANSWER_BYTES:
-            raise ConnectionError("it has given no complete answer to CONNECT")
+            raise ConnectionError("its response to CONNECT is incomplete")
         head += byte
     status = head.splitlines()[0].decode(errors="replace").partition(" ")[2]
     if not status.startswith("2"):
-        raise ConnectionError(f"it has answered CONNECT with {status[:100]!r}")
+        raise ConnectionError(f"it responded to CONNECT with {status[:100]!r}")
 
 
 def _parse_proxy(text: str) -> Proxy:

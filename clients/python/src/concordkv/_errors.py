@@ -94,7 +94,7 @@ class OutcomeUnknownError(ConcordError):
 
 
 class OverdueError(ConcordError):
-    """A read got no answer in time."""
+    """A read got no response in time."""
 
     temporary = True
 

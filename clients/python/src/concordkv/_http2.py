@@ -100,7 +100,7 @@ class Call:
         partial += data
         while len(partial) >= 5 and len(partial) >= (end := 5 + int.from_bytes(partial[1:5])):
             if partial[0]:
-                raise ValueError("an answer is compressed")
+                raise ValueError("a response is compressed")
             self.answers.append(bytes(partial[5:end]))
             del partial[:end]
             self._changed.set()
@@ -180,7 +180,7 @@ class Connection(asyncio.Protocol):
                         self._h2.ping(bytes(8))
                         self._flush()
                     elif self._quiet_ticks == _TICKS_UNTIL_END:
-                        self.abort("the member has not answered a ping")
+                        self.abort("the member did not respond to a ping")
         finally:
             self.abort("the client is closed", StatusCode.CANCELLED)
 
@@ -264,7 +264,7 @@ class Connection(asyncio.Protocol):
             fields = {name.decode(errors="replace"): value.decode(errors="replace") for name, value in event.headers}
             self._accept_headers(call, fields, event.stream_ended is not None)
         elif isinstance(event, events.StreamEnded) and call:
-            self.end(call, self.error("the answer has no status", StatusCode.INTERNAL), bool(call.unsent))
+            self.end(call, self.error("the response has no status", StatusCode.INTERNAL), bool(call.unsent))
         elif isinstance(event, events.StreamReset) and call:
             reason = f"the call was reset with the code {int(event.error_code)} of HTTP/2"
             refused = event.remote_reset and event.error_code == ErrorCodes.REFUSED_STREAM
@@ -289,7 +289,7 @@ class Connection(asyncio.Protocol):
                 failure = RejectedError(reason, code, self._endpoint, limit, name)
             self.end(call, failure, bool(call.unsent))
         elif ends or status != "200" or not fields.get("content-type", "").startswith("application/grpc"):
-            reason = f"the answer has the status {status} of HTTP, and is none of gRPC"
+            reason = f"the response is not gRPC: it has the HTTP status {status}"
             self.end(call, self.error(reason, _HTTP_CODES.get(status, StatusCode.UNKNOWN)), True)
 
     def _send(self) -> None:

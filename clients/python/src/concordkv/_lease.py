@@ -31,7 +31,7 @@ class AsyncLease(Resource):
         self._router = calls.router
         self._ttl = ttl
         self._renewed = sent
-        self._reason = "no renewal was answered in time"
+        self._reason = "no renewal was acknowledged in time"
         self._ended = asyncio.Event()
         self._revocation: asyncio.Task[None] | None = None
         self._keeper = calls.router.spawn(self._keep())

@@ -74,7 +74,7 @@ class Member:
         if stream.call.failure:
             raise self.failed(stream.call.failure)
         if (answer := stream.take()) is None:
-            raise RejectedError("the call has ended without an answer", StatusCode.INTERNAL, self.endpoint.text)
+            raise RejectedError("the call ended without a response", StatusCode.INTERNAL, self.endpoint.text)
         if method is not Health.Check:
             self._fresh_until = time.monotonic() + _FRESH_SECONDS
         return answer, stream.call.headers
@@ -92,7 +92,7 @@ class Member:
         stream = Stream(self, call, method.response)
         try:
             if not await call.wait(deadline - time.monotonic(), for_end=single):
-                raise self.failed(RejectedError("no answer in time", StatusCode.DEADLINE_EXCEEDED, self.endpoint.text))
+                raise self.failed(RejectedError("no response in time", StatusCode.DEADLINE_EXCEEDED, self.endpoint.text))
             stream.peek()
         except BaseException:
             stream.close()
@@ -167,7 +167,7 @@ class Stream(Generic[A]):
             try:
                 self._next = self._response.FromString(self.call.take())
             except DecodeError as error:
-                reason = f"the answer is unreadable: {error}"
+                reason = f"the response is unreadable: {error}"
                 raise RejectedError(reason, StatusCode.INTERNAL, self.member.endpoint.text) from None
         if self._next is None and self.call.failure:
             raise self.member.failed(self.call.failure)

@@ -194,7 +194,7 @@ class Router:
 
     def _silence(self, member: Member) -> str:
         proxy = self._dialer.proxy_for(member.endpoint)
-        return "no answer in time" + (f" through the proxy {host_and_port(proxy.host, proxy.port)}" if proxy else "")
+        return "no response in time" + (f" through the proxy {host_and_port(proxy.host, proxy.port)}" if proxy else "")
 
     def spawn(self, work: Coroutine[Any, Any, T], *, cleanup: bool = False) -> "asyncio.Task[T]":
         """Runs background work, at most until the client is closed. The closing waits a moment for a `cleanup`."""
@@ -283,5 +283,5 @@ def _final_error(route: Route[T], error: RejectedError) -> ConcordError | None:
         advice = "check before you repeat it"
         return OutcomeUnknownError(f"{call} may or may not have been applied: {error}; {advice}")._named(error.name)
     if late:
-        return OverdueError(f"{call} was not answered in time: {error}")._named(error.name)
+        return OverdueError(f"{call} got no response in time: {error}")._named(error.name)
     return None if error.code == StatusCode.UNAVAILABLE or is_network_failure(error) else error

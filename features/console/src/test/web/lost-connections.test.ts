@@ -34,7 +34,7 @@ test("a page whose member dies dims its data, links to the others, and recovers"
   await expect(page.getByRole("navigation")).toContainText("n1");
 
   await own.kill();
-  await expect(page.getByRole("banner")).toContainText("Member n1 does not answer.");
+  await expect(page.getByRole("banner")).toContainText("Member n1 does not respond.");
   await expect(page.getByRole("link", { name: "Open on n2" })).toHaveAttribute(
     "href",
     other.page("overview?window=1h"),

@@ -78,7 +78,7 @@ export async function call<M extends Method>(
     if (options.signal?.aborted) throw new ApiError("CANCELLED", "the call was cancelled", keyspace);
     if (timeout.aborted) throw new ApiError("DEADLINE_EXCEEDED", "request timed out", keyspace);
     void probeMember();
-    throw new ApiError("UNREACHABLE", "the member does not answer", keyspace);
+    throw new ApiError("UNREACHABLE", "the member does not respond", keyspace);
   } finally {
     endCall();
   }

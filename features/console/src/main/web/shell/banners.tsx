@@ -52,7 +52,7 @@ export function UnreachableNotice({ since }: { since: number }) {
     <div className="banner banner-large tone-danger">
       <Icon of={Unplug} />
       <span className="grow">
-        <strong role="alert">Member {escapeText(self?.name || location.host)} does not answer.</strong> The data below
+        <strong role="alert">Member {escapeText(self?.name || location.host)} does not respond.</strong> The data below
         is <span className="number">{formatAge(now - since)}</span> old. The page continues when the member is back.
       </span>
       {others.slice(0, 4).map((member) => (

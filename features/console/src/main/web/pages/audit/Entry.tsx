@@ -43,7 +43,7 @@ export function EntryDetails({ position, onClose }: { position: v1.AuditPosition
             <Fields entry={entry} member={position.member_id} />
           ) : (
             <Empty icon={ScrollText} title="This entry cannot be read">
-              Its file was deleted, or its member does not answer.
+              Its file was deleted, or its member does not respond.
             </Empty>
           )
         }

@@ -57,7 +57,7 @@ function BackupsPage() {
           <>
             {status.paused && <Notice>This cluster is no primary. Its schedules wait until it is one.</Notice>}
             {status.primary_lacks_schedule && (
-              <Notice tone="danger">No backups are made: the primary of this pair has no schedule.</Notice>
+              <Notice tone="danger">No backups are made: the primary cluster has no schedule.</Notice>
             )}
             <Summary status={status} />
             {status.schedules.map((each) => (

@@ -245,7 +245,7 @@ function Settings({ id }: { id: bigint }) {
         {({ members }) => {
           const report = members.find((member) => member.id === id)?.report;
           if (!report)
-            return <Empty title="The member has not answered" action={<Button onClick={query.reload}>Retry</Button>} />;
+            return <Empty title="The member did not respond" action={<Button onClick={query.reload}>Retry</Button>} />;
           const shown = report.settings.filter((each) =>
             wanted ? each.name.includes(wanted) : defaults || each.origin !== "default",
           );

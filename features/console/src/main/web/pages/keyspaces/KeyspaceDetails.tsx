@@ -52,7 +52,7 @@ export function KeyspaceDetails({ keyspace, onClose }: { keyspace: v1.Keyspace; 
           }
         >
           {keyspace.alarms.includes("NOSPACE")
-            ? "It is full and refuses new data. Delete keys and compact it, or raise its quota."
+            ? "It is full and rejects new data. Delete keys and compact it, or raise its quota."
             : "The data of its members differs or is damaged. See their logs."}
         </Notice>
       )}

@@ -212,7 +212,7 @@ export function AlterDialog({ keyspace, onClose }: { keyspace: v1.Keyspace; onCl
         tenant={name !== DEFAULT_KEYSPACE && !keyspace.partitioning}
       />
       {!!settings.quota_bytes && settings.quota_bytes <= keyspace.used_bytes && (
-        <Notice tone="warning">It already has {formatSize(keyspace.used_bytes)}, so it will refuse new data.</Notice>
+        <Notice tone="warning">It already has {formatSize(keyspace.used_bytes)}, so it will reject new data.</Notice>
       )}
       {!!settings.replicas && settings.replicas < keyspace.wanted_copies && (
         <Notice tone="warning">

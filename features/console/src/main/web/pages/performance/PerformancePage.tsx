@@ -36,7 +36,7 @@ function PerformancePage() {
     >
       {silent.length > 0 && (
         <Notice tone="warning" title="The figures are incomplete.">
-          No answer from{" "}
+          No response from{" "}
           {escapeText(
             silent
               .map(({ id, name }) => name || formatId(id))

@@ -41,7 +41,7 @@ function ReplicationPage() {
       }
     >
       {status?.warnings.map((warning) => (
-        <Notice key={warning} tone="warning" title="The pair has a risk">
+        <Notice key={warning} tone="warning" title="Replication is at risk">
           <UserText text={warning} />
         </Notice>
       ))}
@@ -74,7 +74,7 @@ function Pair({ status }: { status: v1.PairStatus }) {
   return (
     <div className="stack">
       {status.problem && (
-        <Notice tone="warning" title="The pair has a problem">
+        <Notice tone="warning" title="Replication has a problem">
           <UserText text={status.problem} />
         </Notice>
       )}
@@ -85,7 +85,7 @@ function Pair({ status }: { status: v1.PairStatus }) {
           value={<UserText text={status.peer} />}
           detail={
             status.silent_millis === undefined
-              ? "no answer yet"
+              ? "no response yet"
               : `answered ${formatDuration(status.silent_millis)} ago`
           }
         />

@@ -75,7 +75,7 @@ function FollowDialog({ status, onClose }: PairProps) {
       done="The copy has begun"
       onClose={onClose}
     >
-      <p>This cluster refuses writes from then on, and takes over the data and the users of the primary.</p>
+      <p>This cluster rejects writes from then on, and takes over the data and the users of the primary.</p>
       <Field label="Primary" hint="Its name in --peer-cluster">
         <TextInput value={peer} onChange={setPeer} />
       </Field>
@@ -122,16 +122,16 @@ function DetachDialog({ status, onClose }: PairProps) {
   return (
     <ActionDialog
       title="Detach"
-      action="End the pair"
+      action="End replication"
       danger
       confirmName={status.peer || "detach"}
       keyspace={DEFAULT_KEYSPACE}
       command={["standby", "detach", ...(stopped ? ["--standby-is-stopped"] : [])]}
       run={() => call("Standby/Detach", { standby_is_stopped: stopped }, patiently(status))}
-      done="The pair has ended"
+      done="Replication has ended"
       onClose={onClose}
     >
-      <p>The copy and the fence end. This cluster then accepts writes, whatever the other one does.</p>
+      <p>Replication and fencing stop. This cluster then accepts writes, whatever the other one does.</p>
       {status.role === "PRIMARY" && status.fence_millis > 0n && (
         <Checkbox label="I have stopped all members of the standby" checked={stopped} onChange={setStopped} />
       )}

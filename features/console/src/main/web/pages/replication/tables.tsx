@@ -46,7 +46,7 @@ function memberText(member: v1.DatacenterMember): string {
 
 function roundTrip(site: v1.Datacenter) {
   const micros = Math.min(...site.members.map((member) => Number(member.round_trip_micros ?? Infinity)));
-  if (micros === Infinity) return <Badge tone="danger">No answer</Badge>;
+  if (micros === Infinity) return <Badge tone="danger">No response</Badge>;
   return micros === 0 ? "local" : formatDuration(micros / 1000);
 }
 

@@ -98,7 +98,7 @@ export function OpenTransactions() {
   const silent = query.data?.silent ?? [];
   const warning = silent.length > 0 && (
     <Badge tone="warning" title={escapeText(silent.map((member) => `${member.name}: ${member.message}`).join("; "))}>
-      Incomplete: no answer from {escapeText(silent.map((member) => member.name || "a new member").join(", "))}
+      Incomplete: no response from {escapeText(silent.map((member) => member.name || "a new member").join(", "))}
     </Badge>
   );
   const count =

@@ -81,7 +81,7 @@ export function MissingMembers({ silent }: { silent: v1.SilentMember[] }) {
     <div className="watchers-notice">
       <Notice tone="warning" title="The list is incomplete.">
         {silent
-          .map((member) => escapeText(`${member.name || formatId(member.id)} did not answer: ${member.message}.`))
+          .map((member) => escapeText(`${member.name || formatId(member.id)} did not respond: ${member.message}.`))
           .join(" ")}
       </Notice>
     </div>

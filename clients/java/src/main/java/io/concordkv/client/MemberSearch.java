@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 /// because an election may be in progress; an unreachable one is not.
 final class MemberSearch {
   private static final long PAUSE_MILLIS = 50;
-  private static final Status SILENCE = Status.UNAVAILABLE.withDescription("no answer in time");
+  private static final Status SILENCE = Status.UNAVAILABLE.withDescription("no response in time");
 
   private final CallRouter calls;
   private final List<MemberConnection> candidates;

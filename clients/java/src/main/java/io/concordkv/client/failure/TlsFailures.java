@@ -11,6 +11,8 @@ final class TlsFailures {
   /// The error that the other side sent, as `Received fatal alert: bad_certificate`.
   private static final Pattern ALERT = Pattern.compile("Received fatal alert: ([a-z0-9_]+)");
 
+  private static final String OPTIONS = "--cert and --key (Java: TlsSettings.withCertificate)";
+
   static final String NEEDS_TLS = "the server speaks TLS, but the URL says http: use https://";
 
   private TlsFailures() {}
@@ -23,7 +25,7 @@ final class TlsFailures {
     }
     if (cause instanceof CertificateException) {
       return message.contains("unknown authority") || message.contains("signed by itself")
-          ? message + ": give its CA with --cacert or withAuthorities"
+          ? message + ": give its CA with --cacert (Java: TlsSettings.withAuthorities)"
           : message;
     }
     var alert = ALERT.matcher(message);
@@ -33,16 +35,15 @@ final class TlsFailures {
   private static String refusal(String alert) {
     return switch (alert) {
       case "certificate_required" ->
-          "the server requires a client certificate: give it with --cert and --key or"
-              + " withCertificate";
+          "the server requires a client certificate: give it with " + OPTIONS;
       case "bad_certificate",
           "certificate_expired",
           "certificate_revoked",
           "certificate_unknown",
           "unknown_ca",
           "unsupported_certificate" ->
-          "the server rejected the client certificate (%s): use a valid one with --cert and --key or withCertificate"
-              .formatted(alert.replace('_', ' '));
+          "the server rejected the client certificate (%s): use a valid one with %s"
+              .formatted(alert.replace('_', ' '), OPTIONS);
       case "protocol_version", "handshake_failure" ->
           "the server and the client have no TLS version or cipher suite in common";
       default -> "the server ended the TLS handshake: " + alert.replace('_', ' ');

@@ -25,7 +25,7 @@ record BackupMetrics(BackupStatusResponse status) implements MetricSource {
         schedules.stream().filter(each -> !each.getError().isEmpty()).count());
     out.gauge(
         "concordkv_backup_primary_lacks_schedule",
-        "1 if only the standby of a pair has schedules, so that none runs.",
+        "1 if only the standby cluster has backup schedules, so no backup runs.",
         status.getPrimaryLacksSchedule() ? 1 : 0);
     for (var each : schedules) {
       out.gauge(

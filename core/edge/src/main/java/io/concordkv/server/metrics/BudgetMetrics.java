@@ -19,7 +19,7 @@ record BudgetMetrics(MemoryBudget memory, FileBudget files) implements MetricSou
     var breaker = memory.breaker();
     out.flag(
         "concordkv_memory_breaker_tripped",
-        "Whether the real memory is nearly full, so that large calls are refused.",
+        "1 if memory is nearly exhausted, so large requests are rejected.",
         breaker.isTripped());
     out.counter(
         "concordkv_memory_breaker_trips_total", "Trips of the circuit breaker.", breaker.trips());

@@ -80,7 +80,7 @@ final class LdapServers {
                 "LDAP logins move from {} to {}: {}",
                 urls.get(first),
                 urls.get(answer.server),
-                failures.isEmpty() ? "no answer in time" : failures);
+                failures.isEmpty() ? "no response in time" : failures);
           }
           return answer.verdict;
         } else if (answer != null) {
