@@ -1,22 +1,25 @@
 #!/bin/sh
-# Measures the parts of docs/benchmarks.md that the arguments name, or all, and writes the results into that page.
+# Measures the parts of the benchmark pages that the arguments name, or all, and writes the results into their pages.
 # The results of a part stand between the lines `<!-- results: NAME -->` and `<!-- end -->`. They are the output of
 # the last block of shell commands before them, so the page shows exactly what has run.
 set -eu
 cd "$(dirname -- "$0")/.."
-page=docs/benchmarks.md
-known=$(sed -n 's/^<!-- results: \(.*\) -->$/\1/p' "$page" | xargs)
+pages=$(find docs -name '*benchmarks.md' | sort)
+known=$(echo "$pages" | xargs sed -n 's/^<!-- results: \(.*\) -->$/\1/p' | xargs)
 fail() { echo "bench-report: $1" >&2; exit 1; }
 
-[ -x "${ETCD:-}" ] || fail "name the program of etcd with ETCD=path"
+[ "$*" != help ] || { echo "$known" && exit; }
 for part; do
   case " $known " in *" $part "*) ;; *) fail "there is no part $part: choose from $known" ;; esac
 done
+[ -x "${ETCD:-}" ] || fail "name the program of etcd with ETCD=path"
 # Without its end, the results of a part would replace the text after them.
-awk '
-  /^<!-- results: / { if (open) exit; open = 1 }
-  $0 == "<!-- end -->" { open = 0 }
-  END { exit open }' "$page" || fail "a part of $page lacks its line <!-- end -->"
+for page in $pages; do
+  awk '
+    /^<!-- results: / { if (open) exit; open = 1 }
+    $0 == "<!-- end -->" { open = 0 }
+    END { exit open }' "$page" || fail "a part of $page lacks its line <!-- end -->"
+done
 
 # Whether a table has another figure than 0 in its last column, `errors`.
 has_failed_calls() {
@@ -47,7 +50,7 @@ as_markdown() {
 }
 
 # The commands must not inherit the variables of `make bench-report` as overrides.
-unset MAKEFLAGS MAKELEVEL
+unset MAKEFLAGS MAKELEVEL PARTS
 export ETCD JSON=/dev/null
 commit=$(bin/concord version | sed -n 's/^Git commit: //p')
 processor=$(sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -n 1)
@@ -55,7 +58,8 @@ mkdir -p target/bench
 for part in ${*:-$known}; do
   echo "measuring $part ..."
   out=target/bench/$part
-  sh -ec "$(commands "$part")" >"$out" || fail "$part has failed, and its figures are unchanged: see $out"
+  page=$(echo "$pages" | xargs grep -lx -- "<!-- results: $part -->")
+  bash -eo pipefail -c "$(commands "$part")" >"$out" || fail "$part has failed, and its figures are unchanged: see $out"
   [ -s "$out" ] || fail "$part has printed nothing"
   ! has_failed_calls "$out" || fail "calls of $part have failed, so its figures are unchanged: see $out"
   { echo "Measured with commit $commit on $(nproc) cores of ${processor:-an unknown processor}:" && as_markdown "$out"; } >"$out.md"

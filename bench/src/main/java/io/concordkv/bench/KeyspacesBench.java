@@ -90,7 +90,7 @@ public final class KeyspacesBench {
     stores.crash();
     print("  SIGKILL of all processes, until they serve: %.1f s", seconds(from));
     stores.awaitAll(keys);
-    print("  until all stores have answered: %.1f s", seconds(from));
+    print("  until all stores respond: %.1f s", seconds(from));
     idle(stores);
   }
 

@@ -91,7 +91,7 @@ public final class TransactionsBench {
     for (int clients : List.of(1, 8, 32)) {
       var hot = ClosedLoop.run(clients, seconds, calls::increment);
       print(
-          "one hot pair, clients: " + clients,
+          "two hot keys, clients: " + clients,
           "%,.0f/s, slowest %,.0f ms".formatted(hot.rate(), hot.millis(1)));
     }
   }

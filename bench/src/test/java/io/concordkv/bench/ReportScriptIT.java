@@ -34,7 +34,9 @@ final class ReportScriptIT {
   private Run report(String text) throws IOException, InterruptedException {
     var script = Files.createDirectory(root.resolve("bench")).resolve("report.sh");
     Files.writeString(script, Files.readString(SCRIPT));
-    var page = Files.createDirectory(root.resolve("docs")).resolve("benchmarks.md");
+    var folder = Files.createDirectories(root.resolve("docs/internals"));
+    Files.writeString(root.resolve("docs/benchmarks.md"), "A page without parts.\n");
+    var page = folder.resolve("engine-benchmarks.md");
     Files.writeString(page, text);
     Files.createSymbolicLink(
         Files.createDirectory(root.resolve("bin")).resolve("concord"), Path.of("/bin/echo"));
@@ -64,6 +66,17 @@ final class ReportScriptIT {
 
     assertThat(run.exit()).isOne();
     assertThat(run.output()).contains("calls of puts have failed");
+    assertThat(run.page()).isEqualTo(page);
+  }
+
+  @Test
+  void a_command_that_fails_before_its_filter_changes_nothing() throws Exception {
+    var page = PAGE.replace("echo '| put | 0 |'", "false | cat");
+
+    var run = report(page);
+
+    assertThat(run.exit()).isOne();
+    assertThat(run.output()).contains("puts has failed");
     assertThat(run.page()).isEqualTo(page);
   }
 

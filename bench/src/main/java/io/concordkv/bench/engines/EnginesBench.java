@@ -153,7 +153,7 @@ public final class EnginesBench {
         pass.run();
         known.addAll(meter.known());
         sink += pass.sink();
-        System.out.printf(
+        System.err.printf(
             Locale.ROOT,
             "round %d %s %.1f s%n",
             round,

@@ -7,7 +7,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
 
-/// Formats the results as Markdown tables with one row per target.
+/// Formats the results as Markdown tables with one column per target.
 final class ResultTables {
   private final Map<String, List<TargetPass>> passes = new LinkedHashMap<>();
   private final Map<String, KilledStore> killed = new LinkedHashMap<>();
@@ -21,9 +21,9 @@ final class ResultTables {
   }
 
   String text() {
-    var workloads = columns(pass -> pass.figures().keySet());
+    var workloads = rows(pass -> pass.figures().keySet());
     return table("operations per second", workloads, this::throughput)
-        + table("processor time of the process for each operation, us", workloads, this::cpu)
+        + table("CPU time per operation, us", workloads, this::cpu)
         + table("p50 / p99 / p99.9 of a call, us", workloads, this::latencies)
         + table(
             "space and time",
@@ -40,30 +40,30 @@ final class ResultTables {
             this::size);
   }
 
-  private List<String> columns(Function<TargetPass, Iterable<String>> names) {
-    var columns = new ArrayList<String>();
+  private List<String> rows(Function<TargetPass, Iterable<String>> names) {
+    var rows = new ArrayList<String>();
     for (var rounds : passes.values()) {
       for (var name : names.apply(rounds.getFirst())) {
-        if (!columns.contains(name)) {
-          columns.add(name);
+        if (!rows.contains(name)) {
+          rows.add(name);
         }
       }
     }
-    return columns;
+    return rows;
   }
 
   private interface Cell {
-    String text(String name, String column);
+    String text(String name, String row);
   }
 
-  private String table(String title, List<String> columns, Cell cell) {
-    var text = new StringBuilder("\n" + title + "\n\n| target | ");
-    text.append(String.join(" | ", columns)).append(" |\n|---|");
-    text.append("---:|".repeat(columns.size())).append('\n');
-    for (var name : passes.keySet()) {
-      text.append("| ").append(name).append(" |");
-      for (var column : columns) {
-        text.append(' ').append(cell.text(name, column)).append(" |");
+  private String table(String title, List<String> rows, Cell cell) {
+    var text = new StringBuilder("\n| " + title + " | ");
+    text.append(String.join(" | ", passes.keySet())).append(" |\n|---|");
+    text.append("---:|".repeat(passes.size())).append('\n');
+    for (var row : rows) {
+      text.append("| ").append(row).append(" |");
+      for (var name : passes.keySet()) {
+        text.append(' ').append(cell.text(name, row)).append(" |");
       }
       text.append('\n');
     }
@@ -100,30 +100,30 @@ final class ResultTables {
     return rounds.isEmpty() ? "–" : show.apply(WorkloadResult.median(rounds));
   }
 
-  private String size(String name, String column) {
+  private String size(String name, String row) {
     var after = killed.get(name);
-    if (column.startsWith("after a kill")) {
+    if (row.startsWith("after a kill")) {
       if (after == null) {
         return "–";
       }
       if (Double.isNaN(after.openMillis())) {
         return "refused";
       }
-      return column.endsWith("ms")
+      return row.endsWith("ms")
           ? String.format(Locale.ROOT, "%.0f", after.openMillis())
           : String.format(Locale.ROOT, "%.1f %%", 100 * after.share());
     }
     var rounds =
         passes.getOrDefault(name, List.of()).stream()
             .map(TargetPass::sizes)
-            .filter(sizes -> sizes.containsKey(column))
-            .map(sizes -> sizes.get(column))
+            .filter(sizes -> sizes.containsKey(row))
+            .map(sizes -> sizes.get(row))
             .toList();
     return rounds.isEmpty()
         ? "–"
         : String.format(
             Locale.ROOT,
-            column.startsWith(TargetPass.AMPLIFICATION) ? "%.2f" : "%.0f",
+            row.startsWith(TargetPass.AMPLIFICATION) ? "%.2f" : "%.0f",
             WorkloadResult.median(rounds, Double::doubleValue));
   }
 

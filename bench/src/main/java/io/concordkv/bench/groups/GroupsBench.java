@@ -70,7 +70,7 @@ public final class GroupsBench {
       double cores = (double) (PROCESS.getProcessCpuTime() - cpu) / (System.nanoTime() - from);
       System.out.printf(
           Locale.ROOT,
-          "idle    %,d groups, sleep %s: %.2f %% of a core per node, %,d bytes of heap per"
+          "idle    %,d groups, quiescence %s: %.2f %% of a core per node, %,d bytes of heap per"
               + " replica%n",
           groups,
           quiesceTicks > 0 ? "on" : "off",
@@ -88,8 +88,8 @@ public final class GroupsBench {
       for (int active = 1; active <= groups; active *= 10) {
         System.out.printf(
             Locale.ROOT,
-            "active  %,5d of %,d groups: %,.0f commands/s, %,d under way in all; %,.0f, %d in"
-                + " each%n",
+            "active  %,5d of %,d groups: %,.0f commands/s with %,d in flight; %,.0f with %d"
+                + " per group%n",
             active,
             groups,
             measure(nodes, active, Math.max(1, UNDER_WAY / active)),

@@ -42,12 +42,12 @@ public final class StallsBench {
       if (!etcd.isEmpty()) {
         ClusterBench.refuseOurselves(Path.of(etcd), root);
       }
-      System.out.print(StallsReport.header());
+      System.err.print(StallsReport.header());
       bench.measure("concordkv", root.resolve("bin/etcd"), Path.of(directory, "stalls"));
       if (!etcd.isEmpty()) {
         bench.measure("etcd", Path.of(etcd).toAbsolutePath(), Path.of(directory, "stalls-etcd"));
       }
-      System.out.println();
+      System.err.println();
       System.out.print(bench.report.table());
     } catch (IllegalArgumentException mistake) {
       System.err.println("bench: " + mistake.getMessage());
@@ -75,7 +75,7 @@ public final class StallsBench {
       for (var operation : operations) {
         var row = measure(cluster, operation);
         report.add(row);
-        System.out.print(StallsReport.format(row));
+        System.err.print(StallsReport.format(row));
       }
     }
   }
