@@ -92,7 +92,9 @@ class Member:
         stream = Stream(self, call, method.response)
         try:
             if not await call.wait(deadline - time.monotonic(), for_end=single):
-                raise self.failed(RejectedError("no response in time", StatusCode.DEADLINE_EXCEEDED, self.endpoint.text))
+                raise self.failed(
+                    RejectedError("no response in time", StatusCode.DEADLINE_EXCEEDED, self.endpoint.text)
+                )
             stream.peek()
         except BaseException:
             stream.close()
