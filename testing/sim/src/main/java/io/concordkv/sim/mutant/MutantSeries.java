@@ -5,7 +5,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -14,8 +13,8 @@ import java.util.concurrent.Future;
 /// is a range like 1-200. SECONDS is the duration of the fault injection for each seed. ROWS lists
 /// rows or names, like R1,R4 (if empty: all that do not name a test class).
 ///
-/// The unchanged code runs first, with the same seeds, and must pass. The exit status is 1 if it
-/// fails, or if a mutant survives.
+/// The exit status is 1 if a mutant survives, or if the seed that noticed one also fails without
+/// it.
 public final class MutantSeries {
   private final PrintStream out;
   private final Path root;
@@ -50,56 +49,30 @@ public final class MutantSeries {
 
   private boolean run(List<MutantPatch> patches, int threads) throws InterruptedException {
     try (var pool = Executors.newFixedThreadPool(threads)) {
-      boolean calm = true;
-      for (var swarm : SwarmKind.values()) {
-        if (patches.stream().anyMatch(patch -> patch.swarm() == swarm)) {
-          calm &= calm(pool.invokeAll(baseline(threads, swarm)));
-        }
-      }
       out.println(MutantResult.HEAD);
+      var controls = new ControlRuns(swarm -> new MutatedSimulator(Map.of(), swarm)::run);
       var trials = new ArrayList<Future<MutantResult>>();
       for (var patch : patches) {
-        trials.add(pool.submit(() -> trial(patch)));
+        trials.add(pool.submit(() -> trial(patch, controls)));
       }
       int survivors = 0;
       for (var trial : trials) {
         survivors += get(trial).survived() ? 1 : 0;
       }
+      controls.alarms().forEach(alarm -> out.println("an alarm without a mutant: " + alarm));
       out.printf("%d mutants, %d survived%n", patches.size(), survivors);
-      return calm && survivors == 0;
+      return controls.alarms().isEmpty() && survivors == 0;
     }
   }
 
-  /// Splits the seeds into one range per thread.
-  private List<Callable<MutantResult>> baseline(int threads, SwarmKind swarm) {
-    var seeds = swarm.of(this.seeds);
-    var parts = new ArrayList<Callable<MutantResult>>();
-    long each = Math.ceilDiv(seeds.count(), threads);
-    for (long from = seeds.first(); from <= seeds.last(); from += each) {
-      var part = new SeedRange(from, Math.min(seeds.last(), from + each - 1), seeds.seconds());
-      parts.add(() -> MutantResult.run("(no mutant)", new MutatedSimulator(Map.of(), swarm), part));
+  private MutantResult trial(MutantPatch patch, ControlRuns controls) {
+    var range = patch.swarm().of(seeds);
+    var simulator = new MutatedSimulator(compile(patch), patch.swarm());
+    var trial = MutantResult.run(patch.name(), simulator, range);
+    if (!trial.survived()
+        && !controls.passes(patch.swarm(), range.first() + trial.seeds() - 1, range.seconds())) {
+      out.println("the seed that noticed " + patch.name() + " also fails without it");
     }
-    return parts;
-  }
-
-  private boolean calm(List<Future<MutantResult>> parts) throws InterruptedException {
-    boolean calm = true;
-    for (var part : parts) {
-      var trial = get(part);
-      var alarm = trial.kill();
-      if (alarm != null) {
-        calm = false;
-        out.println("an alarm without a mutant: " + alarm);
-      }
-    }
-    return calm;
-  }
-
-  private MutantResult trial(MutantPatch patch) {
-    var classes = compile(patch);
-    var trial =
-        MutantResult.run(
-            patch.name(), new MutatedSimulator(classes, patch.swarm()), patch.swarm().of(seeds));
     out.println(trial.line());
     return trial;
   }
