@@ -125,13 +125,15 @@ final class TargetPass {
     try (var target = contender.open(directory, way)) {
       long many =
           Math.max(OVERWRITES * (long) pairs.count, BUFFERS * way.bufferBytes() / pairs.bytes());
-      writes(
-          "sustained",
-          Math.toIntExact(many),
-          i -> target.put(pairs.shuffled(i % pairs.count), pairs.value(i % pairs.count)));
+      int written =
+          writes(
+              "sustained",
+              Math.toIntExact(many),
+              i -> target.put(pairs.shuffled(i % pairs.count), pairs.value(i % pairs.count)));
       target.settle();
       put(SUSTAINED_AMPLIFICATION, target.writeAmplification());
-      put(SUSTAINED_DISK, (double) folders.bytes(directory) / pairs.count);
+      // The time limit may end the workload before it has written every key.
+      put(SUSTAINED_DISK, (double) folders.bytes(directory) / Math.min(written, pairs.count));
     }
     folders.remove(directory);
   }

@@ -9,6 +9,7 @@ import io.concordkv.proto.etcdserverpb.LeaseKeepAliveRequest;
 import io.concordkv.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
+import io.grpc.StatusRuntimeException;
 import java.util.concurrent.TimeUnit;
 
 /// A lease of 3 seconds with a renewal each second, on a connection of its own.
@@ -40,9 +41,14 @@ final class TenantLease implements AutoCloseable {
     return LeaseGrpc.newBlockingStub(channels.in(tenant.name(), 0));
   }
 
-  boolean hasExpired() {
+  /// Says whether the lease still exists. An overloaded etcd may fail to tell.
+  String state() {
     var question = LeaseTimeToLiveRequest.newBuilder().setID(id).build();
-    return leases().leaseTimeToLive(question).getTTL() < 0;
+    try {
+      return leases().leaseTimeToLive(question).getTTL() < 0 ? "EXPIRED" : "kept";
+    } catch (StatusRuntimeException failed) {
+      return "UNKNOWN (" + failed.getStatus().getCode() + ")";
+    }
   }
 
   @Override

@@ -108,7 +108,7 @@ public final class TenantsBench {
               during.p99Millis() / calm.p99Millis(),
               onset.maxMillis(),
               failed + calm.errors() + onset.errors() + during.errors(),
-              lease.hasExpired() ? "EXPIRED" : "kept",
+              lease.state(),
               (flood.calls() - calls) * 1000.0 / measuredMillis);
         }
       }
