@@ -382,7 +382,7 @@ differential: cache $(bench-jar) ## compare the answers to REQUESTS=10000 genera
 bench: cache $(bench-jar) ## measure a cluster; ETCD=path compares it with that etcd binary
 	@ETCD='$(ETCD)' ROUNDS='$(ROUNDS)' bench/run.sh
 
-bench-report: stamp cache $(bench-jar) ## measure again beside ETCD=path, and write the benchmark pages and the chart; only some: PARTS='cluster backups'
+bench-report: stamp $(bench-jar) cache ## measure again beside ETCD=path, and write the benchmark pages and the chart; only some: PARTS='cluster backups'
 	@ETCD='$(ETCD)' bench/report.sh $(PARTS)
 
 chart: $(bench-jar) ## draw the chart of the README from RUN=file, the output of `make bench` with ETCD=path
