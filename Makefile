@@ -209,7 +209,8 @@ test-upgrade: $(compiled) ## build the older commit FROM=8026e547, and upgrade, 
 
 lint: $(compiled) $(checkers) ## check the code with Error Prone and NullAway, its format, and for unused dependencies
 	@$(maven) -q -T 2 spotless:check
-	@testing/lint/check.sh $$(testing/select.sh --folders)
+	@testing/lint/unless-passed.sh "$$(cat "$$(bin/find-jdk)/release")" '*.java *.proto *pom.xml .mvn testing/lint' \
+	  testing/lint/check.sh $$(testing/select.sh --folders)
 
 test-all: lint lint-queries lint-chart test test-long test-upgrade test-protocol test-etcd conformance test-console test-java test-clients test-kubernetes sim ## run all checks and tests, then many simulated clusters
 
