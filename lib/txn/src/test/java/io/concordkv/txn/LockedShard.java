@@ -28,6 +28,7 @@ final class LockedShard implements TransactionState {
   private long numbers;
   long nanos;
   long applied = 1;
+  long appliedTerm = 1;
   long excludedChanges;
 
   LockedShard(long id, DeadlockRule rule) {
@@ -150,7 +151,7 @@ final class LockedShard implements TransactionState {
 
   @Override
   public long appliedTerm() {
-    return 1;
+    return appliedTerm;
   }
 
   @Override
