@@ -321,9 +321,11 @@ sim-determinism: $(sim-jar) ## check that two garbage collectors and the interpr
 	  cmp "testing/sim/target/traces/XX:+UseSerialGC" "testing/sim/target/traces/$${way#-}" || exit 1; \
 	done && echo "the same runs"
 
+# Each bug gets new classes, so the optimizing compiler would cost more time than it saves.
 mutants: SEEDS = 1-200
 mutants: $(sim-jar) ## plant known bugs one by one and check that the simulator notices them: ROWS=R1,R4 or all
-	@$(java) -XX:+UseSerialGC -Xmx2g $(sim) io.concordkv.sim.mutant.MutantSeries '$(SEEDS)' '$(SECONDS)' '$(ROWS)'
+	@$(java) -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -Xmx2g $(sim) \
+	  io.concordkv.sim.mutant.MutantSeries '$(SEEDS)' '$(SECONDS)' '$(ROWS)'
 
 mutants-by-tests: $(compiled) ## plant the known bugs that name a test, and check that it fails: ROWS=T7,K4 or all
 	@$(maven) -q -N dependency:copy -DoutputDirectory=target/mutants -Dmdep.stripVersion \

@@ -17,7 +17,7 @@ import javax.tools.SimpleJavaFileObject;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 
-/// Compiles source files in memory, against the classes of the running program.
+/// Compiles source files in memory, against the classes of the running program. Thread-safe.
 final class MemoryCompiler {
   private final JavaCompiler compiler;
   private final StandardJavaFileManager files;
@@ -33,7 +33,7 @@ final class MemoryCompiler {
 
   /// Compiles sources, given by class name, and returns their classes by name. Throws
   /// [MutantPatch.Mismatch] if the compilation fails.
-  Map<String, byte[]> compile(Map<String, String> sources) {
+  synchronized Map<String, byte[]> compile(Map<String, String> sources) {
     var made = new Made(files);
     var complaints = new StringWriter();
     boolean good =

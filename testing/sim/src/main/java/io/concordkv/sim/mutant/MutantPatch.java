@@ -7,7 +7,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 
 /// A unified diff that restores a known bug, mostly in one source file. A few header lines describe
 /// the bug:
@@ -17,6 +20,7 @@ import java.util.TreeMap;
 /// Bug: what a person should know of it
 /// Check: I1
 /// Swarm: engine
+/// Seed: 17
 /// Test: RaftProperty
 ///
 /// --- a/lib/raft/src/main/java/io/concordkv/raft/RaftNode.java
@@ -29,6 +33,7 @@ import java.util.TreeMap;
 ///
 /// @param row row in the list of known bugs
 /// @param check name of the check that should detect the bug
+/// @param seed a seed of the swarm that has detected the bug
 /// @param test name of a test class that detects the bug; empty: the simulator must detect it
 record MutantPatch(
     String name,
@@ -36,6 +41,7 @@ record MutantPatch(
     String bug,
     String check,
     SwarmKind swarm,
+    OptionalLong seed,
     String test,
     List<PatchedFile> files) {
   private static final String SUFFIX = ".patch";
@@ -96,6 +102,7 @@ record MutantPatch(
         field(name, header, "Bug"),
         field(name, header, "Check"),
         swarm(name, header.getOrDefault("Swarm", "cluster")),
+        seed(name, header.get("Seed")),
         header.getOrDefault("Test", ""),
         files);
   }
@@ -109,12 +116,27 @@ record MutantPatch(
     throw new Mismatch(name + " is for a swarm that there is not: " + said);
   }
 
+  private static OptionalLong seed(String name, @Nullable String text) {
+    if (text == null) {
+      return OptionalLong.empty();
+    }
+    need(text.matches("\\d{1,18}"), name, "has a seed that is not a number: " + text);
+    return OptionalLong.of(Long.parseLong(text));
+  }
+
   private static String field(String name, Map<String, String> header, String field) {
     var value = header.get(field);
     if (value == null) {
       throw new Mismatch(name + " has no line " + field);
     }
     return value;
+  }
+
+  /// Returns the seeds to try: the recorded one, and then those that the swarm has for `range`.
+  LongStream seeds(SeedRange range) {
+    var scaled = swarm.of(range);
+    return LongStream.concat(seed.stream(), LongStream.rangeClosed(scaled.first(), scaled.last()))
+        .distinct();
   }
 
   /// Returns the changed source files below `root`, with the bug, by class name.

@@ -1,34 +1,44 @@
 package io.concordkv.sim.mutant;
 
 import java.util.Locale;
+import java.util.function.LongFunction;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /// Result of the swarm test for one mutant. The test ends at the first seed that detects the
 /// mutant.
 ///
+/// @param lastSeed the detecting seed, unless the mutant survived
 /// @param seeds number of seeds run
 /// @param virtualNanos simulated time of all seeds, in nanoseconds
 /// @param kill result of the detecting seed; null if the mutant survived
 record MutantResult(
-    String name, long seeds, long virtualNanos, long wallNanos, @Nullable SeedResult kill) {
+    String name,
+    long lastSeed,
+    long seeds,
+    long virtualNanos,
+    long wallNanos,
+    @Nullable SeedResult kill) {
   static final String HEAD =
       """
-      | mutant | killed by | seeds | simulated hours | seconds |
-      |---|---|---|---|---|\
+      | mutant | killed by | seeds | simulated hours | seconds | last seed |
+      |---|---|---|---|---|---|\
       """;
 
-  static MutantResult run(String name, MutatedSimulator world, SeedRange seeds) {
+  /// @param simulator runs a seed with the mutant
+  static MutantResult run(String name, LongFunction<SeedResult> simulator, LongStream seeds) {
     long began = System.nanoTime();
     long virtualNanos = 0;
-    for (long seed = seeds.first(); seed <= seeds.last(); seed++) {
-      var fate = world.run(seed, seeds.seconds());
-      virtualNanos += fate.virtualNanos();
-      if (fate.noticed()) {
-        long count = seed - seeds.first() + 1;
-        return new MutantResult(name, count, virtualNanos, System.nanoTime() - began, fate);
-      }
+    long count = 0;
+    long seed = 0;
+    SeedResult kill = null;
+    for (var remaining = seeds.iterator(); kill == null && remaining.hasNext(); count++) {
+      seed = remaining.nextLong();
+      var result = simulator.apply(seed);
+      virtualNanos += result.virtualNanos();
+      kill = result.noticed() ? result : null;
     }
-    return new MutantResult(name, seeds.count(), virtualNanos, System.nanoTime() - began, null);
+    return new MutantResult(name, seed, count, virtualNanos, System.nanoTime() - began, kill);
   }
 
   boolean survived() {
@@ -38,11 +48,12 @@ record MutantResult(
   String line() {
     return String.format(
         Locale.ROOT,
-        "| %s | %s | %d | %.2f | %.1f |",
+        "| %s | %s | %d | %.2f | %.1f | %d |",
         name,
         kill == null ? "**survived**" : kill.check(),
         seeds,
         virtualNanos / 3.6e12,
-        wallNanos / 1e9);
+        wallNanos / 1e9,
+        lastSeed);
   }
 }

@@ -8,23 +8,32 @@ import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 
 /// Runs the swarm tests against every mutant: `MutantSeries SEEDS SECONDS [ROWS [THREADS]]`. SEEDS
 /// is a range like 1-200. SECONDS is the duration of the fault injection for each seed. ROWS lists
 /// rows or names, like R1,R4 (if empty: all that do not name a test class).
 ///
-/// The exit status is 1 if a mutant survives, or if the seed that noticed one also fails without
-/// it.
+/// The exit status is 1 if ROWS selects no mutant, if one survives, or if the seed that noticed one
+/// also fails without it.
 public final class MutantSeries {
   private final PrintStream out;
-  private final Path root;
   private final SeedRange seeds;
-  private final MemoryCompiler compiler = new MemoryCompiler();
+  private final Function<MutantPatch, BiFunction<Long, Long, SeedResult>> newSimulator;
+  private final ControlRuns controls;
 
-  private MutantSeries(PrintStream out, Path root, SeedRange seeds) {
+  /// @param newSimulator plants a bug, and returns a function from a seed and its seconds of faults
+  ///   to the result
+  MutantSeries(
+      PrintStream out,
+      SeedRange seeds,
+      Function<MutantPatch, BiFunction<Long, Long, SeedResult>> newSimulator,
+      ControlRuns controls) {
     this.out = out;
-    this.root = root;
     this.seeds = seeds;
+    this.newSimulator = newSimulator;
+    this.controls = controls;
   }
 
   public static void main(String[] arguments) throws InterruptedException {
@@ -39,21 +48,28 @@ public final class MutantSeries {
         MutantPatch.all(root.resolve("testing/sim/mutants")).stream()
             .filter(patch -> rows.contains("") ? patch.test().isEmpty() : wanted(patch, rows))
             .toList();
-    boolean good = new MutantSeries(System.out, root, seeds).run(patches, threads);
-    System.exit(good ? 0 : 1);
+    var compiler = new MemoryCompiler();
+    var series =
+        new MutantSeries(
+            System.out,
+            seeds,
+            patch ->
+                new MutatedSimulator(compiler.compile(patch.mutated(root)), patch.swarm())::run,
+            new ControlRuns(swarm -> new MutatedSimulator(Map.of(), swarm)::run));
+    System.exit(series.run(patches, threads) ? 0 : 1);
   }
 
   private static boolean wanted(MutantPatch patch, List<String> rows) {
     return rows.contains(patch.row()) || rows.contains(patch.name());
   }
 
-  private boolean run(List<MutantPatch> patches, int threads) throws InterruptedException {
+  /// Returns whether there are mutants, and each was noticed by a seed that passes without it.
+  boolean run(List<MutantPatch> patches, int threads) throws InterruptedException {
     try (var pool = Executors.newFixedThreadPool(threads)) {
       out.println(MutantResult.HEAD);
-      var controls = new ControlRuns(swarm -> new MutatedSimulator(Map.of(), swarm)::run);
       var trials = new ArrayList<Future<MutantResult>>();
       for (var patch : patches) {
-        trials.add(pool.submit(() -> trial(patch, controls)));
+        trials.add(pool.submit(() -> trial(patch)));
       }
       int survivors = 0;
       for (var trial : trials) {
@@ -61,25 +77,20 @@ public final class MutantSeries {
       }
       controls.alarms().forEach(alarm -> out.println("an alarm without a mutant: " + alarm));
       out.printf("%d mutants, %d survived%n", patches.size(), survivors);
-      return controls.alarms().isEmpty() && survivors == 0;
+      return !patches.isEmpty() && controls.alarms().isEmpty() && survivors == 0;
     }
   }
 
-  private MutantResult trial(MutantPatch patch, ControlRuns controls) {
-    var range = patch.swarm().of(seeds);
-    var simulator = new MutatedSimulator(compile(patch), patch.swarm());
-    var trial = MutantResult.run(patch.name(), simulator, range);
-    if (!trial.survived()
-        && !controls.passes(patch.swarm(), range.first() + trial.seeds() - 1, range.seconds())) {
+  private MutantResult trial(MutantPatch patch) {
+    var simulator = newSimulator.apply(patch);
+    var trial =
+        MutantResult.run(
+            patch.name(), seed -> simulator.apply(seed, seeds.seconds()), patch.seeds(seeds));
+    if (!trial.survived() && !controls.passes(patch.swarm(), trial.lastSeed(), seeds.seconds())) {
       out.println("the seed that noticed " + patch.name() + " also fails without it");
     }
     out.println(trial.line());
     return trial;
-  }
-
-  /// Synchronized, because the compiler is not thread-safe.
-  private synchronized Map<String, byte[]> compile(MutantPatch patch) {
-    return compiler.compile(patch.mutated(root));
   }
 
   private static MutantResult get(Future<MutantResult> future) throws InterruptedException {

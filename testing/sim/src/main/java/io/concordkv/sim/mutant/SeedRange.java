@@ -7,8 +7,4 @@ record SeedRange(long first, long last, long seconds) {
     var ends = span.split("-", 2);
     return new SeedRange(Long.parseLong(ends[0]), Long.parseLong(ends[ends.length - 1]), seconds);
   }
-
-  long count() {
-    return last - first + 1;
-  }
 }

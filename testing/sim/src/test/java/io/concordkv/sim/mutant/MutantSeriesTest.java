@@ -36,9 +36,12 @@ class MutantSeriesTest {
                 () -> {
                   var world =
                       new MutatedSimulator(forge.compile(patch.mutated(ROOT)), patch.swarm());
-                  assertThat(
-                          MutantResult.run(patch.name(), world, patch.swarm().of(SEEDS)).survived())
-                      .isFalse();
+                  var result =
+                      MutantResult.run(
+                          patch.name(),
+                          seed -> world.run(seed, SEEDS.seconds()),
+                          patch.seeds(SEEDS));
+                  assertThat(result.survived()).isFalse();
                 }));
   }
 
