@@ -21,12 +21,13 @@ for page in $pages; do
     END { exit open }' "$page" || fail "a part of $page lacks its line <!-- end -->"
 done
 
-# Whether a table has another figure than 0 in its last column, `errors`.
+# Whether a column `errors` or a count of failures in a text is not 0. Failures of a flooded etcd are a result.
 has_failed_calls() {
-  awk '
-    !/^\|/ { counted = 0 }
-    counted && !/^\|-/ && !/\| 0 \|$/ { failed = 1 }
-    /\| errors \|$/ { counted = 1 }
+  awk -F ' *[|] *' '
+    !/^\|/ { column = 0 }
+    column && !/^\|-/ && $column != "0" { failed = 1 }
+    /^\|/ { for (i = 2; i < NF; i++) if ($i == "errors") column = i }
+    !/^\|/ && !/ etcd / && /[1-9][0-9,]* failed|[Ff]ailed [a-z]+: [1-9]/ { failed = 1 }
     END { exit !failed }' "$1"
 }
 
