@@ -1,6 +1,6 @@
 #!/bin/sh
-# Builds the server and the command of an older commit below target/releases, and prints the directory.
-# An existing build is reused. Only bin/ and the jars stay, so no check of this checkout sees old sources.
+# Builds the server and the command of an older commit in the user's cache, and prints the directory.
+# All checkouts reuse an existing build. Only bin/ and the jars stay.
 # MVN may name Maven with further options.
 set -eu
 
@@ -13,11 +13,12 @@ if ! commit=$(git rev-parse --quiet --verify --short=8 --end-of-options "$1^{com
   echo "The Git history of this checkout lacks the commit $1. In a shallow clone, run: git fetch --unshallow" >&2
   exit 1
 fi
-release=$PWD/target/releases/$commit
+releases=${XDG_CACHE_HOME:-$HOME/.cache}/concordkv/releases
+release=$releases/$commit
 
 if [ ! -d "$release" ]; then
   JAVA_HOME=$(bin/find-jdk)
-  mkdir -p target/releases
+  mkdir -p "$releases"
   work=$(mktemp -d "$release.XXXXXX")
   trap 'rm -rf "$work"' EXIT
   trap 'exit 1' HUP INT TERM

@@ -74,8 +74,8 @@ else
 fi
 
 step lints
-find "$out/address" -name 'unity_*.cxx' -print0 |
-  xargs -0 -n 1 -P "$jobs" nice clang-tidy -p "$out/address" --quiet --config-file="$PWD/.clang-tidy"
+versions=$(clang-tidy --version && c++ --version && pkg-config --modversion grpc++ protobuf)
+(cd "$root" && testing/lint/unless-passed.sh "$versions" 'clients/cpp proto/src testing/lint' testing/lint/cpp.sh)
 
 export CONCORDKV_TEST_EXAMPLE="$out/readme/readme"
 run() { # SANITIZER SERVER

@@ -34,7 +34,7 @@ class Kubelet(threading.Thread):
             api.call("POST", f"{CORE}/nodes", node)
 
     def run(self) -> None:
-        while not self.stopped.wait(0.25):
+        while not self.stopped.wait(0.5):
             with contextlib.suppress(ApiError):
                 self._follow_pods()
                 slices = self._api.items("/apis/discovery.k8s.io/v1/endpointslices")

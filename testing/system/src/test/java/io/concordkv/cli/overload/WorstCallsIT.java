@@ -94,7 +94,7 @@ final class WorstCallsIT {
         members.create(keyspace, keyspace.equals("sharded") ? 16 : 0);
         members.fill(keyspace, keyspace.equals("sharded"));
       }
-      for (var method : Repetitions.sample(12, WorstCalls.methods())) {
+      for (var method : Repetitions.sample(24, WorstCalls.methods())) {
         var shapes =
             WorstCalls.shapes(method).stream()
                 .map(shape -> new WorstCalls.Call(List.of(shape), 0))
