@@ -195,14 +195,18 @@ func TestNoLeader(t *testing.T) {
 	leader, err := cluster.Leader()
 	must(t, err)
 	defer func() { must(t, cluster.AwaitLeader()) }()
-	var left *concord.Client
+	follower := cluster.Nodes[0]
+	if follower == leader {
+		follower = cluster.Nodes[1]
+	}
+	left := open(t, follower.Endpoint)
+	_, err = left.Get(ctx, "leaderless/a") // waits until the follower has applied the put
+	must(t, err)
 	for _, node := range cluster.Nodes {
-		if node != leader && left == nil {
-			left = open(t, node.Endpoint)
-			continue
+		if node != follower {
+			node.Kill()
+			defer func() { must(t, node.Start()) }()
 		}
-		node.Kill()
-		defer func() { must(t, node.Start()) }()
 	}
 	_, err = left.Get(ctx, "leaderless/a", concord.Serializable())
 	must(t, err)

@@ -14,8 +14,14 @@ import (
 	"concordkv.invalid/concordkv.git/clients/go/concord"
 )
 
+// openOneMember returns a client whose serializable reads are as new as its last linearizable read.
+func openOneMember(t *testing.T) *concord.Client {
+	t.Helper()
+	return open(t, cluster.Nodes[0].Endpoint)
+}
+
 func TestPutGetAndDelete(t *testing.T) {
-	client, ctx := open(t), limited(t)
+	client, ctx := openOneMember(t), limited(t)
 	first, err := client.Put(ctx, "kv/a", []byte("1"))
 	must(t, err)
 	var before concord.KeyValue
@@ -46,7 +52,7 @@ func TestPutGetAndDelete(t *testing.T) {
 }
 
 func TestScanReadsPagesOfOneRevision(t *testing.T) {
-	client, ctx := open(t), limited(t)
+	client, ctx := openOneMember(t), limited(t)
 	var want []string
 	for i := range 25 {
 		key := fmt.Sprintf("scan/%02d", i)
@@ -70,7 +76,6 @@ func TestScanReadsPagesOfOneRevision(t *testing.T) {
 	all := strings.Join(want, " ")
 	equal(t, "all", scan(concord.Prefix("scan/")), all)
 	equal(t, "in pages", scan(concord.Prefix("scan/"), concord.PageSize(4)), all)
-	equal(t, "in exact pages", scan(concord.Prefix("scan/"), concord.PageSize(5), concord.Serializable()), all)
 	equal(t, "limited", scan(concord.Prefix("scan/"), concord.PageSize(4), concord.Limit(6)), strings.Join(want[:6], " "))
 	equal(t, "backwards", scan(concord.Between("scan/03", "scan/06"), concord.PageSize(2), concord.Descending()), "scan/05 scan/04 scan/03")
 	equal(t, "by creation", scan(concord.Between("scan/20", "scan/99"), concord.ByCreation(), concord.Limit(2)), "scan/20 scan/21")
@@ -79,6 +84,7 @@ func TestScanReadsPagesOfOneRevision(t *testing.T) {
 	count, err := client.Count(ctx, concord.Prefix("scan/"))
 	must(t, err)
 	equal(t, "count", count, 25)
+	equal(t, "in exact pages", scan(concord.Prefix("scan/"), concord.PageSize(5), concord.Serializable()), all)
 	deleted, err := client.DeleteRange(ctx, concord.Prefix("scan/"))
 	must(t, err)
 	equal(t, "deleted", deleted, 25)
