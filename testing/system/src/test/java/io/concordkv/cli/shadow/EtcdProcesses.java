@@ -49,7 +49,9 @@ final class EtcdProcesses implements AutoCloseable {
   void restore(Path snapshot) {
     // Since 3.6, etcd does not start from a directory that the etcdctl of 3.4 has restored.
     var utility = Path.of(program).resolveSibling("etcdutl");
-    var tool = Files.exists(utility) ? utility.toString() : "etcdctl";
+    var version = Ran.program(Map.of(), "", List.of(program, "--version")).succeeded();
+    boolean old = version.matches("(?s).*etcd Version: 3\\.[45]\\..*");
+    var tool = old && !Files.exists(utility) ? "etcdctl" : utility.toString();
     var command = new ArrayList<>(List.of(tool, "snapshot", "restore", snapshot.toString()));
     command.addAll(identity(0));
     var _ = Ran.program(Map.of("ETCDCTL_API", "3"), "", command).succeeded();
