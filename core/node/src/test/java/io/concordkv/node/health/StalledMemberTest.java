@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Disks that hang or crawl, with an election timeout of one second.
@@ -157,12 +158,15 @@ class StalledMemberTest {
     assertThat(term(leader)).as("only while one disk was slow alone").isLessThanOrEqualTo(term + 1);
   }
 
-  @Test
-  void a_leader_that_is_only_the_slowest_of_slow_members_stays() {
+  @ParameterizedTest
+  @CsvSource({"5, 2", "8, 6"})
+  void a_leader_that_is_only_the_slowest_of_slow_members_stays(int ownSeconds, int otherSeconds) {
     var nodes = TestNodes.found(3, NodeConfig.DEFAULT);
     var leader = nodes.leader();
     long term = term(leader);
-    all(nodes).forEach(each -> each.env().slowLog(Duration.ofSeconds(each == leader ? 5 : 2)));
+    for (var each : all(nodes)) {
+      each.env().slowLog(Duration.ofSeconds(each == leader ? ownSeconds : otherSeconds));
+    }
     send(leader, "k", 1);
     nodes.simulation.runFor(Duration.ofSeconds(30));
     assertThat(term(leader)).isEqualTo(term);
