@@ -111,6 +111,7 @@ public final class CommandRunner {
 
   private static String text(Exception failure, String keyspace) {
     var message = failure.getMessage() == null ? failure.toString() : failure.getMessage();
+    boolean mayHaveOwnUsers = !keyspace.isEmpty() && !keyspace.equals("default");
     return switch (failure) {
       case ClientException.Unreachable _ ->
           message + ". Is the server running? try: concord status --endpoints=...";
@@ -127,9 +128,11 @@ public final class CommandRunner {
       case ClientException.Rejected refused when refused.errorName().equals("NO_LEADER") ->
           message + ". Has the cluster lost its quorum? try: concord status --cluster";
       case ClientException.Rejected refused when refused.errorName().equals("USER_EMPTY") ->
-          message + ". The cluster needs a login; try: --user=name";
-      case ClientException.Rejected rejected
-          when refusesLogin(rejected) && !keyspace.isEmpty() && !keyspace.equals("default") ->
+          mayHaveOwnUsers
+              ? "%s. The keyspace %s needs a login; try: --user=name. If it is a tenant, use a certificate that is bound to it"
+                  .formatted(message, keyspace)
+              : message + ". The cluster needs a login; try: --user=name";
+      case ClientException.Rejected rejected when refusesLogin(rejected) && mayHaveOwnUsers ->
           "%s. If the keyspace %s has its own users, log in as one of them: it does not accept the cluster's users, including root"
               .formatted(message, keyspace);
       case ClientException.Rejected rejected when !message.startsWith("etcdserver:") ->

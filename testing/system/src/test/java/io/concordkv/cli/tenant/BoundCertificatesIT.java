@@ -110,6 +110,8 @@ final class BoundCertificatesIT {
     NODES.runAt(member, "--keyspace=a alarm disarm").succeeded();
     assertThat(NODES.runAt(member, "--keyspace=a get owner").err())
         .contains("authentication failed", "If the keyspace a has its own users");
+    assertThat(client(member, "root").run("--keyspace=a get owner").err())
+        .contains("user name is empty", "use a certificate that is bound to it");
     for (var line : List.of("du", "alarm list")) {
       assertThat(client(member, "stranger").run("--keyspace=a " + line).exit()).isEqualTo(1);
       assertThat(client(member, "api-b").run("--keyspace=a " + line).err()).contains(CONFINED);
