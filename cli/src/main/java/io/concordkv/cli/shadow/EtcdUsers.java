@@ -7,6 +7,10 @@ import io.concordkv.node.auth.AuthUser;
 import io.concordkv.node.auth.PasswordHash;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
 
 /// Compares the users of an etcd that follows the keyspace. They are not copied: etcd 3.4 cannot
 /// take the hash of a password, and a new one for root would lock the follower out.
@@ -26,7 +30,8 @@ final class EtcdUsers {
       return;
     }
     var term = parts.term();
-    long revision = parts.keyspace().status().getAuthRevision();
+    var status = parts.keyspace().status();
+    long revision = status.getAuthRevision();
     var there = UserListing.of(parts.etcd().client());
     boolean login = !there.users().isEmpty() && UserListing.requiresLogin(parts.etcd().options());
     term.edit(report -> report.setEtcdRequiresLogin(login));
@@ -34,7 +39,11 @@ final class EtcdUsers {
     if (!different.isEmpty()) {
       throw new ShadowObstacle(
           "repeat your changes of users in etcd. These differ: " + String.join(", ", different));
-    } else if (care == Care.FULL) {
+    }
+    if (login) {
+      compareCertificates(status.getBoundUsersMap(), there);
+    }
+    if (care == Care.FULL) {
       if (!there.users().isEmpty() && !term.known().getReport().getPasswordsAreSet()) {
         comparePasswords();
       }
@@ -43,6 +52,22 @@ final class EtcdUsers {
       throw new ShadowObstacle("another client is changing the users of the keyspace");
     }
     comparedNanos = System.nanoTime();
+  }
+
+  /// etcd has no bindings: a certificate is the user with its common name.
+  private static void compareCertificates(Map<String, String> boundUsers, UserListing etcd) {
+    Function<String, Set<String>> roles = user -> etcd.users().getOrDefault(user, Set.of());
+    var different =
+        new TreeMap<>(boundUsers)
+            .entrySet().stream()
+                .filter(bound -> !roles.apply(bound.getKey()).equals(roles.apply(bound.getValue())))
+                .map(bound -> "%s (bound to %s)".formatted(bound.getKey(), bound.getValue()))
+                .toList();
+    if (!different.isEmpty()) {
+      throw new ShadowObstacle(
+          "etcd has no certificate bindings. In both stores, each of these certificates needs a user with its name and the roles of its bound user: "
+              + String.join(", ", different));
+    }
   }
 
   private void comparePasswords() throws InterruptedException {

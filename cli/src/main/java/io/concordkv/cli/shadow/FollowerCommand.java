@@ -63,7 +63,7 @@ abstract class FollowerCommand extends ClientCommand {
     } catch (ClientException.Rejected rejected) {
       throw refusal(
           ShadowKeyspace.isAboutLogin(rejected)
-              ? "etcd rejects the login (%s): give --etcd-user=root:PASSWORD"
+              ? "etcd rejects the login (%s): give --etcd-user=root:PASSWORD, or the certificate of a user with the role root"
               : "the store at --etcd cannot be read: %s",
           rejected.getMessage());
     } catch (ClientException silent) {

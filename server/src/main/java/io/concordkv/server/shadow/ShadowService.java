@@ -64,7 +64,11 @@ public final class ShadowService implements ServerFeature {
     return List.of(
         scope
             .service(ShadowsGrpc.SERVICE_NAME)
-            .unary(STATUS, (_, call) -> shadow.status(call.reply(status)))
+            .unary(
+                STATUS,
+                (_, call) ->
+                    shadow.status(
+                        call.reply(status.andThen(each -> withBindings(scope.name(), each)))))
             .unary(
                 LIST_LEASES,
                 (request, call) ->
@@ -89,6 +93,14 @@ public final class ShadowService implements ServerFeature {
         .setClosed(keyspace != null && keyspace.settings().closed())
         .setHasStandby(pair.role() != PairRole.ALONE)
         .build();
+  }
+
+  private ShadowStatus withBindings(String name, ShadowStatus status) {
+    var map = keyspaces.map();
+    var keyspace = map.keyspace(name);
+    return keyspace == null
+        ? status
+        : status.toBuilder().putAllBoundUsers(map.bindings().usersOf(keyspace)).build();
   }
 
   private static ShadowLeasesResponse leases(LeasePage page) {

@@ -53,22 +53,37 @@ public record CertificateBindings(ShardMap map) {
     for (var each : declarations.all(CERTIFICATE)) {
       var name = each.name();
       var keyspace = map.keyspace(each.keyspace());
-      var claim = declarations.find(DEFAULT, CERTIFICATE, name);
       if (each.keyspace() == DEFAULT) {
         all.putIfAbsent(name, new Binding(name, 0, "", ""));
-      } else if (keyspace != null
-          && keyspace.isTenant()
-          && claim != null
-          && claim.id() == each.id()) {
+      } else if (keyspace != null && keyspace.isTenant() && isClaimed(each)) {
         // During a restore, the replaced keyspace and its successor both have the grant.
         var known = all.get(name);
         if (known == null || known.isBlocked() || !keyspace.isHidden()) {
-          var user = new String(each.message().toArray(), StandardCharsets.UTF_8);
-          all.put(name, new Binding(name, keyspace.id(), keyspace.name(), user));
+          all.put(name, new Binding(name, keyspace.id(), keyspace.name(), user(each)));
         }
       }
     }
     return all;
+  }
+
+  /// The user of each certificate that is bound to `keyspace`, by certificate name.
+  public SortedMap<String, String> usersOf(KeyspaceDescriptor keyspace) {
+    var users = new TreeMap<String, String>();
+    if (keyspace.isTenant()) {
+      map.declarations().of(keyspace.id(), CERTIFICATE).stream()
+          .filter(this::isClaimed)
+          .forEach(grant -> users.put(grant.name(), user(grant)));
+    }
+    return users;
+  }
+
+  private boolean isClaimed(Declaration grant) {
+    var claim = map.declarations().find(DEFAULT, CERTIFICATE, grant.name());
+    return claim != null && claim.id() == grant.id();
+  }
+
+  private static String user(Declaration grant) {
+    return new String(grant.message().toArray(), StandardCharsets.UTF_8);
   }
 
   /// The rows of all claims. In a map without grants, they block each of these certificates.

@@ -13,6 +13,7 @@ import io.concordkv.node.table.ShardMapTable;
 import io.concordkv.storage.engine.WriteBatch;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -75,6 +76,18 @@ class CertificateBindingsTest {
       assertThatThrownBy(() -> bindings.bind(name, "a", "u", 1)).hasMessageContaining("1 to 128");
       assertThatThrownBy(() -> bindings.bind("x", "a", name, 1)).hasMessageContaining("1 to 128");
     }
+  }
+
+  @Test
+  void a_keyspace_lists_only_its_own_valid_bindings() {
+    var a = Objects.requireNonNull(TWO.keyspace("a"));
+    var both = BOUND.with(BOUND.bindings().bind("other", "b", "v", 10));
+    assertThat(both.bindings().usersOf(a)).containsExactly(Map.entry("api", "u"));
+    assertThat(both.bindings().usersOf(KeyspaceDescriptor.DEFAULT)).isEmpty();
+
+    var grantWithoutClaim = restored(TWO, a.id(), a.id(), true);
+    assertThat(grantWithoutClaim.declarations().of(a.id())).hasSize(1);
+    assertThat(grantWithoutClaim.bindings().usersOf(a)).isEmpty();
   }
 
   @Test

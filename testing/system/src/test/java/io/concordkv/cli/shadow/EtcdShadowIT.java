@@ -262,6 +262,46 @@ final class EtcdShadowIT {
   }
 
   @Test
+  void a_tenant_returns_only_if_its_certificate_keeps_its_roles_in_etcd() {
+    var target = open(TestCluster.of("etcd-shadow", 1, "--bcrypt-cost=4").withTls().withUsers());
+    var files = target.found().certificates();
+    var bound = files.settingsOf("api");
+    target.ok("tenant create a --certificate-name=api");
+    var tls = "--cacert=%s --cert=%s --key=%s";
+    var ca = files.file("authority.pem");
+    var tenant = tls.formatted(ca, files.file("api.pem"), files.file("api.key")) + " ";
+    var root = tls.formatted(ca, files.file("root.pem"), files.file("root.key"));
+    var own =
+        target.client(
+            ClientOptions.of(target.url(0)).withCallTimeout(TestCluster.READY).withTls(bound));
+    var _ = own.kv().put("a", "1");
+    var snapshot = target.dataDirectory(0).resolveSibling("tenant.db");
+    open(new RunningCommand(target, tenant + "snapshot save " + snapshot)).endsWith(0, "saved");
+    var flags = files.serverFlags().stream().filter(flag -> !flag.startsWith("--peer"));
+    var etcd = open(new EtcdProcesses(program, 1, flags.toArray(String[]::new)));
+    etcd.restore(snapshot);
+    var back = client(etcd.start().options().withTls(files.settingsOf("root")));
+    var reverse =
+        "shadow reverse --yes --etcd=%s %s"
+            .formatted(etcd.endpoints(), root.replace("--", "--etcd-"));
+    open(new RunningCommand(target, tenant + reverse)).says("etcd follows the keyspace");
+    var switching = tenant + "shadow switch --yes";
+
+    open(new RunningCommand(target, switching)).endsWith(1, "api (bound to root)");
+    for (var store : List.of(own, back)) {
+      var _ = store.auth().addUserWithoutPassword("api");
+    }
+    open(new RunningCommand(target, switching)).endsWith(1, "api (bound to root)");
+    var _ = own.kv().put("a", "2");
+    for (var store : List.of(own, back)) {
+      var _ = store.auth().grantRole("api", "root");
+    }
+    open(new RunningCommand(target, switching)).endsWith(0, "etcd has all data");
+
+    assertThat(Stores.revision(client(etcd.options().withTls(bound)))).isEqualTo(3);
+  }
+
+  @Test
   void a_switch_during_which_the_keyspace_fails_lifts_its_fence_and_stays_aborted() {
     var etcd = open(new EtcdProcesses(program, 1)).start();
     var target = open(TestCluster.inProcess("etcd-shadow", 1));
