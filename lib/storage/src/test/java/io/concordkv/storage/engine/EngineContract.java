@@ -7,7 +7,11 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.InvariantError;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -269,6 +273,82 @@ public abstract class EngineContract extends RangeDeletionContract {
     flushed();
     assertThat(pairs(engine, KeyRange.ALL, Order.ASCENDING)).containsExactly("b=newer");
     assertThat(engine.durableMark()).isEqualTo(21);
+  }
+
+  /// Engines may remember the runs of tombstones that scans have passed.
+  @Test
+  void scans_of_old_and_new_views_find_the_keys_between_many_tombstones() {
+    var random = new SplittableRandom(1);
+    var model = new TreeSet<Bytes>();
+    var views = new ArrayList<Map.Entry<View, List<Bytes>>>();
+    for (int round = 0; round < 400; round++) {
+      var batch = new WriteBatch();
+      if (random.nextBoolean()) {
+        var key = key("k" + random.nextInt(100, 250));
+        batch.put(key, Bytes.EMPTY);
+        model.add(key);
+      } else {
+        for (int i = random.nextInt(80, 250), end = i + 30; i < end; i++) {
+          batch.delete(key("k" + i));
+          model.remove(key("k" + i));
+        }
+      }
+      engine.write(batch);
+      views.add(Map.entry(engine.view(), List.copyOf(model)));
+      var view = views.get(random.nextInt(views.size()));
+      var range =
+          new KeyRange(key("k" + random.nextInt(100, 180)), key("k" + random.nextInt(170, 260)));
+      var expected =
+          view.getValue().stream().filter(range::contains).map(key -> key.toUtf8() + "=").toList();
+      boolean ascending = random.nextBoolean();
+      assertThat(pairs(view.getKey(), range, ascending ? Order.ASCENDING : Order.DESCENDING))
+          .isEqualTo(ascending ? expected : expected.reversed());
+      if (views.size() > 6) {
+        views.removeFirst().getKey().close();
+      }
+      if (round % 50 == 49) {
+        flushed();
+      }
+    }
+    views.forEach(view -> view.getKey().close());
+  }
+
+  /// Checks that scans find `k150`, which `arrival` creates between tombstones that they have
+  /// passed.
+  protected final void findsKeyBetweenTombstones(Runnable arrival) {
+    var batch = new WriteBatch().mark(1);
+    IntStream.range(100, 200).forEach(i -> batch.delete(key("k" + i)));
+    engine.write(batch);
+    assertThat(pairs(engine, KeyRange.ALL, Order.ASCENDING)).isEmpty();
+    arrival.run();
+    engine.write(new WriteBatch().delete(key("k120")));
+    assertThat(pairs(engine, KeyRange.ALL, Order.ASCENDING)).containsExactly("k150=");
+  }
+
+  @Test
+  void a_replacement_brings_keys_where_scans_have_passed_tombstones() {
+    findsKeyBetweenTombstones(() -> {
+      var replacement = engine.replacement();
+      replacement.add(key("k150"), Bytes.EMPTY);
+      replacement.seal();
+      replace(replacement, 5);
+    });
+  }
+
+  @Test
+  void computed_pairs_bring_keys_where_scans_have_passed_tombstones() {
+    record OnePair(long size, long bytes) implements ComputedPairs {
+      @Override
+      public Bytes key(long at) {
+        return Bytes.of("k150");
+      }
+
+      @Override
+      public Bytes value(long at) {
+        return Bytes.EMPTY;
+      }
+    }
+    findsKeyBetweenTombstones(() -> engine.write(new WriteBatch().putAll(new OnePair(1, 4))));
   }
 
   @Test

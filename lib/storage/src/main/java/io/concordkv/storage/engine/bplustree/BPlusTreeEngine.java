@@ -20,6 +20,7 @@ import io.concordkv.storage.engine.WriteAhead;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.storage.engine.bplustree.page.PairLimits;
 import io.concordkv.storage.engine.memtable.Memtable;
+import io.concordkv.storage.engine.run.TombstoneCache;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.List;
@@ -65,6 +66,7 @@ public final class BPlusTreeEngine implements Engine {
   private boolean replacing;
   private final ShrinkPolicy shrinkPolicy = new ShrinkPolicy();
   private final TreeCounters counters = new TreeCounters();
+  private final TombstoneCache tombstones = new TombstoneCache();
 
   /// A callback that runs once the first `sequence` batches are durable.
   private record Waiting(long sequence, Runnable then) {}
@@ -111,6 +113,7 @@ public final class BPlusTreeEngine implements Engine {
     var changes = batch.singles(this);
     PairLimits.check(batch.bytes(), changes);
     counters.add(batch, stalled());
+    tombstones.write(batch);
     sequence++;
     var active = deltas[0];
     for (int i = 0; i < changes.size(); i++) {
@@ -442,7 +445,8 @@ public final class BPlusTreeEngine implements Engine {
   }
 
   private TreeView newView() {
-    return new TreeView(deltas, sequence, tree, reclaimer::releaseFromAnyThread);
+    return new TreeView(
+        deltas, sequence, tree, reclaimer::releaseFromAnyThread, tombstones.snapshot());
   }
 
   /// Switches to the content of `file`.
@@ -456,6 +460,7 @@ public final class BPlusTreeEngine implements Engine {
     durableMark = mark;
     durableSequence = sequence;
     deltas = new Memtable[] {newDelta()};
+    tombstones.clear();
   }
 
   /// Continues to shrink the file if that has waited for readers.

@@ -10,6 +10,7 @@ import io.concordkv.storage.engine.run.BloomFilter;
 import io.concordkv.storage.engine.run.MergeCursor;
 import io.concordkv.storage.engine.run.MergingIterator;
 import io.concordkv.storage.engine.run.SortedRun;
+import io.concordkv.storage.engine.run.TombstoneCache;
 import java.util.ArrayList;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -20,11 +21,17 @@ final class TreeView implements View {
   private final long sequence;
   private final CheckpointTree tree;
   private final Consumer<CheckpointTree> release;
+  private final TombstoneCache.Snapshot tombstones;
   private boolean closed;
 
   /// `deltas` are sorted from newest to oldest. Retains `tree`.
   TreeView(
-      Memtable[] deltas, long sequence, CheckpointTree tree, Consumer<CheckpointTree> release) {
+      Memtable[] deltas,
+      long sequence,
+      CheckpointTree tree,
+      Consumer<CheckpointTree> release,
+      TombstoneCache.Snapshot tombstones) {
+    this.tombstones = tombstones;
     this.deltas = deltas;
     this.sequence = sequence;
     this.tree = tree.retain();
@@ -70,7 +77,7 @@ final class TreeView implements View {
       return new TreeCursor(tree, range, order, owned);
     }
     runs.add(new TreeRun(tree));
-    return new MergeCursor(new MergingIterator(runs, order), range, order, owned);
+    return new MergeCursor(new MergingIterator(runs, order), range, order, owned, tombstones);
   }
 
   @Override

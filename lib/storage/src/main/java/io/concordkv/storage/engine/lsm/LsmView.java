@@ -14,6 +14,7 @@ import io.concordkv.storage.engine.run.BloomFilter;
 import io.concordkv.storage.engine.run.MergeCursor;
 import io.concordkv.storage.engine.run.MergingIterator;
 import io.concordkv.storage.engine.run.SortedRun;
+import io.concordkv.storage.engine.run.TombstoneCache;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -32,9 +33,16 @@ final class LsmView implements View {
   private final long sequence;
   private final Levels levels;
   private final Consumer<Levels> release;
+  private final TombstoneCache.Snapshot tombstones;
   private boolean closed;
 
-  LsmView(Memtable[] memtables, long sequence, Levels levels, Consumer<Levels> release) {
+  LsmView(
+      Memtable[] memtables,
+      long sequence,
+      Levels levels,
+      Consumer<Levels> release,
+      TombstoneCache.Snapshot tombstones) {
+    this.tombstones = tombstones;
     this.memtables = memtables;
     this.newest = memtables[0].ranges();
     this.sequence = sequence;
@@ -63,17 +71,20 @@ final class LsmView implements View {
 
   @Override
   public Cursor scan(KeyRange range, Order order) {
-    return new MergeCursor(new MergingIterator(runs(range, true), order), range, order, null);
+    return new MergeCursor(
+        new MergingIterator(runs(range, true), order), range, order, null, tombstones);
   }
 
   @Override
   public Cursor scanOnce(KeyRange range, Order order) {
-    return new MergeCursor(new MergingIterator(runs(range, false), order), range, order, null);
+    return new MergeCursor(
+        new MergingIterator(runs(range, false), order), range, order, null, tombstones);
   }
 
   /// A scan that closes the view at its end.
   Cursor scanAndClose(KeyRange range, Order order) {
-    return new MergeCursor(new MergingIterator(runs(range, true), order), range, order, this);
+    return new MergeCursor(
+        new MergingIterator(runs(range, true), order), range, order, this, tombstones);
   }
 
   @Override

@@ -6,6 +6,7 @@ import io.concordkv.storage.engine.lsm.compaction.ReclaimPlan;
 import io.concordkv.storage.engine.lsm.level.Levels;
 import io.concordkv.storage.engine.lsm.options.MemtableOptions;
 import io.concordkv.storage.engine.memtable.Memtable;
+import io.concordkv.storage.engine.run.TombstoneCache;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// their flush; and the marks of the newest write and the newest durable one. Belongs to the loop.
 final class MemtableList {
   private final MemtableOptions options;
+  private final TombstoneCache tombstones = new TombstoneCache();
 
   /// Newest first; only the first is writable. A view keeps the array of its moment.
   private Memtable[] all;
@@ -34,6 +36,7 @@ final class MemtableList {
   }
 
   void write(WriteBatch batch) {
+    tombstones.write(batch);
     sequence = all[0].write(batch, sequence + 1);
     mark = all[0].mark();
   }
@@ -112,6 +115,7 @@ final class MemtableList {
   /// Starts anew after all content up to `durable` is in tables.
   void restart(long durable) {
     plans.clear();
+    tombstones.clear();
     mark = durable;
     durableMark = durable;
     all = new Memtable[] {options.create(mark, sequence)};
@@ -119,6 +123,7 @@ final class MemtableList {
 
   /// Records the mark of ingested tables. All earlier writes are durable.
   void ingested(long newMark) {
+    tombstones.clear();
     mark = Math.max(mark, newMark);
     durableMark = mark;
     all[0].wrote(sequence, mark);
@@ -129,7 +134,7 @@ final class MemtableList {
   }
 
   LsmView view(Levels levels, Consumer<Levels> release) {
-    return new LsmView(all, sequence, levels, release);
+    return new LsmView(all, sequence, levels, release, tombstones.snapshot());
   }
 
   /// The approximate number of pairs, with `levels` below the memtables.

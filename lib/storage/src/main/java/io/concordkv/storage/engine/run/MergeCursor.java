@@ -12,6 +12,10 @@ import org.jspecify.annotations.Nullable;
 /// A scan of a [MergingIterator] within a range. Values are read on demand, so a scan of keys alone
 /// reads no value files.
 public final class MergeCursor implements Cursor {
+  /// A shorter run of tombstones is cheaper to pass again than to record.
+  private static final int MIN_REPORTED_STEPS = 16;
+
+  private final TombstoneCache.Snapshot known;
   private final MergingIterator merge;
   private final KeyRange range;
   private final boolean ascending;
@@ -20,8 +24,24 @@ public final class MergeCursor implements Cursor {
   private boolean ended;
   private @Nullable Bytes value;
 
-  /// @param owned closed with the cursor
+  /// Creates a cursor that passes each tombstone.
+  ///
+  /// @deprecated use the constructor with a [TombstoneCache.Snapshot]
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public MergeCursor(MergingIterator merge, KeyRange range, Order order, @Nullable View owned) {
+    this(merge, range, order, owned, new TombstoneCache().snapshot());
+  }
+
+  /// @param owned closed with the cursor
+  /// @param known the empty ranges of the content that `merge` reads
+  public MergeCursor(
+      MergingIterator merge,
+      KeyRange range,
+      Order order,
+      @Nullable View owned,
+      TombstoneCache.Snapshot known) {
+    this.known = known;
     this.merge = merge;
     this.range = range;
     this.ascending = order == Order.ASCENDING;
@@ -105,13 +125,42 @@ public final class MergeCursor implements Cursor {
 
   private boolean settle() {
     value = null;
-    for (; merge.valid() && inRange(merge.key()); merge.step()) {
-      if (!merge.deletes()) {
-        return true;
+    ended = !atEntry() || (merge.deletes() && !passTombstones());
+    return !ended;
+  }
+
+  /// Moves from a tombstone to the next key with a value. Returns whether there is one.
+  private boolean passTombstones() {
+    var first = merge.key();
+    Bytes last;
+    long steps = 0;
+    long tombstones = 0;
+    do {
+      last = merge.key();
+      var gap = known.around(last);
+      if (gap == null) {
+        merge.step();
+      } else {
+        skip(gap);
       }
+      steps++;
+      tombstones += gap == null ? 1 : gap.tombstones();
+    } while (atEntry() && merge.deletes());
+    if (steps >= MIN_REPORTED_STEPS) {
+      known.report(ascending ? first : last, (ascending ? last : first).successor(), tombstones);
     }
-    ended = true;
-    return false;
+    return atEntry();
+  }
+
+  private void skip(KeyGaps.Gap gap) {
+    merge.advance(ascending ? gap.to() : gap.from());
+    if (!ascending && merge.valid() && merge.key().equals(gap.from())) {
+      merge.step();
+    }
+  }
+
+  private boolean atEntry() {
+    return merge.valid() && inRange(merge.key());
   }
 
   private boolean inRange(Bytes key) {

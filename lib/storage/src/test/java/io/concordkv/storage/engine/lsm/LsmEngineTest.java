@@ -57,6 +57,22 @@ final class LsmEngineTest extends EngineContract {
   }
 
   @Test
+  void an_ingestion_brings_keys_where_scans_have_passed_tombstones() {
+    findsKeyBetweenTombstones(() -> {
+      try (var builder = TableBuilder.create(env.files(), "prepared", 1)) {
+        builder.put(key("k150"), Bytes.EMPTY);
+        builder.finish();
+      }
+      var intake = engine.intake(env.files(), List.of("prepared"));
+      while (!intake.step()) {
+        // Each call does one step.
+      }
+      engine.take(intake, 2, () -> {});
+      settle();
+    });
+  }
+
+  @Test
   void a_mark_alone_becomes_durable() {
     engine.write(new WriteBatch().mark(4));
     flushed();

@@ -1,0 +1,97 @@
+package io.concordkv.storage.engine.run;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.concordkv.base.Bytes;
+import io.concordkv.storage.engine.KeyRange;
+import io.concordkv.storage.engine.Order;
+import io.concordkv.storage.engine.WriteBatch;
+import io.concordkv.storage.engine.memtable.Memtable;
+import io.concordkv.storage.engine.memtable.MemtableLayout;
+import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// Counts the entries that scans visit. `EngineContract` checks their results.
+final class TombstoneCacheTest {
+  private final TombstoneCache cache = new TombstoneCache();
+  private final Memtable memtable = new Memtable(MemtableLayout.DEFAULT, 0, 0, 1 << 20);
+  private long sequence;
+  private int visits;
+
+  private static Bytes key(int number) {
+    return Bytes.wrap(ByteBuffer.allocate(4).putInt(number + 1_000_000).array());
+  }
+
+  private void write(WriteBatch batch) {
+    cache.write(batch);
+    sequence = memtable.write(batch, sequence + 1);
+  }
+
+  /// Returns a reader of the first key of the current content.
+  private Supplier<Bytes> view(Order order) {
+    var run = memtable.walk(sequence);
+    var counted =
+        (SortedRun)
+            Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {SortedRun.class},
+                (_, method, arguments) -> {
+                  visits += method.getName().equals("key") ? 1 : 0;
+                  return method.invoke(run, arguments);
+                });
+    var known = cache.snapshot();
+    return () -> {
+      visits = 0;
+      try (var cursor =
+          new MergeCursor(
+              new MergingIterator(List.of(counted), order), KeyRange.ALL, order, null, known)) {
+        assertThat(cursor.next()).isTrue();
+        return cursor.key();
+      }
+    };
+  }
+
+  /// @param lag the number of writes between the creation of a view and its scan
+  @ParameterizedTest
+  @CsvSource({"ASCENDING,1,0", "DESCENDING,-1,0", "ASCENDING,1,5", "DESCENDING,-1,5"})
+  void the_head_of_a_queue_costs_the_same_after_many_removals(Order order, int sign, int lag) {
+    var views = new ArrayDeque<Supplier<Bytes>>();
+    for (int i = 0; i < 2000; i++) {
+      write(new WriteBatch().put(key(sign * i), Bytes.EMPTY).delete(key(sign * (i - 1))));
+      views.add(view(order));
+      if (views.size() > lag) {
+        assertThat(views.remove().get()).isEqualTo(key(sign * (i - lag)));
+        assertThat(visits).isBetween(1, 50);
+      }
+    }
+  }
+
+  @Test
+  void an_old_view_passes_its_tombstones_once() {
+    for (int i = 0; i < 500; i++) {
+      write(new WriteBatch().put(key(i), Bytes.EMPTY).delete(key(i - 1)));
+    }
+    var old = view(Order.ASCENDING);
+    write(new WriteBatch().put(key(7), Bytes.EMPTY));
+    assertThat(List.of(old.get(), old.get())).containsOnly(key(499));
+    assertThat(visits).isEqualTo(2);
+    assertThat(view(Order.ASCENDING).get()).isEqualTo(key(7));
+  }
+
+  @Test
+  void a_full_cache_forgets_the_ranges_with_the_fewest_tombstones() {
+    for (int i = 0; i < 1000; i++) {
+      cache.snapshot().report(key(2 * i), key(2 * i + 1), i == 0 ? 5000 : i);
+    }
+    var known = cache.snapshot();
+    assertThat(known.around(key(0))).isNotNull();
+    assertThat(known.around(key(1000))).isNull();
+    assertThat(known.around(key(1998))).isNotNull();
+  }
+}
