@@ -21,12 +21,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// A released node with splits, value files, an index, a validator and series, and its backup.
 final class ReleasedFeaturesIT {
   private static final String PLUGINS =
-      "--plugin-dir=" + Path.of(System.getProperty("concord.root"), "plugins/target/shipped");
+      "--plugin-dir="
+          + Path.of(System.getProperty("concord.root", "../.."), "plugins/target/shipped");
 
   @TempDir Path directory;
 
   @ParameterizedTest
-  @ValueSource(strings = {"features.zip.base64", "features-7.zip.base64"})
+  @ValueSource(strings = {"features.zip.base64", "features-7.zip.base64", "features-9.zip.base64"})
   void the_node_its_backup_and_a_further_backup_give_the_released_answers(String sample)
       throws IOException {
     ReleasedData.unpack(sample, directory);

@@ -21,7 +21,8 @@ import org.junit.jupiter.api.Test;
 /// Upgrades three members under writes, rolls them back, upgrades them again, and finalizes.
 ///
 /// `-Dconcord.old=DIRECTORY` names a build of the older release, of format 5 or later.
-/// `testing/build-release.sh` makes one.
+/// `testing/build-release.sh` makes one. If it has the current format, there is nothing to
+/// finalize, and a rollback stays possible.
 @Tag("upgrade")
 final class RollingUpgradeIT {
   private static final String REFUSAL = "Nothing is lost; start this node with the newer release";
@@ -78,20 +79,32 @@ final class RollingUpgradeIT {
   void a_cluster_is_upgraded_rolled_back_upgraded_and_finalized_without_a_loss()
       throws IOException {
     Files.writeString(keys, ServerUnderTest.run("encryption", "new-key", "first").succeeded());
+    boolean sameFormat =
+        Ran.program(Map.of(), "", List.of(older.toString(), "server", "--version"))
+            .succeeded()
+            .contains("Format Version: " + ClusterFeature.FORMAT_VERSION + "\n");
     try (cluster) {
       cluster.found();
       var lease = createFeatures();
       var load = new UpgradeLoad(cluster);
       try (load) {
         replace(0, newer, load);
-        checkMixedCluster();
+        if (!sameFormat) {
+          checkMixedCluster();
+        }
         replace(1, newer, load);
         replace(2, newer, load);
-        useHeldCluster();
+        if (sameFormat) {
+          useFinalizedCluster();
+        } else {
+          useHeldCluster();
+        }
         replaceAll(older, load);
         awaitBackup();
         replaceAll(newer, load);
-        finalizeUpgrade();
+        if (!sameFormat) {
+          finalizeUpgrade();
+        }
         load.awaitProgress();
       }
       load.checkEvents();
@@ -105,7 +118,9 @@ final class RollingUpgradeIT {
       for (int member = 0; member < cluster.size(); member++) {
         cluster.server(member).terminate(PATIENCE);
       }
-      assertThat(startOlder(0)).contains(REFUSAL);
+      if (!sameFormat) {
+        assertThat(startOlder(0)).contains(REFUSAL);
+      }
       checkRestore("restored-by-newer", newer, load);
       checkRestore("restored-by-older", older, load);
       System.out.println(load);
@@ -155,6 +170,15 @@ final class RollingUpgradeIT {
     await(0, "upgrade status", "Next: Start n2, n3 with the new release.");
     await(0, "upgrade finalize", ", n3 runs format");
     await(1, "upgrade finalize", "upgrade this member");
+  }
+
+  /// Uses a feature of the current format, which the older release must read after the rollback.
+  private void useFinalizedCluster() {
+    await(1, "upgrade finalize", "already finalized at format " + ClusterFeature.FORMAT_VERSION);
+    Eventually.until(
+        () -> cluster.runAt(1, "keyspace alter default --rate-limit=100000"),
+        ran -> ran.exit() == 0);
+    awaitBackup();
   }
 
   /// Uses a feature that format 7 has, and earlier ones lack.
