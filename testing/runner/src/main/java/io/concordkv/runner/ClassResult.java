@@ -1,9 +1,6 @@
 package io.concordkv.runner;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import java.net.URLDecoder;
-import java.net.URLEncoder;
+import io.concordkv.runner.TestResult.Status;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -11,29 +8,25 @@ import java.util.stream.Stream;
 
 /// The result of one test class.
 ///
-/// @param passed the number of passed tests
 /// @param processorMillis the processor time of the JVM and of the processes that have ended in it
-/// @param failures the name and the stack trace of each failed test
-/// @param skips the name and the reason of each skipped test
-record ClassResult(int passed, long processorMillis, List<String> failures, List<String> skips) {
+record ClassResult(long processorMillis, List<TestResult> tests) {
   /// Tells a result from the messages of the JVM, which share the standard output.
   private static final String PREFIX = "class-result ";
 
-  static ClassResult failure(String text) {
-    return new ClassResult(0, 0, List.of(text), List.of());
+  /// Returns a failure that belongs to no single test.
+  static ClassResult failure(String what, String detail) {
+    return new ClassResult(0, List.of(new TestResult(Status.FAILED, what, 0, detail)));
   }
 
-  int tests() {
-    return passed + failures.size() + skips.size();
+  List<TestResult> with(Status status) {
+    return tests.stream().filter(test -> test.status() == status).toList();
   }
 
   /// Returns the result as one line.
   String encode() {
-    return Stream.concat(failures.stream(), skips.stream())
-        .map(text -> " " + URLEncoder.encode(text, UTF_8))
-        .collect(
-            Collectors.joining(
-                "", PREFIX + passed + " " + processorMillis + " " + failures.size(), ""));
+    return tests.stream()
+        .map(test -> " " + test.encode())
+        .collect(Collectors.joining("", PREFIX + processorMillis, ""));
   }
 
   /// Returns the result in `line`, or nothing for any other line.
@@ -42,13 +35,8 @@ record ClassResult(int passed, long processorMillis, List<String> failures, List
       return Optional.empty();
     }
     var words = line.substring(PREFIX.length()).split(" ", -1);
-    var texts = Stream.of(words).skip(3).map(word -> URLDecoder.decode(word, UTF_8)).toList();
-    int failed = Integer.parseInt(words[2]);
     return Optional.of(
         new ClassResult(
-            Integer.parseInt(words[0]),
-            Long.parseLong(words[1]),
-            texts.subList(0, failed),
-            texts.subList(failed, texts.size())));
+            Long.parseLong(words[0]), Stream.of(words).skip(1).map(TestResult::decode).toList()));
   }
 }

@@ -1,6 +1,9 @@
 package io.concordkv.runner;
 
+import io.concordkv.runner.TestResult.Status;
+import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -9,6 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Collectors;
+import javax.xml.stream.XMLStreamException;
 
 /// Prints a line for each class, and a summary. Thread-safe.
 final class RunReport {
@@ -17,16 +21,16 @@ final class RunReport {
   private static final int LINES_OF_FAILURE = 25;
   private static final int LINE_LENGTH = 400;
 
-  private record Finished(TestClass test, Duration time, ClassResult result) {
+  record Finished(TestClass test, Duration time, ClassResult result) {
     @Override
     public String toString() {
       return String.format(
           Locale.ROOT,
           "%-6s %6.1f s %6.1f cpu %4d tests  %s",
-          result.failures().isEmpty() ? "ok" : "FAILED",
+          result.with(Status.FAILED).isEmpty() ? "ok" : "FAILED",
           time.toMillis() / 1000.0,
           result.processorMillis() / 1000.0,
-          result.tests(),
+          result.tests().size(),
           test);
     }
   }
@@ -45,7 +49,7 @@ final class RunReport {
 
   synchronized void add(TestClass test, Duration time, ClassResult result) {
     unfinished.remove(test);
-    if (!closed && result.tests() > 0) {
+    if (!closed && !result.tests().isEmpty()) {
       finished.add(new Finished(test, time, result));
       out.println(finished.getLast());
     }
@@ -70,15 +74,24 @@ final class RunReport {
     int failed = 0;
     int skipped = 0;
     for (var each : finished) {
-      passed += each.result.passed();
-      failed += each.result.failures().size();
-      skipped += each.result.skips().size();
-      each.result.skips().forEach(skip -> out.println("skipped: " + each.test + " " + skip));
-      each.result.failures().stream()
+      passed += each.result.with(Status.PASSED).size();
+      failed += each.result.with(Status.FAILED).size();
+      skipped += each.result.with(Status.SKIPPED).size();
+      each.result.with(Status.PASSED).stream()
+          .flatMap(test -> test.detail().lines())
+          .forEach(warning -> out.println("warning: " + warning));
+      each.result
+          .with(Status.SKIPPED)
+          .forEach(skip ->
+              out.println("skipped: " + each.test + " " + skip.name() + ": " + skip.detail()));
+      each.result.with(Status.FAILED).stream()
           .limit(FAILURES_OF_CLASS)
           .forEach(failure ->
               out.printf(
-                  "%nFAILED: %s %s%nsee %s%n", each.test, shortened(failure), each.test.output()));
+                  "%nFAILED: %s %s%nsee %s%n",
+                  each.test,
+                  shortened(failure.name() + "\n" + failure.detail()),
+                  each.test.output()));
     }
     unfinished.forEach(test -> out.println("left out: " + test));
     var unused =
@@ -86,12 +99,27 @@ final class RunReport {
             .filter(glob -> finished.stream().noneMatch(each -> each.test.matches(glob)))
             .toList();
     unused.forEach(glob -> out.println("no test of " + glob + " has the tags " + options.tags()));
+    boolean written = options.xmlFile().map(this::writeXml).orElse(true);
     out.printf("%n%d passed, %d failed, %d skipped%n", passed, failed, skipped);
     return passed + skipped > 0
+        && written
         && failed == 0
         && unfinished.isEmpty()
         && unused.isEmpty()
         && (skipped == 0 || !options.failsOnSkips());
+  }
+
+  private boolean writeXml(Path file) {
+    var all = new ArrayList<>(finished);
+    var leftOut = ClassResult.failure("the run was stopped before this class finished", "");
+    unfinished.forEach(test -> all.add(new Finished(test, Duration.ZERO, leftOut)));
+    try {
+      XmlReport.write(file, all);
+      return true;
+    } catch (IOException | XMLStreamException e) {
+      out.println("cannot write " + file + ": " + e);
+      return false;
+    }
   }
 
   private static String shortened(String failure) {

@@ -74,7 +74,7 @@ final class TestRun {
         report.add(
             test,
             Duration.ZERO,
-            ClassResult.failure("the JVM did not end cleanly after this class"));
+            ClassResult.failure("the JVM did not end cleanly after this class", ""));
       }
     }
     return true;

@@ -37,7 +37,8 @@ final class WorkerProcess {
     if (Files.exists(module.resolve("test.args"))) {
       command.add("@test.args");
     }
-    command.addAll(List.of("-cp", classPath(module), TestWorker.class.getName(), options.tags()));
+    command.addAll(
+        List.of("-cp", classPath(module), TestWorker.class.getName(), options.tagsOf(first)));
     Files.createDirectories(module.resolve("target/test-reports"));
     process =
         new ProcessBuilder(command).directory(module.toFile()).redirectErrorStream(true).start();
@@ -91,7 +92,7 @@ final class WorkerProcess {
     return result.isPresent()
         ? result.get()
         : ClassResult.failure(
-            "the JVM ended with the exit code " + process.waitFor() + "\n" + messages);
+            "the JVM ended with the exit code " + process.waitFor(), messages.toString());
   }
 
   /// Ends the JVM and the processes that its tests have left.

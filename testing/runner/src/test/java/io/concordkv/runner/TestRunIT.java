@@ -27,7 +27,10 @@ final class TestRunIT {
           "HangingIT", "@Test void hangs() throws Exception { Thread.currentThread().join(); }",
           "PassingIT",
               """
-              @Test void passes() { System.out.print("said " + System.getProperty("word")); }
+              @Test void passes(TestReporter reporter) {
+                System.out.print("said " + System.getProperty("word"));
+                reporter.publishEntry("warning", "large");
+              }
               @Test @Tag("long") void fails() { throw new AssertionError(); }\
               """,
           "SetupTest", "@BeforeAll static void fails() { throw new Error(); } @Test void no() {}",
@@ -66,7 +69,8 @@ final class TestRunIT {
   @Test
   void a_class_runs_with_the_tags_of_the_run_and_the_options_of_its_module() throws Exception {
     assertThat(run("Pass*")).isTrue();
-    assertThat(printed.toString(UTF_8)).endsWith("\n1 passed, 0 failed, 0 skipped\n");
+    assertThat(printed.toString(UTF_8))
+        .endsWith("warning: large\n\n1 passed, 0 failed, 0 skipped\n");
     assertThat(module.resolve("target/test-reports/PassingIT.txt"))
         .content()
         .contains("said hello");
