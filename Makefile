@@ -30,7 +30,9 @@ CLASS ?=
 OPTIONS ?=
 AMOUNT ?= full
 AREA ?=
-FROM ?= 8026e547
+FROM ?= 5f34d748
+ROTATION ?= $(shell tr -cd 0-9 <.ci/rotation)
+RESULTS ?= $@
 BASE ?=
 RUNTIME ?=
 jar := cli/target/concord.jar
@@ -65,13 +67,19 @@ sim = -cp $(sim-jar)
 # Runs the tests with the tags $(1) of the classes $(2), or of all if that is empty. See testing/runner.
 run-tests = modules=$$(testing/select.sh --folders '$(MODULE)') && $(java) -XX:+UseSerialGC -XX:TieredStopAtLevel=1 \
   -cp "testing/runner/target/classes:$$(cat testing/runner/target/test-classpath)" io.concordkv.runner.TestRun $$modules \
-  '--tags=$(1)' '--classes=$(2)' "@$$PWD/testing/jvm.args" "-Dconcord.root=$$PWD"
+  '--tags=$(1)' '--classes=$(2)' '--xml=target/test-results/$(RESULTS).xml' "@$$PWD/testing/jvm.args" "-Dconcord.root=$$PWD"
 comma := ,
+gate-tags := !long & !protocol & !upgrade
 # The optimizing compiler would cost short tests more processor time than it saves.
-quick-tests = $(call run-tests,!long & !protocol & !upgrade,$(1)) -XX:TieredStopAtLevel=1 \
-  -Djunit.jupiter.execution.timeout.default=10m $(OPTIONS)
-long-tests = $(call run-tests,$(1),$(2)) -Dconcord.repetitions='$(AMOUNT)' -Dconcord.commit="$$(git rev-parse HEAD 2>/dev/null)" \
+quick-tests = $(call run-tests,$(gate-tags),$(1)) -XX:TieredStopAtLevel=1 \
+  -Djunit.jupiter.execution.timeout.default=10m $(2) $(OPTIONS)
+# Narrows a run to the tags $(1), and its IT classes to the tags $(2). It never narrows named classes.
+only = $(if $(CLASS),,'--tags=$(gate-tags) & $(1)' '--integration-tags=$(gate-tags) & $(2)')
+long-tests = $(call run-tests,$(1),$(2)) -Dconcord.repetitions='$(AMOUNT)' -Dconcord.rotation='$(ROTATION)' \
   -Djunit.jupiter.execution.timeout.default=6h $(OPTIONS)
+is-sample = $(filter sample,$(AMOUNT))
+# The simulator's seeds in .ci/run. Each rotation has new ones.
+rotation-seeds = $(ROTATION)000-$(ROTATION)$(if $(is-sample),003,099)
 any-tag := any() | none()
 # For Maven's own runs of tests: includes those with the tag `long`, and runs those with the tag `scaled` in full.
 every-tag = -Plong
@@ -135,8 +143,7 @@ deb: stamp $(starter) ## make a Debian package with a systemd service; RUNTIME=o
 	@packaging/deb.sh '$(RUNTIME)'
 
 install: ## install the Java modules in the local Maven repository, with sources and Javadoc
-	@$(maven) -q -Pdocumented $(if $(filter sample,$(AMOUNT)),-Dmaven.javadoc.skip=true) \
-	  -Dmaven.test.skip=true -pl :client,:embedded,:junit,:concordkv-spring-boot-starter -am install
+	@$(maven) -q -Pdocumented -Dmaven.test.skip=true -pl :client,:embedded,:junit,:concordkv-spring-boot-starter -am install
 
 deps: ## download all dependencies
 	@$(maven) -q dependency:go-offline -DexcludeGroupIds=io.concordkv
@@ -189,8 +196,13 @@ $(compiled): $(sources) $(shell find */pom.xml */*/pom.xml $(wildcard */src/main
 	@bin/start-up-cache outdated
 	@mkdir -p target && touch $@
 
-test: $(compiled) ## run the quick tests of all Java modules; only some: MODULE=storage CLASS='Lsm*,WalIT'
-	@$(call quick-tests,$(CLASS))
+build-tests: $(compiled) ## compile all modules with their tests; the targets below do so, too
+
+test: $(compiled) ## run the quick tests of all Java modules; with MODULE=storage or CLASS='Lsm*,WalIT', also their part of test-integration
+	@$(call quick-tests,$(CLASS),$(if $(MODULE),,$(call only,!heavy,smoke)))
+
+test-integration: $(compiled) ## run the gate's other Java tests: with real processes, sockets and files, or with the tag heavy
+	@$(call quick-tests,$(CLASS),$(call only,heavy,!smoke))
 
 checkers := testing/lint/target/checkers
 $(checkers): testing/lint/checkers.xml
@@ -204,21 +216,41 @@ check: $(checkers) ## test and lint the modules with uncommitted changes, or els
 test-long: $(compiled) ## run the long tests: more seeds, crashes at every disk operation, data races, chaos; MODULE, CLASS, AMOUNT=sample
 	@$(call long-tests,long | scaled,$(CLASS))
 
-test-upgrade: $(compiled) ## build the older commit FROM=8026e547, and upgrade, roll back and finalize its cluster under writes
+build-release: ## build the older commit FROM for test-upgrade
+	@testing/build-release.sh '$(FROM)'
+
+test-upgrade: $(compiled) ## build the older commit FROM=5f34d748, and upgrade, roll back and finalize its cluster under writes
 	@old=$$(testing/build-release.sh '$(FROM)') && $(call long-tests,upgrade,RollingUpgradeIT) -Dconcord.old="$$old"
 
 lint: $(compiled) $(checkers) ## check the code with Error Prone and NullAway, its format, and for unused dependencies
 	@$(maven) -q -T 2 spotless:check
-	@testing/lint/unless-passed.sh "$$(cat "$$(bin/find-jdk)/release")" '*.java *.proto *pom.xml .mvn testing/lint' \
-	  testing/lint/check.sh $$(testing/select.sh --folders)
+	@testing/lint/check.sh $$(testing/select.sh --folders)
 
-test-all: lint lint-queries lint-chart test test-long test-upgrade test-protocol test-etcd conformance test-console test-java test-clients test-kubernetes sim ## run all checks and tests, then many simulated clusters
+lint-all: lint lint-cpp lint-go lint-python lint-typescript lint-chart lint-queries lint-ci ## run the linters and type checkers of all languages
 
-test-unit: $(compiled) ## run the quick tests without the integration tests
+lint-cpp: ## check the C++ client with clang-format and clang-tidy
+	@clients/cpp/check.sh --lint
+
+lint-go: ## lint the Go client, and check the format of the conformance tests
+	@clients/go/check.sh --lint && testing/conformance/check.sh --lint
+
+lint-python: ## lint the Python client and the contract, and check the client's types
+	@clients/python/check.sh --lint && clients/contract/check.sh --lint
+
+lint-typescript: $(compiled) ## lint the TypeScript client and the console, and check their types
+	@clients/typescript/check.sh --lint && features/console/check.sh --lint
+
+lint-ci: ## lint the GitHub workflows and the scripts in .ci; .ci/install provides actionlint and shellcheck
+	@PATH="$$PWD/target/tools/bin:$$PATH" && actionlint .github/workflows/*.yml && shellcheck .ci/run .ci/install
+
+test-all: ## install missing tools, and run all linters and tests in full: each stage of .ci/stages; it takes hours
+	@AMOUNT='$(AMOUNT)' .ci/run all
+
+test-maven: ## run the tests of `make test test-integration` with plain `mvn verify`
+	@rm -f $(compiled) && JAVA_HOME=$$(bin/find-jdk) $(MVN) -B -ntp verify
+
+test-unit: $(compiled) ## run the gate's Java tests without the IT classes
 	@$(call quick-tests,*Test$(comma)*Property)
-
-test-integration: $(compiled) ## run the quick tests with real processes, sockets and files
-	@$(call quick-tests,*IT)
 
 test-e2e: $(compiled) ## run etcdctl, jetcd and the launchers against a real cluster
 	@$(call quick-tests,EtcdctlIT$(comma)JetcdIT$(comma)LauncherIT)
@@ -236,9 +268,13 @@ test-kafka: $(compiled) ## kill members and sinks, and compare a real Kafka brok
 	@$(maven) -q -f plugins/kafka/broker.xml dependency:copy-dependencies
 	@$(call long-tests,long,SinkFailoverIT) -Dkafka.jars="$$PWD/plugins/kafka/target/dependency"
 
-ETCDS ?= etcd
-test-etcd: $(compiled) ## follow real etcd clusters with a shadow, switch and return; ETCDS=a/etcd,b/etcd
-	@$(call long-tests,protocol,EtcdShadowIT) -Detcd.programs='$(ETCDS)'
+etcd37 := $(CURDIR)/testing/etcd/target/etcd
+etcd: ## build etcd 3.7 and its etcdutl in testing/etcd/target; it needs Go
+	@cd testing/etcd && export GOGC=400 && go build -o target/etcd go.etcd.io/etcd/server/v3 && \
+	  go build -o target/etcdutl go.etcd.io/etcd/etcdutl/v3
+
+test-etcd: $(compiled) $(if $(ETCDS),,etcd) ## follow real clusters of etcd 3.7 with a shadow, switch and return; others: ETCDS=a/etcd,b/etcd
+	@$(call long-tests,protocol,EtcdShadowIT) -Detcd.programs='$(or $(ETCDS),$(etcd37))'
 
 test-protocol: $(compiled) ## run h2spec and the interop cases of gRPC, with and without TLS; it needs Go
 	@cd testing/protocol && nice go build -o target/ tool
@@ -250,7 +286,7 @@ conformance: build ## run the storage tests of Kubernetes and etcd's robustness 
 test-console: build ## check types and lint of the web console, and test it in Chromium
 	@features/console/check.sh
 
-test-cpp: build ## lint and test the C++ client with this build, and with ETCD=path or the etcd in the PATH
+test-cpp: lint-cpp build ## lint and test the C++ client with this build, and with ETCD=path or the etcd in the PATH
 	@clients/cpp/check.sh '$(ETCD)'
 
 test-python: build ## the same for the Python client
@@ -265,7 +301,7 @@ test-spring: install build ## install the Spring Boot starter, and run two insta
 test-clients: test-contract test-go test-cpp test-python test-typescript test-spring ## run the tests of all these
 
 test-package: dist ## serve without an installed Java; build programs in five languages from the archive and from a Git URL, and kill their leader
-	@packaging/check.sh
+	@packaging/check.sh '$(subst $(comma), ,$(PARTS))'
 
 test-kubernetes: build ## install the Helm chart into a real control plane, and disturb it under checked writes; it needs Linux and micromamba
 	@testing/kubernetes/run.sh
@@ -274,9 +310,12 @@ test-tenants: build ## run two API servers of Kubernetes on one cluster, each wi
 	@testing/kubernetes/run.sh test_tenants.py
 
 test-shadow: build ## move a real API server from etcd to a shadow and back: ETCD=etcd COUNT=50000 objects; it needs Linux and micromamba
-	@ETCD='$(ETCD)' COUNT='$(COUNT)' testing/kubernetes/run.sh test_shadow.py
+	@ETCD='$(ETCD)' COUNT='$(or $(COUNT),$(if $(is-sample),500))' testing/kubernetes/run.sh test_shadow.py
 
 test-benchmark: ROUNDS = 1
+test-benchmark: export SECONDS_PER ?= 1
+test-benchmark: export WARMUP ?= 1
+test-benchmark: export PREPARE ?= 5
 test-benchmark: bench ## run a short benchmark, to check that it works
 
 lint-queries: ## check types and lint of the scripts of bench-queries

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Prints the folders of modules.
-#   select.sh --folders [MODULE]  all modules, or one by its name or its folder
+#   select.sh --folders [MODULE]  all modules, or those with these names or folders: `raft,mvcc`; all others: `!raft,mvcc`
 #   select.sh --changed [BASE]    the modules with changes since BASE, for `mvn -pl`. Without it: those with uncommitted changes,
 #                                 or else those of the last commit. It marks them for a build with -Dselected.
 set -eu
@@ -10,21 +10,27 @@ modules=$(for pom in */pom.xml */*/pom.xml; do
 done)
 
 if [ "$1" = --folders ]; then
-  case ${2:-} in '') name='.*' ;; client) name=java ;; plugin) name=api ;; *) name=${2%/} ;; esac
-  echo "$modules" | grep -x "\(.*/\)\?$name" || {
-    echo "there is no module $2. The modules are: $(echo "$modules" | paste -sd ' ' -)" >&2
-    exit 1
-  }
+  names=${2:-!}
+  named=$(for each in $(echo "${names#!}" | tr , ' '); do
+    case $each in client) name=java ;; plugin) name=api ;; *) name=${each%/} ;; esac
+    echo "$modules" | grep -x "\(.*/\)\?$name" || {
+      echo "there is no module $each. The modules are: $(echo "$modules" | paste -sd ' ' -)" >&2
+      exit 1
+    }
+  done)
+  case $names in '!'*) echo "$modules" | grep -vxF "$named" ;; *) echo "$modules" | grep -xF "$named" ;; esac
   exit
 fi
 
 rm -f ./*/target/selected ./*/*/target/selected target/tests-compiled
 files=$(git diff --name-only "${2:-HEAD}" --)$(echo && git ls-files --others --exclude-standard)
 [ -n "$files${2:-}" ] || files=$(git diff --name-only HEAD~ --)
+# These tests check the links and the names of the manual.
+if echo "$files" | grep -q '\.md$'; then files=$(echo "$files" && echo testing/rules/); fi
 folders=$(for module in $modules; do if echo "$files" | grep -q "^$module/"; then echo "$module"; fi; done)
 echo "check: changed modules: $(echo "${folders:-none}" | paste -sd ' ' -)" >&2
 if echo "$files" | grep -qx -e pom.xml -e Makefile -e plugins/pom.xml; then
-  echo "check: the build itself has changed, which only  make test lint  checks" >&2
+  echo "check: the build itself has changed, which only  .ci/run gate  checks" >&2
 fi
 for folder in $folders; do
   mkdir -p "$folder/target" && : >"$folder/target/selected"

@@ -86,6 +86,8 @@ if(CONCORDKV_INSTALL)
 endif()
 
 if(CONCORDKV_TESTS)
+  # The linter needs the generated headers, but no compiled code.
+  add_custom_target(concordkv_messages DEPENDS ${proto_sources})
   enable_testing()
   add_subdirectory(tests)
 endif()

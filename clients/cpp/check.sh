@@ -1,8 +1,9 @@
 #!/bin/sh
-# Checks the C++ client: format, lints, all tests and the contract, with sanitizers. The servers are those of this
+# Runs all tests of the C++ client and the contract, with sanitizers. The servers are those of this
 # checkout, then the etcd at the path $1 or in the PATH; without one, those of this checkout again.
 # AMOUNT=sample builds once: it leaves out the optimized build, the build from Git, the thread sanitizer and etcd.
 # JOBS is the number of compilers (all processors), CONCORDKV_TEST_PORT the first port (25000).
+# With the argument `--lint`, it runs clang-format and clang-tidy instead.
 set -eu
 cd "$(dirname "$0")"
 root=$(cd ../.. && pwd)
@@ -35,13 +36,23 @@ if [ -n "$missing" ]; then
   exit 1
 fi
 
+mkdir -p "$out"
+# One source file for each target: the compiler and the linter read the headers once.
+unity='-DCMAKE_UNITY_BUILD=ON -DCMAKE_UNITY_BUILD_BATCH_SIZE=0'
+
+if [ "${1:-}" = --lint ]; then
+  find include src tests -name '*.?pp' -exec clang-format --dry-run --Werror {} +
+  cmake -G Ninja -S . -B "$out/lint" $unity -DCMAKE_EXPORT_COMPILE_COMMANDS=ON >/dev/null
+  cmake --build "$out/lint" --target concordkv_messages
+  find "$out/lint" -name 'unity_*.cxx' -print0 |
+    xargs -0 -n 1 -P "$jobs" nice clang-tidy -p "$out/lint" --quiet --config-file="$PWD/.clang-tidy"
+  exit
+fi
+
 etcd=${1:-$(command -v etcd || true)}
 [ -z "$etcd" ] || [ -x "$etcd" ] || { echo "test-cpp: no program at ETCD=$etcd" >&2; exit 1; }
 
 step() { echo "test-cpp: $*"; }
-
-step format
-find include src tests -name '*.?pp' -exec clang-format --dry-run --Werror {} +
 
 build() { # DIRECTORY OPTION...
   directory=$out/$1
@@ -49,14 +60,11 @@ build() { # DIRECTORY OPTION...
   cmake -G Ninja -S . -B "$directory" "$@" >"$directory.log" 2>&1 || { cat "$directory.log" >&2; exit 1; }
   nice cmake --build "$directory" -j "$jobs" >"$directory.log" 2>&1 || { cat "$directory.log" >&2; exit 1; }
 }
-mkdir -p "$out"
 
-# One source file for each target: the compiler and the linter read the headers once.
-unity='-DCMAKE_UNITY_BUILD=ON -DCMAKE_UNITY_BUILD_BATCH_SIZE=0'
 address=-fsanitize=address,undefined
 
 step "address and undefined-behaviour sanitizers"
-build address $unity -DCONCORDKV_SANITIZE=address,undefined -DCMAKE_EXPORT_COMPILE_COMMANDS=ON -DCMAKE_CXX_FLAGS=-g1
+build address $unity -DCONCORDKV_SANITIZE=address,undefined -DCMAKE_CXX_FLAGS=-g1
 step "the package, and the program of the README with it"
 if [ "${AMOUNT:-full}" = full ]; then
   build package -DCMAKE_BUILD_TYPE=Release -DCONCORDKV_TESTS=OFF
@@ -72,10 +80,6 @@ else
   cmake --install "$out/address" --prefix "$out/installed" >/dev/null
   (cd tests/package && build readme -DCMAKE_PREFIX_PATH="$out/installed" -DCMAKE_EXE_LINKER_FLAGS=$address)
 fi
-
-step lints
-versions=$(clang-tidy --version && c++ --version && pkg-config --modversion grpc++ protobuf)
-(cd "$root" && testing/lint/unless-passed.sh "$versions" 'clients/cpp proto/src testing/lint' testing/lint/cpp.sh)
 
 export CONCORDKV_TEST_EXAMPLE="$out/readme/readme"
 run() { # SANITIZER SERVER

@@ -2,13 +2,9 @@
 # Lints and tests the Go client: with the ConcordKV of this checkout, which must be built, and with the etcd
 # that the first argument or the PATH names. It needs Go. With a C compiler, it also searches for data races.
 # AMOUNT=sample leaves out etcd and that search, which needs a second build of all libraries.
+# With the argument `--lint`, it only lints.
 set -eu
 cd "$(dirname "$0")"
-etcd=$(command -v "${1:-etcd}") || etcd=
-if [ -n "${1:-}" ] && [ -z "$etcd" ]; then
-  echo "there is no program $1" >&2
-  exit 1
-fi
 
 unformatted=$(gofmt -l .)
 if [ -n "$unformatted" ]; then
@@ -17,6 +13,13 @@ if [ -n "$unformatted" ]; then
 fi
 nice go vet ./...
 nice go run honnef.co/go/tools/cmd/staticcheck@v0.6.1 ./...
+[ "${1:-}" != --lint ] || exit 0
+
+etcd=$(command -v "${1:-etcd}") || etcd=
+if [ -n "${1:-}" ] && [ -z "$etcd" ]; then
+  echo "there is no program $1" >&2
+  exit 1
+fi
 race=
 [ "$(go env CGO_ENABLED)" = 0 ] || race=-race
 [ "${AMOUNT:-full}" = full ] || race='' etcd=''

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Checks the format, the lint rules and the types of the Python client. Then tests it with the ConcordKV of this
 # checkout, which must be built, and with the etcd that the first argument or the PATH names.
-# AMOUNT=sample leaves out etcd.
+# AMOUNT=sample leaves out etcd. With the argument `--lint`, it runs no tests.
 set -eu
 cd "$(dirname "$0")"
 etcd=${1:-$(command -v etcd || true)}
@@ -24,6 +24,7 @@ python hatch_build.py
 ruff format --check --no-cache . ../../examples/failover/counter.py
 ruff check --no-cache . ../../examples/failover/counter.py
 mypy
+[ "${1:-}" != --lint ] || exit 0
 driver="env PYTHONPATH='$PWD/src' '$tools/bin/python' '$PWD/tests/driver.py'"
 export CONCORD_TEST_SERVER=''
 pytest -q

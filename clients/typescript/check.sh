@@ -1,7 +1,7 @@
 #!/bin/sh
 # Checks the types, the lint rules, the format and the package of the TypeScript client. Then tests it with the
 # ConcordKV of this checkout, which must be built, and with the etcd that the first argument or the PATH names.
-# AMOUNT=sample leaves out etcd.
+# AMOUNT=sample leaves out etcd. With the argument `--lint`, it runs no tests.
 set -eu
 cd "$(dirname "$0")"
 command -v npm >/dev/null || { echo "The TypeScript client needs Node 20 or newer, with npm." >&2; exit 1; }
@@ -17,6 +17,7 @@ npm run --silent prepack
 tsc -p test
 biome ci --error-on-warnings --colors=off
 publint --strict
+[ "${1:-}" != --lint ] || exit 0
 CONCORD_TEST_SERVER='' node --test-reporter=spec build/all.js
 ../with-standby.sh node --test-reporter=spec build/standby.js
 CONCORD_TEST_SERVER='' ../contract/check.sh "node '$PWD/build/driver.js'"

@@ -1,6 +1,7 @@
 #!/bin/sh
 # Checks the types, the lint rules and the format of the console, and runs its tests with a built checkout.
 # The arguments go to Playwright: `features/console/check.sh keys` runs the files with this word in their name.
+# With the argument `--lint`, it runs no tests.
 set -eu
 cd "$(dirname -- "$0")"
 command -v npm >/dev/null || { echo "The checks of the console need Node 20 or newer, with npm." >&2; exit 1; }
@@ -12,4 +13,5 @@ fi
 PATH=$PWD/node_modules/.bin:$PATH
 tsc
 biome ci --error-on-warnings --colors=off
+[ "${1:-}" != --lint ] || exit 0
 playwright test "$@"

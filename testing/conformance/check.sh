@@ -1,10 +1,10 @@
 #!/bin/sh
 # Lints this module, and runs its checkers: against the ConcordKV of this checkout, which must be built, and then against
 # the etcd that the first argument names. AMOUNT=sample runs fewer workloads and faults. It needs Linux and Go.
-# With the argument `--prepare`, it only lints and compiles.
+# With the argument `--lint`, it only checks the format: `go vet` has to compile all imported packages.
 set -eu
 etcd=
-if [ -n "${1:-}" ] && [ "$1" != --prepare ]; then
+if [ -n "${1:-}" ] && [ "$1" != --lint ]; then
   etcd=$(command -v "$1") || { echo "there is no program $1" >&2 && exit 1; }
   case $etcd in /*) ;; *) etcd=$PWD/$etcd ;; esac
 fi
@@ -15,6 +15,8 @@ if [ -n "$unformatted" ]; then
   echo "run  gofmt -w testing/conformance  to format these files:" "$unformatted" >&2
   exit 1
 fi
+[ "${1:-}" != --lint ] || exit 0
+
 # The checkers import about 900 packages. Optimizing them would take longer than the tests. The standard library keeps
 # its usual flags, so that other Go builds share it, and so does the search for a linearization.
 go_quickly() {
@@ -26,7 +28,6 @@ go_quickly() {
 export GOGC=400
 go_quickly test -vet=off -c -o target/conformance.test
 go_quickly vet .
-[ "${1:-}" != --prepare ] || exit 0
 
 short=false
 if [ "${AMOUNT:-full}" != full ]; then

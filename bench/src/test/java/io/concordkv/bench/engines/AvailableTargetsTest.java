@@ -18,6 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// Checks that every target returns correct results: otherwise its measurements mean nothing.
+@Tag("heavy")
 class AvailableTargetsTest {
   private static final int PAIRS = 600;
   private static final Way WAY = new Way(false, 4 << 20, 1 << 20);

@@ -10,9 +10,11 @@ import io.concordkv.cli.text.WordSplitter;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// The groups and the examples of `--help`.
+@Tag("heavy")
 final class HelpTest {
   private static List<String> grouped() {
     return Stream.of(CommandGroup.values()).flatMap(group -> group.commands().stream()).toList();

@@ -7,9 +7,11 @@ import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @ConcordTest
+@Tag("smoke")
 class ConcordExtensionIT {
   @BeforeEach
   void fill(ConcordClient client) {

@@ -36,10 +36,12 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Nodes whose disks return wrong bytes. They detect the damage, never serve it, and repair the
 /// data from a peer.
+@Tag("heavy")
 final class DataRepairTest {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 

@@ -41,11 +41,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.zip.GZIPInputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// Snapshots in the format of etcd, and clusters that begin with one.
+@Tag("heavy")
 public final class EtcdSnapshotTest {
   private static final Duration PATIENCE = Duration.ofMinutes(1);
   private static final RangeQuery ALL = RangeQuery.of(Span.prefix(Bytes.EMPTY));

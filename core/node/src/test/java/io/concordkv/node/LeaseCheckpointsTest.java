@@ -7,9 +7,11 @@ import io.concordkv.mvcc.Result;
 import io.concordkv.node.api.BackgroundLimits;
 import io.concordkv.node.api.NodeConfig;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Leases of 20 minutes over changes of the leader.
+@Tag("heavy")
 final class LeaseCheckpointsTest {
   private static final long LEASE = 7;
   private static final int TTL_MINUTES = 20;

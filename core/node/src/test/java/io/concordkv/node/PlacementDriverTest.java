@@ -27,11 +27,13 @@ import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Replicas of keyspaces while members join, leave and die.
+@Tag("heavy")
 final class PlacementDriverTest {
   private static final NodeConfig CONFIG =
       NodeConfig.builder()

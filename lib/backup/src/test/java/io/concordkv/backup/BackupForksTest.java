@@ -15,12 +15,14 @@ import java.time.Instant;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// Two clusters with the same seed are copies of each other, each with a copy of the repository.
 /// They diverge, and then their repositories are copied together.
+@Tag("heavy")
 final class BackupForksTest {
   private static final HistoryIds IDS = new HistoryIds(2, 2, 2, false);
 

@@ -27,12 +27,14 @@ import java.util.ArrayList;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// Threads call a store whose n-th read, write or sync fails. Every call must return, and
 /// acknowledged writes must be there afterwards.
+@Tag("heavy")
 final class ConcordDbFaultTest {
   private static final int THREADS = 3;
   private static final int PUTS = 12;

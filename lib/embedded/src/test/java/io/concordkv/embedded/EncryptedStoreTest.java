@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("heavy")
 class EncryptedStoreTest {
   private static final String OLD = "old " + "1f".repeat(32);
   private static final String NEW = "new " + "2e".repeat(32);

@@ -35,10 +35,12 @@ import org.bouncycastle.cert.X509v2CRLBuilder;
 import org.bouncycastle.jce.provider.BouncyCastleProvider;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Usual keys and certificates need no Bouncy Castle, whose signed jar slows a start down.
+@Tag("heavy")
 final class UsualFilesTest {
   private static final GeneralName HOST = new GeneralName(GeneralName.dNSName, "localhost");
 

@@ -10,6 +10,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// Transactions are atomic, idempotent and strictly serializable, though messages are lost and
 /// leaders change. Each rule of the protocol is necessary: without it, some run fails.
+@Tag("heavy")
 final class ShardTransactionsProperty {
   private static final int RUNS = 20;
   private static final int MANY_RUNS = 100;

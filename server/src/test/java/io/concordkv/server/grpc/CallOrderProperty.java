@@ -7,9 +7,11 @@ import io.grpc.Status;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Clients and services act in any order. Each call ends once, and leaves no memory behind.
+@Tag("heavy")
 final class CallOrderProperty {
   private static final int SEEDS = 300;
   private static final int STEPS = 80;

@@ -31,9 +31,10 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Replays every recorded scenario whose features are served, and expects the recorded answers.
 @Tag("scaled")
+@Tag("smoke")
 final class RecordedEtcdIT {
   private static final Path RECORDED =
-      Path.of(System.getProperty("concord.root"), "server/src/test/resources/etcd-recorded");
+      Path.of(System.getProperty("concord.root", ".."), "server/src/test/resources/etcd-recorded");
 
   /// `-Dscenarios=lock/` plays only the scenarios whose names start with this pattern.
   private static final String CHOSEN = System.getProperty("scenarios", "");

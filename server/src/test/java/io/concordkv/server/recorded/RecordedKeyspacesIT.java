@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// keyspace of its own, and expects the answers of an etcd of its own.
 final class RecordedKeyspacesIT {
   private static final Path RECORDED =
-      Path.of(System.getProperty("concord.root"), "server/src/test/resources/etcd-recorded");
+      Path.of(System.getProperty("concord.root", ".."), "server/src/test/resources/etcd-recorded");
 
   private static final int AT_ONCE = 10;
 

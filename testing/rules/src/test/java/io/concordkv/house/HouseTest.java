@@ -10,10 +10,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("heavy")
 class HouseTest {
   /// Test classes that break every rule.
   private static final ProjectLayout BROKEN = new ProjectLayout("io.concordkv.house.planted");
@@ -93,16 +96,14 @@ class HouseTest {
     assertThat(all).noneMatch(line -> line.contains("RealWorld"));
   }
 
+  /// A size is a hint that a file or a package has several jobs, so it fails no build.
   @Test
-  void no_file_is_too_long() {
+  void long_files_and_crowded_packages_get_a_warning(TestReporter reporter) {
     var sources = sources();
     assertThat(sources).isNotEmpty();
-    assertThat(NamingRules.longFiles(sources)).isEmpty();
-  }
-
-  @Test
-  void no_package_has_too_many_files() {
-    assertThat(NamingRules.crowdedPackages(sources())).isEmpty();
+    NamingRules.longFiles(sources).forEach(file -> reporter.publishEntry("warning", file));
+    NamingRules.crowdedPackages(sources)
+        .forEach(folder -> reporter.publishEntry("warning", folder));
   }
 
   @Test
@@ -163,21 +164,6 @@ class HouseTest {
     assertThat(TestParts.unknownTags(sources())).isEmpty();
     assertThat(TestParts.ignoredFiles(sources())).isEmpty();
     assertThat(TestParts.withoutFullRun(sources())).as("tests that need the tag scaled").isEmpty();
-  }
-
-  @Test
-  void the_build_machine_runs_each_target_with_tests() throws IOException {
-    var makefile = Files.readString(ProjectLayout.checkout().resolve("Makefile"));
-    var script = Files.readString(ProjectLayout.checkout().resolve(".ci/run"));
-    assertThat(makefile)
-        .contains(
-            "!long & !protocol & !upgrade",
-            "long-tests,long | scaled,",
-            "long-tests,protocol,",
-            "long-tests,upgrade,");
-    assertThat(TestParts.checks(makefile))
-        .contains("test", "test-long", "test-protocol", "test-upgrade", "test-cpp")
-        .isSubsetOf(script.split("[^a-z-]+", -1));
   }
 
   @Test

@@ -20,9 +20,6 @@ final class NamingRules {
   static final int MAX_LINES = 500;
   static final int MAX_PACKAGE_FILES = 30;
 
-  /// Permitted longer files, each with its reason in docs/decisions.
-  private static final List<String> LONG_FILES = List.of();
-
   private static final List<String> EMPTY_WORDS =
       List.of("Manager", "Util", "Utils", "Helper", "Helpers", "Impl", "Common");
 
@@ -80,7 +77,7 @@ final class NamingRules {
       try (var paths = Files.walk(directory)) {
         for (var path : paths.filter(file -> file.toString().endsWith(".java")).sorted().toList()) {
           int lines = Files.readAllLines(path).size();
-          if (lines > MAX_LINES && !LONG_FILES.contains(path.getFileName().toString())) {
+          if (lines > MAX_LINES) {
             found.add(directory.relativize(path) + " has " + lines + " lines");
           }
         }

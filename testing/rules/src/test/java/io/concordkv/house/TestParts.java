@@ -9,12 +9,10 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// Rules that keep every test in a part of the build. `make test` leaves out the tests with the
-/// tags `long`, `protocol` and `upgrade`, which have a make target each. `make test-long` also
-/// repeats those with the tag `scaled`.
+/// Rules that keep every test in a part of the build. CONTRIBUTING.md describes the tags.
 final class TestParts {
   private static final Pattern KNOWN_TAG =
-      Pattern.compile("@Tag\\(\"(long|scaled|protocol|upgrade)\"\\)");
+      Pattern.compile("@Tag\\(\"(smoke|heavy|long|scaled|protocol|upgrade)\"\\)");
   private static final Pattern AMOUNT = Pattern.compile("Repetitions\\.(of|seeds)\\(");
   private static final Pattern TAG = Pattern.compile("(?m)^\\s*(@Tags?\\b.*)$");
   private static final Pattern TEST =
@@ -71,16 +69,6 @@ final class TestParts {
       }
     }
     return found;
-  }
-
-  /// Returns the targets that `make test-all` runs for tests and lint.
-  static List<String> checks(String makefile) {
-    return Pattern.compile("(?m)^test-(?:all|clients):([^#]*)")
-        .matcher(makefile)
-        .results()
-        .flatMap(line -> Stream.of(line.group(1).strip().split(" ", -1)))
-        .filter(target -> !target.equals("test-clients"))
-        .toList();
   }
 
   private static String read(Path file) {

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 ///
 /// Uses in the main code of any module count, also in the simulator and the benchmarks. Tests do
 /// not count, since a build may leave them out. [MemberUses] defines a use.
+@Tag("heavy")
 final class UnusedMembersTest {
   private static final Path ROOT = Path.of(System.getProperty("concord.root", "../.."));
   private static final Path LISTS = ROOT.resolve("testing/rules/src/test/resources/released");

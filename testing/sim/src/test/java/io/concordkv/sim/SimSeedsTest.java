@@ -22,6 +22,7 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A few fixed seeds of the simulator. `make sim` runs many.
+@Tag("heavy")
 class SimSeedsTest {
   private static final Duration CHAOS = Duration.ofSeconds(20);
 

@@ -2,6 +2,7 @@ package io.concordkv.testkit;
 
 import java.util.List;
 import java.util.Locale;
+import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
@@ -10,7 +11,7 @@ import java.util.stream.LongStream;
 /// | amount | run by | seeds and variants |
 /// |---|---|---|
 /// | `small` | `make test` | the first ones |
-/// | `sample` | the build machine | a part of `full`, which the property `concord.commit` chooses |
+/// | `sample` | `.ci/run` | a part of `full`, which the number in `concord.rotation` chooses |
 /// | `full` | `make test-long` | all |
 ///
 /// A test with a small and a full amount needs the JUnit tag `scaled` or `long`, or the full one
@@ -18,7 +19,10 @@ import java.util.stream.LongStream;
 public final class Repetitions {
   private static final Amount AMOUNT =
       Amount.valueOf(System.getProperty("concord.repetitions", "small").toUpperCase(Locale.ROOT));
-  private static final int COMMIT = System.getProperty("concord.commit", "").hashCode();
+
+  /// A test runs in every n-th rotation. The plain number could give it the same cases each time.
+  private static final int CHOICE =
+      new SplittableRandom(Long.getLong("concord.rotation", 0)).nextInt();
 
   private enum Amount {
     SMALL,
@@ -45,13 +49,13 @@ public final class Repetitions {
   /// As many of the seeds from 1 to `full` as [#of(int, int)] says.
   public static LongStream seeds(int small, int full) {
     int count = of(small, full);
-    int first = AMOUNT == Amount.SAMPLE ? Math.floorMod(COMMIT, full) : 0;
+    int first = AMOUNT == Amount.SAMPLE ? Math.floorMod(CHOICE, full) : 0;
     return LongStream.range(first, first + (long) count).map(seed -> seed % full + 1);
   }
 
   /// All cases of a long test. A sample has one of each `oneIn`, and at least one.
   public static <T> List<T> sample(int oneIn, List<T> cases) {
-    return AMOUNT == Amount.SAMPLE ? sample(oneIn, cases, COMMIT) : cases;
+    return AMOUNT == Amount.SAMPLE ? sample(oneIn, cases, CHOICE) : cases;
   }
 
   /// As [#sample(int, List)], for the seeds from `first` to `last`.
@@ -60,10 +64,10 @@ public final class Repetitions {
     return sample(oneIn, all).stream().mapToLong(Long::longValue);
   }
 
-  static <T> List<T> sample(int oneIn, List<T> cases, int commit) {
+  static <T> List<T> sample(int oneIn, List<T> cases, int choice) {
     int step = Math.min(oneIn, cases.size());
     return IntStream.range(0, cases.size())
-        .filter(index -> index % step == Math.floorMod(commit, step))
+        .filter(index -> index % step == Math.floorMod(choice, step))
         .mapToObj(cases::get)
         .toList();
   }

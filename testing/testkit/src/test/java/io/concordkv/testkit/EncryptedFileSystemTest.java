@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("scaled")
+@Tag("heavy")
 class EncryptedFileSystemTest extends FileSystemContract {
   private static final EncryptionKeys OLD = SimEncryption.key("old");
   private static final EncryptionKeys NEW = SimEncryption.key("new");

@@ -21,9 +21,11 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Data directories that `etcdutl snapshot restore` has written.
+@Tag("heavy")
 final class EtcdDirectoryImportTest {
   private static final String SEGMENT = "/0000000000000000-0000000000000000.wal";
   private static final String RENAMED = "member/snap/db.imported";

@@ -21,12 +21,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Disks that hang or crawl, with an election timeout of one second.
+@Tag("heavy")
 class StalledMemberTest {
   private static final long LEASE = 7;
   private static final Duration HOUR = Duration.ofHours(1);

@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// Concurrent foundings and joins, with kills, wiped and reverted disks, partitions, duplicate
 /// names, new addresses and removals. At most one cluster acknowledges writes. After the faults it
 /// has all of them, and all its members.
+@Tag("heavy")
 final class JoinProperty {
   private JoiningMachines world = new JoiningMachines(0, 0);
   private boolean mayWipe;

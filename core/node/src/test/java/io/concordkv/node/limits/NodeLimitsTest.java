@@ -33,9 +33,11 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Nodes with little memory or a small disk. The budget of the small heap is about 3 MB.
+@Tag("heavy")
 final class NodeLimitsTest {
   private static final long SMALL_HEAP = 16 << 20;
   private static final Span ALL = Span.prefix(Bytes.of("k"));

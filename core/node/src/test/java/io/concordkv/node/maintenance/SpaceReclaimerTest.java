@@ -9,10 +9,12 @@ import io.concordkv.storage.engine.WriteBatch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Tag("heavy")
 final class SpaceReclaimerTest {
   private static final int DATA_BYTES = 4_000_000;
 

@@ -35,10 +35,12 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// A commit over the keyspaces a, b and cache, whose coordinator `cache` is lost and dropped. Each
 /// has one copy on a member of its own. Four more members keep the quorum of the default keyspace.
+@Tag("heavy")
 final class DeadKeyspaceTest {
   private static final Duration ELECTIONS = Duration.ofSeconds(5);
 

@@ -18,9 +18,11 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Reads of a range in which a stream of transactions always locks some key.
+@Tag("heavy")
 final class ReadBarrierTest {
   private static final int KEYS = 500;
   private static final Duration PERIOD = Duration.ofNanos(200_000);

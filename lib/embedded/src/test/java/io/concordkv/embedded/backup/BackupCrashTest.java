@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Archiving, a backup and a restore, interrupted at each of their file operations.
 @Tag("scaled")
+@Tag("heavy")
 final class BackupCrashTest {
   private static final Options SMALL =
       Options.DEFAULT

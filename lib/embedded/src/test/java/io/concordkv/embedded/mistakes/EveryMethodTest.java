@@ -37,6 +37,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,6 +45,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /// Calls each public method, found by reflection, in each wrong way. The call must return or throw
 /// a clear exception, and the store must work afterwards.
+@Tag("heavy")
 final class EveryMethodTest {
   /// Methods that need no open store, snapshot, transaction or cursor.
   private static final Set<String> ALWAYS_VALID =

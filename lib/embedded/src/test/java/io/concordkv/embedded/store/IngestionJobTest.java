@@ -22,6 +22,7 @@ import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("heavy")
 final class IngestionJobTest {
   private static final Options SMALL =
       Options.DEFAULT

@@ -11,11 +11,13 @@ import io.concordkv.testkit.Gen;
 import io.concordkv.testkit.SimDisk;
 import java.time.Duration;
 import java.util.function.BiConsumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Repeats the same run and interrupts it at each of its file operations. The store must then have
 /// the content after one of the commits, with every acknowledged one.
+@Tag("heavy")
 public final class StoreCrashTest {
   private static final int COMMITS = 60;
   public static final Options SMALL =

@@ -7,6 +7,7 @@ import io.concordkv.embedded.Options;
 import io.concordkv.testkit.Gen;
 import io.concordkv.testkit.SimDisk.Call;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -14,6 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Repeats the same run, with a failure of its n-th read, write or sync, or with a little more disk
 /// space each time. The store must then have the content after one of the commits, with every
 /// acknowledged one.
+@Tag("heavy")
 final class StoreFaultTest {
   private static final int COMMITS = 40;
   private static final int ROOM_BYTES = 3000;

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /// Changes every byte of engines of about 1 MiB in turn: each read is exact or refused.
 @Tag("scaled")
+@Tag("heavy")
 final class EveryByteTest {
   private static final int KEYS = 1200;
   private static final int TABLES = 6;

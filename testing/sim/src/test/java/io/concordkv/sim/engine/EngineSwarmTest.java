@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
 /// Some fixed seeds of the swarm for engines. `make sim-engines` runs many.
+@Tag("heavy")
 class EngineSwarmTest implements SwarmContract {
   /// A checkpoint meets a damaged table and ends the process.
   private static final long DAMAGED_CHECKPOINT = 7_000_346;

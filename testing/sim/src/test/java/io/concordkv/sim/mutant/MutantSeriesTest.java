@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
 /// A few mutants that are noticed soon. `make mutants` runs all of them.
+@Tag("heavy")
 class MutantSeriesTest {
   private static final Path ROOT = Path.of(System.getProperty("concord.root", "../.."));
   private static final SeedRange SEEDS = new SeedRange(1, 12, 15);

@@ -7,6 +7,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("heavy")
 class OperatorRunTest {
   @Test
   void reports_of_success_hold_after_commands_in_any_order() {

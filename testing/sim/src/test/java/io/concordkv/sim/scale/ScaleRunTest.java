@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("heavy")
 class ScaleRunTest {
   private static ScaleRun.Loads measure(int nodes, int twoShardPercent) {
     var loads = ScaleRun.measure(1, nodes, twoShardPercent, Duration.ofMillis(250));

@@ -6,6 +6,7 @@ import io.concordkv.testkit.Repetitions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("heavy")
 class StandbyRunTest {
   @Test
   void the_service_moves_between_two_clusters_under_faults() {

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.TestFactory;
 
 /// Some seeds of the swarm for embedded stores: those that once showed a defect, and the first
 /// ones. `make sim-stores` runs many.
+@Tag("heavy")
 class StoreSwarmTest implements SwarmContract {
   private static final Path BANK =
       Path.of(System.getProperty("concord.root", "../..")).resolve("testing/sim/store-seeds.txt");

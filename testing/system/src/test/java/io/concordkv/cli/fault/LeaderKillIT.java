@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Kills the leader under load, repeatedly.
+@Tag("smoke")
 final class LeaderKillIT {
   /// Use `-Dkills=100` for measurements.
   private static final int KILLS = Integer.getInteger("kills", 1);

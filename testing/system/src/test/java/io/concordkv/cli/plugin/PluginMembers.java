@@ -21,7 +21,7 @@ final class PluginMembers extends TestCluster {
     for (int i = 0; i < size; i++) {
       Files.createDirectories(plugins(i));
     }
-    var shipped = Path.of(System.getProperty("concord.root"), "plugins/target/shipped");
+    var shipped = Path.of(System.getProperty("concord.root", "../.."), "plugins/target/shipped");
     System.setProperty("concord.plugins", shipped.toAbsolutePath().toString());
   }
 

@@ -22,9 +22,11 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Changes every byte of a file in turn: each read is exact or refused.
+@Tag("heavy")
 final class BPlusTreeDamageTest {
   private static final String DIRECTORY = "engine";
   private static final BPlusTreeOptions OPTIONS =

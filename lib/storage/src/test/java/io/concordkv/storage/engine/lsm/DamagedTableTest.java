@@ -21,9 +21,11 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// An engine with one damaged table among others.
+@Tag("heavy")
 final class DamagedTableTest {
   private static final String DIRECTORY = "engine";
 

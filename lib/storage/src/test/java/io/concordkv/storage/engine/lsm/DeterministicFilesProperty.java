@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// Engines on several machines get the same changes and the same flush points. Batches, worker
 /// speed, thread count, caches and crashes differ. After each flush point all files are equal, byte
 /// for byte.
+@Tag("heavy")
 final class DeterministicFilesProperty {
   private static final int REPLICAS = 3;
   private static final int CHANGES = 1500;

@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// A deterministic engine sends its files to others that are behind, have different files, are
 /// damaged or had other options, while their disks lose power. Afterwards their files equal those
 /// of the sender after each flush point.
+@Tag("heavy")
 final class FileReplacementProperty {
   private static final int SEEDS = 1;
   private static final int MORE_SEEDS = Repetitions.of(SEEDS, 5);

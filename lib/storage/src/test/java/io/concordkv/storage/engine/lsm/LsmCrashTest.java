@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 /// After a crash at any file operation, the content is that after one of the batches, with all
 /// durable batches.
 @Tag("scaled")
+@Tag("heavy")
 class LsmCrashTest {
   private static final int BATCHES = CrashPoints.batches(58);
 

@@ -17,9 +17,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Tests which table files an engine opens and reads, and when.
+@Tag("heavy")
 final class LsmOpeningTest {
   private static final int KEYS = 20_000;
   private static final String SETTINGS =

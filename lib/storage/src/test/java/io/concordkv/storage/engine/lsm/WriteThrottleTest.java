@@ -7,8 +7,10 @@ import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.testkit.Simulation;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("heavy")
 final class WriteThrottleTest {
   private static final List<String> STRATEGIES = List.of("leveled", "tiered");
   private static final Duration AN_INSTANT = Duration.ofNanos(2_000);

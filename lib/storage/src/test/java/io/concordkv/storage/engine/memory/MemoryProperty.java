@@ -20,6 +20,7 @@ import org.junit.jupiter.api.TestFactory;
 
 /// Ten thousand small steps on each engine in memory, with settings that change its structure all
 /// the time. Each step checks the structure and compares the content with a tree map.
+@Tag("heavy")
 final class MemoryProperty {
   private record Kind(String name, Map<String, String> settings) {}
 
