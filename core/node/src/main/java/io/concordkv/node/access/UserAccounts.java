@@ -282,7 +282,8 @@ public final class UserAccounts {
   private void enroll(AuthChange.Enroll login, Reply<Login> caller) {
     var user = auth.user(login.user());
     var refused = auth.enrollRefusal(login.user(), login.issuedMillis());
-    boolean same = login.roles().equals(user == null ? List.of() : user.roles());
+    boolean same =
+        login.roles().equals(user == null ? List.of() : user.roles()) && !revokesRoles(login, user);
     boolean known =
         login.roles().isEmpty() || (user != null && user.revisionWith(login.roles()) > 0);
     boolean readOnly = shard.roleRefusal() != null;
@@ -303,6 +304,14 @@ public final class UserAccounts {
     } else {
       submit(login, RequestStep.of(caller, _ -> enrolled(login, caller)));
     }
+  }
+
+  /// Whether a password login takes a role from older sessions, which may have more roles than the
+  /// latest one.
+  private static boolean revokesRoles(AuthChange.Enroll login, @Nullable AuthUser user) {
+    return user != null
+        && login.issuedMillis() == AuthChange.Enroll.PRESENT
+        && user.logins().stream().anyMatch(older -> !login.roles().containsAll(older.roles()));
   }
 
   private void enrolled(AuthChange.Enroll login, Reply<Login> caller) {
