@@ -11,9 +11,11 @@ import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusException;
+import org.jspecify.annotations.Nullable;
 
 /// Runs calls that may wait for other clients. Each has a virtual thread, and works with requests
-/// in the name of its caller. It ends when the caller leaves or the server stops.
+/// in the name of its caller. It ends when the caller leaves or loses its access, or the server
+/// stops.
 public final class WaitingCalls {
   /// The work of one call.
   public interface Work<A> {
@@ -59,15 +61,19 @@ public final class WaitingCalls {
     var requests = requests(call.headers(), call.attributes());
     var stream = new Waiting(requests);
     streams.add(stream);
+    // A closed keyspace without users checks none of the inner requests.
+    var admission = LongCall.ADMISSION.get();
+    Runnable unfollow = admission == null ? () -> {} : admission.follow(stream::revoke);
     call.whenCancelled(() -> requests.end(ErrorStatuses.of(ErrorCode.CANCELED)));
     var _ =
         Thread.startVirtualThread(() -> {
           try {
             call.answer(work.run(requests));
           } catch (StatusException e) {
-            call.fail(stream.stopped() ? ErrorStatuses.of(ErrorCode.STOPPED) : unknown(e));
+            call.fail(stream.status(e));
           } finally {
             streams.remove(stream);
+            unfollow.run();
           }
         });
   }
@@ -80,14 +86,21 @@ public final class WaitingCalls {
 
   private static final class Waiting implements OpenStreams.Stream {
     private final CallerRequests requests;
-    private volatile boolean stopped;
+    private volatile @Nullable Status endStatus;
 
     Waiting(CallerRequests requests) {
       this.requests = requests;
     }
 
-    boolean stopped() {
-      return stopped;
+    /// The status for the client after an inner request has failed.
+    Status status(StatusException error) {
+      var known = endStatus;
+      return known == null ? unknown(error) : known;
+    }
+
+    void revoke() {
+      endStatus = ErrorStatuses.SESSION_ENDED;
+      requests.end(ErrorStatuses.SESSION_ENDED);
     }
 
     @Override
@@ -97,7 +110,7 @@ public final class WaitingCalls {
 
     @Override
     public void end(Status why) {
-      stopped = true;
+      endStatus = ErrorStatuses.of(ErrorCode.STOPPED);
       requests.end(why);
     }
   }
