@@ -27,6 +27,7 @@
     <dependency><groupId>org.apache.lucene</groupId><artifactId>lucene-highlighter</artifactId></dependency>
     <dependency><groupId>com.datadoghq</groupId><artifactId>sketches-java</artifactId></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-core</artifactId></dependency>
+    <dependency><groupId>io.concordkv</groupId><artifactId>testkit</artifactId><scope>test</scope></dependency>
   </dependencies>
 
 </project>

@@ -72,7 +72,10 @@ final class HitOrdering {
       if (kind == Kind.NUMBER) {
         var column = schema.column(order.getField(), "");
         if (column.is(IndexField.Type.NUMBER)) {
-          criteria.add(byTerm(column.largeName(), order.getDescending()));
+          var exact =
+              new SortField(
+                  column.largeName(), new LargeNumberOrder(column), order.getDescending());
+          criteria.add(new Criterion(Kind.TERM, order.getDescending(), exact));
         }
       }
     }
