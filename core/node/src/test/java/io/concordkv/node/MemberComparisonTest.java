@@ -36,7 +36,7 @@ final class MemberComparisonTest {
   }
 
   /// Changes the last byte of the newest value, as a bug would.
-  private static void spoil(One one) {
+  static void spoil(One one) {
     var engine = one.node().defaultShard().stateMachine().engine();
     var batch = new WriteBatch();
     try (var cursor = engine.scan(KeyRange.ALL, Order.ASCENDING)) {
