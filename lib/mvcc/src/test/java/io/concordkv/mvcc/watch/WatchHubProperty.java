@@ -52,6 +52,27 @@ final class WatchHubProperty {
     Gen.check(Repetitions.seeds(20, 300), gen -> new Run(gen).runWithPauses());
   }
 
+  static List<Revision> apply(MvccStore store, MapEngine engine, List<Mutation> mutations) {
+    var loaded =
+        switch (store.prepare(mutations)) {
+          case MvccStore.Prepared.Ready(var ready) -> ready;
+          case MvccStore.Prepared.ToLoad(var load) -> load.get();
+        };
+    var batch = new WriteBatch();
+    var applied = store.apply(mutations, loaded, batch);
+    engine.write(batch);
+    return applied.revisions();
+  }
+
+  static void purge(MvccStore store, MapEngine engine) {
+    var step = store.purgeStep();
+    if (step != null) {
+      var batch = new WriteBatch();
+      store.purged(Objects.requireNonNull(store.purge(step)).get(), batch);
+      engine.write(batch);
+    }
+  }
+
   private static final class Run {
     private final Gen gen;
     private final RandomMutations draw;
@@ -184,19 +205,6 @@ final class WatchHubProperty {
       }
     }
 
-    private static List<Revision> apply(
-        MvccStore store, MapEngine engine, List<Mutation> mutations) {
-      var loaded =
-          switch (store.prepare(mutations)) {
-            case MvccStore.Prepared.Ready(var ready) -> ready;
-            case MvccStore.Prepared.ToLoad(var load) -> load.get();
-          };
-      var batch = new WriteBatch();
-      var applied = store.apply(mutations, loaded, batch);
-      engine.write(batch);
-      return applied.revisions();
-    }
-
     private void create(WatchedClient client) {
       long now = store.revision();
       client.create(
@@ -224,18 +232,9 @@ final class WatchHubProperty {
     }
 
     private void purge() {
-      purge(aheadStore, ahead);
+      WatchHubProperty.purge(aheadStore, ahead);
       if (!behind) {
-        purge(store, engine);
-      }
-    }
-
-    private static void purge(MvccStore store, MapEngine engine) {
-      var step = store.purgeStep();
-      if (step != null) {
-        var batch = new WriteBatch();
-        store.purged(Objects.requireNonNull(store.purge(step)).get(), batch);
-        engine.write(batch);
+        WatchHubProperty.purge(store, engine);
       }
     }
 
