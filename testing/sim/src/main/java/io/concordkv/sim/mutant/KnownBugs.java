@@ -25,13 +25,13 @@ final class KnownBugs {
     var rows = new ArrayList<String>();
     span(rows, "R", 1, 60);
     span(rows, "S", 1, 34);
-    span(rows, "M", 1, 15);
+    span(rows, "M", 1, 17);
     span(rows, "E", 1, 16);
     span(rows, "N", 1, 10);
-    span(rows, "P", 1, 16);
-    span(rows, "A", 1, 8);
+    span(rows, "P", 1, 17);
+    span(rows, "A", 1, 9);
     span(rows, "D", 1, 3);
-    span(rows, "K", 1, 21);
+    span(rows, "K", 1, 22);
     span(rows, "J", 1, 16);
     span(rows, "T", 1, 25);
     span(rows, "H", 1, 11);
