@@ -27,6 +27,7 @@ import io.concordkv.proto.v1.KeyspacesGrpc;
 import io.concordkv.proto.v1.ListIndexesRequest;
 import io.concordkv.proto.v1.ListKeysRequest;
 import io.concordkv.proto.v1.ListWatchersRequest;
+import io.concordkv.proto.v1.ListWatchersResponse;
 import io.concordkv.proto.v1.SearchHit;
 import io.concordkv.proto.v1.SearchRequest;
 import io.grpc.Channel;
@@ -187,6 +188,16 @@ final class PagedReadsIT {
     assertThat(listed).isEqualTo(sizes.reversed());
   }
 
+  /// Repeats the call if a busy machine lets the member miss its time limit.
+  private static ListWatchersResponse watchers(ListWatchersRequest.Builder request) {
+    return Stream.generate(
+            () -> InspectionGrpc.newBlockingStub(channel).listWatchers(request.build()))
+        .limit(30)
+        .filter(page -> page.getSilentCount() == 0)
+        .findFirst()
+        .orElseThrow();
+  }
+
   /// The member visits 500 watches in a step.
   @Test
   void a_list_of_watches_has_each_one_once() {
@@ -203,12 +214,10 @@ final class PagedReadsIT {
       }
       IntStream.range(0, count).forEach(_ -> responses.next());
     }
-    var inspection = InspectionGrpc.newBlockingStub(channel);
     var request = ListWatchersRequest.newBuilder().setOrder(ListWatchersRequest.Order.KEY);
 
-    var first = inspection.listWatchers(request.build());
-    var second =
-        inspection.listWatchers(request.setAfter(first.getWatchersList().getLast()).build());
+    var first = watchers(request);
+    var second = watchers(request.setAfter(first.getWatchersList().getLast()));
 
     assertThat(List.of(first.getMore(), second.getMore())).containsExactly(true, false);
     assertThat(first.getTotal()).isEqualTo(keys.size());

@@ -45,6 +45,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Each way to reduce access, against each kind of login, for new requests and for open streams.
 ///
@@ -103,7 +104,8 @@ final class ReducedAccessTest {
     CHANGE_PASSWORD,
     RESET_ROOT,
     DISABLE_AND_ENABLE,
-    EXPIRE_SESSION;
+    EXPIRE_SESSION,
+    EXPIRE_SIGNED_TOKEN;
 
     boolean concerns(Login login, boolean sharded) {
       return switch (this) {
@@ -112,8 +114,13 @@ final class ReducedAccessTest {
             login.is("EXTERNAL");
         case RECREATE_USER, CHANGE_PASSWORD, RESET_ROOT -> !login.is("CERTIFICATE");
         case DISABLE_AND_ENABLE, EXPIRE_SESSION -> login.is("SESSION");
+        case EXPIRE_SIGNED_TOKEN -> login.is("EXTERNAL_SIGNED");
         default -> true;
       };
+    }
+
+    boolean endsLogin() {
+      return remaining().isEmpty() && this != REVOKE_ALL_IN_KEYSPACE && this != LEAVE_ALL_GROUPS;
     }
 
     String role() {
@@ -150,7 +157,8 @@ final class ReducedAccessTest {
             CHANGE_PASSWORD,
             RESET_ROOT,
             DISABLE_AND_ENABLE,
-            EXPIRE_SESSION ->
+            EXPIRE_SESSION,
+            EXPIRE_SIGNED_TOKEN ->
             Set.of();
       };
     }
@@ -243,6 +251,20 @@ final class ReducedAccessTest {
         cluster.checkRequests(reduction, login.is("SESSION") ? Set.of() : reduction.remaining());
       }
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void enabling_authentication_ends_the_streams_without_a_user(boolean sharded) {
+    var cluster = new Cluster(TestNodes.found(1, NodeConfig.DEFAULT), "n0", Login.SESSION, sharded);
+    cluster.change(new AuthChange.Disable());
+    cluster.openStreams(Caller.NOBODY);
+    cluster.checkStreams("without authentication", Set.of(Right.READ, Right.READ_KEPT_KEY));
+
+    cluster.change(new AuthChange.Enable());
+
+    cluster.checkStreams("with authentication", Set.of());
+    assertThat(cluster.received.ended).isTrue();
   }
 
   /// Collects the keys of the events that reach a client.
@@ -427,6 +449,10 @@ final class ReducedAccessTest {
           change(new AuthChange.Disable());
           change(new AuthChange.Enable());
         }
+        case EXPIRE_SIGNED_TOKEN -> {
+          signed.remove(user);
+          admin.nodes().simulation.runFor(Duration.ofSeconds(2));
+        }
         case EXPIRE_SESSION -> admin.nodes().simulation.runFor(SESSION_TTL.plusSeconds(2));
       }
     }
@@ -458,6 +484,10 @@ final class ReducedAccessTest {
           login == Login.SESSION
               && (after == Reduction.EXPIRE_SESSION || after == Reduction.DISABLE_AND_ENABLE);
       checkStreams("after " + after, continues ? Reduction.UNRELATED_CHANGE.remaining() : rights);
+      // A client logs in again after the end of its stream, but not after a cancelled watch.
+      assertThat(received.ended)
+          .as("end of the stream after %s", after)
+          .isEqualTo(after.endsLogin() && !continues);
     }
 
     private void checkStreams(String when, Set<Right> rights) {

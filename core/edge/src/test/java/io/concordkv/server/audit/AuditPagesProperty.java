@@ -55,7 +55,8 @@ final class AuditPagesProperty {
   }
 
   private static void write(Gen gen, List<AuditRules> members) throws IOException {
-    int share = gen.oneOf(2, 10);
+    // With one busy member, the merged page ends exactly where that member's page does.
+    boolean bothBusy = gen.seed() % 2 == 0;
     try (var first = new AuditFiles(members.getFirst());
         var second = new AuditFiles(members.getLast())) {
       first.open(NOON);
@@ -71,7 +72,7 @@ final class AuditPagesProperty {
                         + "x".repeat(gen.below(gen.oneOf(10, 20_000, 20_000, 80_000)))
                         + "\"}")
                 .number("revision", i);
-        (gen.oneIn(share) ? second : first).write(time, entry.toString());
+        (bothBusy && gen.oneIn(3) ? second : first).write(time, entry.toString());
       }
     }
   }

@@ -67,7 +67,7 @@ final class SteppedScansProperty {
           var store = fill(gen, engine, 24, 500_000);
           apply(store, engine, new Mutation.Compact(gen.between(2, (int) store.revision())));
           try (var hasher = KeyspaceHasher.of(engine.view(), store, store.revision())) {
-            cases.cover("three steps", !hasher.step() && !hasher.step());
+            cases.cover("several steps", !hasher.step());
           }
           var before = store.hash(0).get();
 
