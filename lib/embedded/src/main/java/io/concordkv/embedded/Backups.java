@@ -10,6 +10,7 @@ import io.concordkv.base.env.RealEnv;
 import io.concordkv.embedded.access.LoopCalls;
 import io.concordkv.embedded.backup.BackupLocation;
 import io.concordkv.embedded.backup.BackupManifest;
+import io.concordkv.embedded.backup.BackupSequence;
 import io.concordkv.embedded.backup.RestoreJob;
 import io.concordkv.embedded.backup.RestoreResult;
 import io.concordkv.embedded.backup.RestoreTarget;
@@ -86,6 +87,8 @@ public final class Backups {
     entries.sort(
         Comparator.comparing(
             entry -> entry.info().map(info -> info.time().toEpochMilli()).orElse(Long.MAX_VALUE)));
+    var names = BackupSequence.order(directory, entries.stream().map(Entry::name).toList());
+    entries.sort(Comparator.comparingInt(entry -> names.indexOf(entry.name())));
     return entries;
   }
 

@@ -13,7 +13,11 @@ import java.time.Instant;
 /// Replays segments of the log into an engine, from its last commit up to the target of the
 /// restore.
 final class LogReplay {
+  /// The clocks of two machines may differ by this much.
+  private static final long SKEW_MILLIS = 5000;
+
   private final Engine engine;
+  private final long nowMillis;
   private final RestoreTarget target;
   private final long store;
   private final SegmentOverlap overlap;
@@ -25,7 +29,9 @@ final class LogReplay {
 
   /// @param store the id of the store that owns the log
   /// @param history that of the commits in the engine
-  LogReplay(Engine engine, RestoreTarget target, long store, CommitHistory history) {
+  LogReplay(
+      Engine engine, RestoreTarget target, long store, CommitHistory history, long nowMillis) {
+    this.nowMillis = nowMillis;
     this.store = store;
     this.history = history;
     overlap = new SegmentOverlap(store);
@@ -75,6 +81,17 @@ final class LogReplay {
   private void add(FileSystemDirectory directory, CommitRecord.Group group) {
     if (target instanceof RestoreTarget.Time(var instant)
         && group.time() > instant.toEpochMilli()) {
+      if (group.time() > nowMillis + SKEW_MILLIS
+          && time <= nowMillis
+          && instant.toEpochMilli() > time) {
+        throw refused(
+            "commit %d has the future time %s, so a clock is or was wrong, and the commit may precede %s: restore up to a commit, or up to %s"
+                .formatted(
+                    group.firstCommit(),
+                    Instant.ofEpochMilli(group.time()),
+                    instant,
+                    Instant.ofEpochMilli(time)));
+      }
       ended = true;
       return;
     }

@@ -164,7 +164,7 @@ public final class RestoreJob {
     var current = OpenEngine.open(env, directory, manifest.settings());
     @Nullable RestoreResult restored = null;
     try {
-      restored = replay(current, content);
+      restored = replay(current, content, env.clock().wall().toEpochMilli());
     } finally {
       if (restored == null) {
         current.engine.close();
@@ -194,9 +194,10 @@ public final class RestoreJob {
         .sum();
   }
 
-  private RestoreResult replay(OpenEngine current, int content) {
+  private RestoreResult replay(OpenEngine current, int content, long nowMillis) {
     var manifest = chain.get(content).manifest();
-    var replay = new LogReplay(current.engine, target, manifest.store(), histories.get(content));
+    var replay =
+        new LogReplay(current.engine, target, manifest.store(), histories.get(content), nowMillis);
     replay.begin(chain.get(content).name(), Instant.ofEpochMilli(manifest.time()));
     for (int i = content + 1; i < chain.size(); i++) {
       var files = parent.child(chain.get(i).name()).child(BackupManifest.FILES);
