@@ -104,6 +104,15 @@ groups:
           summary: "The disk of {{ $labels.instance }} is full, so it refuses new data."
           description: "Enlarge the disk, or delete keys and compact. Writes resume by themselves."
 
+      - alert: ConcordClockSkew
+        expr: concordkv_node_condition{condition="clock_skew"} > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The clock of {{ $labels.instance }} has jumped, or differs from the other members."
+          description: "Check the time. Retention of backups and series follows a lasting step within a day."
+
       - alert: ConcordDiskNearlyFull
         expr: >-
           concordkv_node_condition{condition="disk_low"} > 0

@@ -5,6 +5,7 @@ import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.backup.schedule.RestoreProof;
+import io.concordkv.backup.store.BackupException;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.FileBudget;
@@ -54,23 +55,21 @@ public final class MemberProver implements RestoreProof.Prover, AutoCloseable {
 
   @Override
   public void prove(RepositoryWorker target, String backup, Completion<RestoreProof> reply) {
-    target.run(
-        () -> RestorePoint.at(target.repository(), backup, RestorePoint.LATEST),
-        reply.after(point -> {
-          if (!thread.isShutdown()) {
-            thread.execute(() -> target.env().loop().post(attempt(target, point, reply)));
-          }
-        }));
+    if (!thread.isShutdown()) {
+      thread.execute(() -> target.env().loop().post(attempt(target, backup, reply)));
+    }
   }
 
   /// Returns the task that replies.
-  private Runnable attempt(
-      RepositoryWorker target, RestorePoint point, Completion<RestoreProof> reply) {
+  private Runnable attempt(RepositoryWorker target, String backup, Completion<RestoreProof> reply) {
     var budget = target.env().memory();
     long bytes = budget.freeBytes(MemoryUse.STATE) / 2;
     budget.charge(MemoryUse.STATE, bytes);
     try {
       deleteRemains();
+      // Thousands of indexes would hold up the uploads on the thread of the target.
+      var repository = target.repository().through(store -> new ReadAheadStore(store, 0, () -> {}));
+      var point = RestorePoint.at(repository, backup, RestorePoint.LATEST);
       long needed =
           DISK_PER_BYTE * point.plan(RestoreSink.Scope.EMPTY_CLUSTER, false).sizeBytes()
               + SPARE_DISK_BYTES;
@@ -89,11 +88,17 @@ public final class MemberProver implements RestoreProof.Prover, AutoCloseable {
                           new LimitedEnv(
                               env, MemoryBudget.ofHeap(bytes), FileBudget.of(PROCESS_FILES)),
                           target.workers(),
-                          target.repository()),
+                          repository),
                   false,
                   _ -> {})
               .run(point);
       return () -> reply.done(proof);
+    } catch (BackupException failed) {
+      var code =
+          failed.kind() == BackupException.Kind.DAMAGED
+              ? ErrorCode.BACKUP_DAMAGED
+              : ErrorCode.BACKUP_FAILED;
+      return () -> reply.failed(new ConcordException(code, failed.reason()));
     } catch (ConcordException failed) {
       var explained =
           failed.code() == ErrorCode.BACKUP_DAMAGED || failed.code() == ErrorCode.BACKUP_FAILED

@@ -20,11 +20,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /// A command that reads or writes a repository from this machine.
 abstract class OfRepository extends OfBackups {
+  private static final long CACHE_BYTES = 16 << 20;
+
   @Parameters(
       arity = "0..1",
       paramLabel = "REPOSITORY",
@@ -41,7 +44,28 @@ abstract class OfRepository extends OfBackups {
   @Option(names = "--plain", description = "do not use encryption, even if keys are configured")
   boolean plain;
 
+  /// Shows the reads during [#reading]; otherwise null.
+  private @Nullable ProgressLine readProgress;
+
+  private int reads;
+
   abstract void runOn(Repository repository) throws IOException;
+
+  /// Runs work that reads an unknown number of objects on this thread, and shows their count.
+  <T> T reading(Supplier<T> work) {
+    try (var line = new ProgressLine(session().err())) {
+      readProgress = line;
+      return work.get();
+    } finally {
+      readProgress = null;
+    }
+  }
+
+  private void showRead() {
+    if (readProgress != null) {
+      readProgress.show("reading the repository: " + counted(++reads, "object"));
+    }
+  }
 
   @Override
   public void run() throws IOException {
@@ -54,7 +78,7 @@ abstract class OfRepository extends OfBackups {
     try (var store = TargetUrl.parse(url).open(session().environment())) {
       runOn(
           new Repository(
-              store,
+              new ReadAheadStore(store, CACHE_BYTES, this::showRead),
               plain ? null : EncryptionSettings.backupKeys(this::keySetting),
               RealEnv::randomBytes,
               BlockCompression.NATIVE));

@@ -2,13 +2,16 @@ package io.concordkv.cli.backup;
 
 import io.concordkv.backup.job.RepositoryWorker;
 import io.concordkv.backup.repository.BackupForks;
+import io.concordkv.backup.repository.BackupOrder;
 import io.concordkv.backup.repository.BackupPruner;
 import io.concordkv.backup.repository.ChainVerifier;
+import io.concordkv.backup.repository.ClockDoubts;
 import io.concordkv.backup.repository.Repository;
 import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.backup.schedule.RestoreProof;
 import io.concordkv.backup.store.BackupException;
 import io.concordkv.base.ConcordException;
+import io.concordkv.base.env.SteadyClock;
 import io.concordkv.cli.lock.SignalledEnd;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
@@ -65,9 +68,11 @@ final class RepositoryCommands {
       var between = repository.gaps();
       BackupForks.of(repository).problem().ifPresent(this::warn);
       forEach(
-          repository.backups(),
+          BackupOrder.of(repository).ids(),
           id -> {
             var each = repository.summary(id);
+            ClockDoubts.ofEnd(id, each.endMillis(), System.currentTimeMillis())
+                .ifPresent(this::warn);
             var from = BackupTimes.shown(each.first().millis());
             var to = BackupTimes.shown(Math.max(each.first().millis(), each.savedMillis()));
             var gaps =
@@ -137,11 +142,11 @@ final class RepositoryCommands {
     @Override
     void runOn(Repository repository) throws IOException {
       var ids = repository.select(backup.strip());
-      var forks = BackupForks.of(repository);
+      var forks = reading(() -> BackupForks.of(repository));
       forEach(
           ids.stream().flatMap(id -> forks.branches(id).stream()).toList(),
           id -> {
-            var verifier = new ChainVerifier(repository, id);
+            var verifier = reading(() -> new ChainVerifier(repository, id));
             try (var progress = new ProgressLine(session().err())) {
               for (int done = 1; verifier.step(); done++) {
                 progress.show("verifying " + id, done, verifier.objects());
@@ -153,6 +158,16 @@ final class RepositoryCommands {
                 id,
                 "objects",
                 verifier.objects());
+            ClockDoubts.ofEnd(id, verifier.endMillis(), System.currentTimeMillis())
+                .ifPresent(this::warn);
+            for (var period : verifier.misdated()) {
+              warn(
+                  "the times of the backup %s from %s to %s are unreliable: a clock was wrong"
+                      .formatted(
+                          id,
+                          BackupTimes.shown(period.fromMillis()),
+                          BackupTimes.shown(period.toMillis())));
+            }
             var skipped = repository.first(id).skipped();
             if (!skipped.isEmpty()) {
               warn("the backup " + id + " is partial: it lacks " + String.join(", ", skipped));
@@ -249,9 +264,20 @@ final class RepositoryCommands {
 
     @Override
     void runOn(Repository repository) {
-      var pruner =
-          new BackupPruner(
-              repository, BackupTimes.period("--keep", keep), System.currentTimeMillis());
+      var period = BackupTimes.period("--keep", keep);
+      long now = System.currentTimeMillis();
+      var pruner = new BackupPruner(repository, period, now);
+      int due = pruner.expired().size();
+      // The repository is the only evidence that the time on this machine has really passed.
+      long saved = due == 0 ? now : BackupOrder.of(repository).endMillis();
+      if (now - saved > SteadyClock.MAX_LAG_MILLIS) {
+        pruner = new BackupPruner(repository, period, saved);
+        if (pruner.expired().size() < due) {
+          warn(
+              "--keep counts back from the newest saved state, %s, since the clock of this machine may be ahead. To delete more, save a backup or shorten --keep"
+                  .formatted(BackupTimes.shown(saved)));
+        }
+      }
       try (var progress = new ProgressLine(session().err())) {
         for (int done = 1; !dryRun && pruner.step(); done++) {
           progress.show("pruning: " + counted(done, "object"));

@@ -7,6 +7,7 @@ import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.RestoreRequest;
 import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.backup.repository.BackupIndex;
+import io.concordkv.backup.repository.ClockDoubts;
 import io.concordkv.backup.repository.Repository;
 import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.backup.store.BackupException;
@@ -147,13 +148,18 @@ final class RestoreBackupCommand extends OfRepository {
     if (!dryRun) {
       requireProtection(status);
     }
-    var access = access(new AccessPreview(repository, point, keyspace, scope, users), scope, name);
+    var access =
+        access(
+            reading(() -> new AccessPreview(repository, point, keyspace, scope, users)),
+            scope,
+            name);
     access.forEach(line -> session().err().println(ShownText.of(line)));
     var progress = new ProgressLine(session().err());
     var notes = new ArrayList<String>();
     try (progress) {
       if (!dryRun) {
-        var plan = plans.plan(point, point.plan(scope, bump), keyspace, users, revision);
+        var plan =
+            reading(() -> plans.plan(point, point.plan(scope, bump), keyspace, users, revision));
         session()
             .err()
             .println(
@@ -254,9 +260,10 @@ final class RestoreBackupCommand extends OfRepository {
   private RestorePoint point(Repository repository, String keyspace, String name) {
     long millis = time == null ? RestorePoint.LATEST : BackupTimes.time(time, Instant.now());
     var whole =
-        revision == null
-            ? RestorePoint.at(repository, backup.strip(), millis)
-            : RestorePoint.atRevision(repository, backup.strip(), keyspace, revision);
+        reading(() ->
+            revision == null
+                ? RestorePoint.at(repository, backup.strip(), millis)
+                : RestorePoint.atRevision(repository, backup.strip(), keyspace, revision));
     var gap =
         time == null || continues
             ? Optional.<String>empty()
@@ -272,6 +279,8 @@ final class RestoreBackupCommand extends OfRepository {
           "the backup %s is partial: it lacks %s. Choose it or another one with --backup"
               .formatted(point.backup(), String.join(", ", point.skipped())));
     }
+    ClockDoubts.ofEnd(point.backup(), point.millis(), System.currentTimeMillis())
+        .ifPresent(this::warn);
     if (gap.isPresent()) {
       warn("some keyspaces get an earlier state: " + gap.get());
     } else if (time != null && point.millis() < millis) {

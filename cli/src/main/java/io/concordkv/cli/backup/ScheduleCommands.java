@@ -1,5 +1,6 @@
 package io.concordkv.cli.backup;
 
+import io.concordkv.backup.repository.ClockDoubts;
 import io.concordkv.backup.schedule.BackupSchedule;
 import io.concordkv.cli.print.GoText;
 import io.concordkv.cli.print.JsonText;
@@ -188,6 +189,16 @@ final class ScheduleCommands {
         print(status);
       }
       out().flush();
+      for (var schedule : status.getSchedulesList()) {
+        for (var each : schedule.getBackupsList()) {
+          ClockDoubts.ofEnd(each.getId(), each.getToMillis(), status.getTimeMillis())
+              .ifPresent(this::warn);
+        }
+      }
+      for (var each : status.getManual().getBackupsList()) {
+        ClockDoubts.ofEnd(each.getId(), each.getToMillis(), status.getTimeMillis())
+            .ifPresent(this::warn);
+      }
       if (status.getSchedulesList().stream()
           .anyMatch(each -> each.getOverdue() || !each.getError().isEmpty())) {
         throw failure("a schedule fails or is overdue");
@@ -209,6 +220,7 @@ final class ScheduleCommands {
           && status.getSchedulesList().stream()
               .allMatch(each ->
                   each.getNextMillis() > sinceMillis
+                      && !ClockDoubts.isFuture(each.getSavedMillis(), status.getTimeMillis())
                       && (each.getUploadMillis() == 0 || each.getSavedMillis() > sinceMillis));
     }
 

@@ -1,5 +1,6 @@
 package io.concordkv.cli.backup;
 
+import io.concordkv.backup.repository.ClockDoubts;
 import io.concordkv.backup.repository.Repository;
 import io.concordkv.backup.repository.RestorePoint;
 import java.util.Optional;
@@ -7,8 +8,6 @@ import java.util.stream.Stream;
 
 /// Tells whether a restore to a time has each write that was acknowledged before it.
 final class TimeGaps {
-  /// The clocks of two machines may differ by this much.
-  private static final long SKEW_MILLIS = 5000;
 
   private TimeGaps() {}
 
@@ -20,7 +19,7 @@ final class TimeGaps {
       Repository repository, RestorePoint point, String keyspace, long millis) {
     var gap = keyspace.isEmpty() ? point.gap() : point.gap(keyspace);
     if (point.savedMillis() < millis) {
-      if (millis > System.currentTimeMillis() + SKEW_MILLIS) {
+      if (ClockDoubts.isFuture(millis, System.currentTimeMillis())) {
         return Optional.of(
             "the time "
                 + BackupTimes.shown(millis)
@@ -31,12 +30,23 @@ final class TimeGaps {
                   repository.gaps().stream().filter(each -> each.contains(millis)), gap.stream())
               .findFirst();
     }
+    if (gap.filter(
+            each ->
+                each.shards().isEmpty()
+                    && each.toMillis() != RestorePoint.LATEST
+                    && ClockDoubts.isFuture(each.toMillis(), System.currentTimeMillis()))
+        .isPresent()) {
+      return Optional.of(
+          "the times after %s are unreliable, because a clock was ahead. Without --time, the newest state is restored"
+              .formatted(BackupTimes.shown(gap.orElseThrow().fromMillis())));
+    }
     return gap.map(each ->
-        each.toMillis() == RestorePoint.LATEST
-            ? "changes after %s are missing. If the schedule still runs, `concord backup status --wait=1m` waits for them"
-                .formatted(BackupTimes.shown(each.fromMillis()))
-            : "changes from %s to %s are missing. Both of these times are restorable"
-                .formatted(
-                    BackupTimes.shown(each.fromMillis()), BackupTimes.shown(each.toMillis())));
+            each.toMillis() == RestorePoint.LATEST
+                ? "changes after %s are missing. If the schedule still runs, `concord backup status --wait=1m` waits for them"
+                    .formatted(BackupTimes.shown(each.fromMillis()))
+                : "changes from %s to %s are missing. Both of these times are restorable"
+                    .formatted(
+                        BackupTimes.shown(each.fromMillis()), BackupTimes.shown(each.toMillis())))
+        .or(() -> ClockDoubts.of(point, System.currentTimeMillis()));
   }
 }

@@ -86,7 +86,7 @@ public final class MemberTargets implements AutoCloseable {
       });
     }
 
-    private ObjectStore store() {
+    private synchronized ObjectStore store() {
       var open = store;
       if (open == null) {
         open = url.open(System.getenv());

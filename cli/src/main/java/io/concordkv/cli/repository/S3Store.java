@@ -45,6 +45,8 @@ final class S3Store implements ObjectStore {
   }
 
   static ObjectStore open(TargetUrl.Bucket url, Map<String, String> environment) {
+    // The JDK keeps only five idle connections, so most parallel reads would open a new one.
+    System.getProperties().putIfAbsent("http.maxConnections", "64");
     try {
       return new S3Store(new S3Settings(url.options(), environment).client(), url);
     } catch (SdkException | IllegalArgumentException | IllegalStateException invalid) {

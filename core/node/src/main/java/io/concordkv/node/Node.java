@@ -13,6 +13,7 @@ import io.concordkv.node.api.HistoryRetention;
 import io.concordkv.node.api.MemberCondition;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.cluster.Declaration;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.control.BackupSchedules;
 import io.concordkv.node.control.ClusterControl;
@@ -23,6 +24,7 @@ import io.concordkv.node.copy.ClusterLink;
 import io.concordkv.node.copy.ClusterSource;
 import io.concordkv.node.copy.CopyContext;
 import io.concordkv.node.copy.IdAssignment;
+import io.concordkv.node.health.ClockWatch;
 import io.concordkv.node.health.ConditionLog;
 import io.concordkv.node.health.DiskWatch;
 import io.concordkv.node.health.WatchedEnv;
@@ -48,6 +50,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// One running node: what exists once for a process. That is the directory lock, the identity, the
@@ -87,6 +90,7 @@ public final class Node {
   private final IdAssignment ids;
   private final ClusterUpgrade upgrade;
   private final BackupSchedules backups;
+  private final ClockWatch clocks;
   private final ClusterPair pair;
   private final TransactionDriver transactions;
   private final LogLossHorizon lossHorizon;
@@ -181,6 +185,8 @@ public final class Node {
             cluster(),
             access,
             reader -> new ClusterSource(journals, reader, BackupSchedules.READER_EXPIRY));
+    clocks = new ClockWatch(env, transport, this::peerIds, this::hasRetention);
+    backups.pruneBy(clocks::retentionMillis);
     lossHorizon = new LogLossHorizon(host, hosted.replica(), hosted.stateMachine());
     introductions = new MemberIntroductions(env, id(), hosted.stateMachine()::members, transport);
     env.loop().post(this::sweep);
@@ -323,6 +329,33 @@ public final class Node {
     return backups;
   }
 
+  /// The checks of the wall clock, and the time for retention. On the loop.
+  public ClockWatch clocks() {
+    return clocks;
+  }
+
+  /// Starts to compare the wall clock with the last run and with the other members. Call it once,
+  /// before backup targets are connected and series are served.
+  public void watchClocks(Consumer<String> warnings) {
+    env.loop()
+        .post(() -> {
+          clocks.start(warnings);
+          hosted.whenReady(clocks::ready);
+        });
+  }
+
+  private List<Long> peerIds() {
+    return hosted.stateMachine().members().stream()
+        .map(member -> member.id())
+        .filter(id -> id != id())
+        .toList();
+  }
+
+  private boolean hasRetention() {
+    return !backups.table().schedules().isEmpty()
+        || !hosted.stateMachine().shardMap().declarations().all(Declaration.Kind.SERIES).isEmpty();
+  }
+
   /// The exchange of cards between the servers of the members.
   public MemberIntroductions introductions() {
     return introductions;
@@ -382,7 +415,7 @@ public final class Node {
   /// The problems of this node and its replicas: one of each kind, the most urgent one first. On
   /// the loop.
   public List<MemberCondition> conditions() {
-    return shards.conditions();
+    return Stream.concat(shards.conditions().stream(), clocks.condition().stream()).toList();
   }
 
   /// Reports the start and the end of [#conditions] to `observer`, one line each. On the loop.
@@ -451,6 +484,7 @@ public final class Node {
         && !control.receive(from, frame)
         && !transactions.receive(frame)
         && !journals.receive(from, frame)
+        && !clocks.receive(from, frame)
         && !introductions.receive(from, frame)) {
       shards.receive(from, frame);
     }
@@ -466,6 +500,7 @@ public final class Node {
       control.sweep();
       ids.sweep();
       upgrade.sweep();
+      clocks.sweep();
       backups.sweep();
       due.stream()
           .filter(shard -> shard.parts.sharded)

@@ -5,13 +5,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.backup.copy.CopyJob;
 import io.concordkv.backup.job.BackupUpload;
+import io.concordkv.backup.job.ClusterRestore;
 import io.concordkv.backup.job.RepositorySink;
 import io.concordkv.backup.job.RepositoryWorker;
+import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.backup.repository.BackupPruner;
 import io.concordkv.backup.repository.ChainVerifier;
 import io.concordkv.backup.repository.RepositoryClaim;
 import io.concordkv.backup.repository.RestorePoint;
+import io.concordkv.backup.schedule.BackupSchedule;
 import io.concordkv.backup.store.BackupException;
 import io.concordkv.base.Bytes;
 import java.time.Duration;
@@ -20,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /// The choice of the restored state, and the checks that keep a restore from mixing or losing data.
@@ -73,6 +77,21 @@ final class RestorePointTest {
     var partial = RestorePoint.at(world.repository, save("k4"), RestorePoint.LATEST);
     assertThat(partial.skipped()).containsExactly("k4");
     assertThat(partial.catalog().keyspace("k4")).isNull();
+  }
+
+  @Test
+  void many_small_objects_are_sent_in_groups() {
+    world.schedule = new BackupSchedule("test", 1_000_000, 1_000_000, 100, 1);
+    world.run(45_000, () -> world.cluster.put(1));
+    var point = world.at(RestorePoint.LATEST);
+    var calls = new AtomicInteger();
+    var sink = new ModelSink(() -> calls.incrementAndGet() < 0);
+    world.simulation.withoutFaultSites();
+    ClusterRestore.run(world.worker, point, sink, _ -> {}, Completion.of(_ -> {}, _ -> {}));
+    assertThat(world.simulation.runUntil(() -> sink.promoted != null, Duration.ofMinutes(1)))
+        .isTrue();
+    assertThat(sink.cut).isEqualTo(point.cut());
+    assertThat(calls.get()).isLessThan(point.parts().size() * 2 / 3);
   }
 
   @Test

@@ -5,8 +5,8 @@ import java.time.Instant;
 
 /// The clocks of a simulated machine. They continue when its processes end.
 ///
-/// The monotonic clock never jumps but may run slightly fast or slow. The time of day may jump at
-/// any time, so no decision may depend on it.
+/// The monotonic clock jumps only by [#skip], but may run slightly fast or slow. The time of day
+/// may jump at any time, so no decision may depend on it.
 public final class SimClock {
   private static final Instant EPOCH = Instant.parse("2026-01-01T00:00:00Z");
   private static final long MILLION = 1_000_000;
@@ -17,6 +17,7 @@ public final class SimClock {
   private final Simulation simulation;
   private long partsPerMillion;
   private long wallOffsetNanos;
+  private long skippedNanos;
   private long frozenNanos = -1;
 
   SimClock(Simulation simulation) {
@@ -33,6 +34,12 @@ public final class SimClock {
     wallOffsetNanos += by.toNanos();
   }
 
+  /// Advances both clocks at once, so that a run can cover months. Timers keep their delays.
+  public void skip(Duration time) {
+    skippedNanos += time.toNanos();
+    jumpWall(time);
+  }
+
   /// Stops the time of day until [#thawWall].
   public void freezeWall() {
     frozenNanos = simulation.nanos();
@@ -45,7 +52,10 @@ public final class SimClock {
   /// The monotonic clock.
   public long nanos() {
     long nanos = simulation.nanos();
-    return nanos + nanos / MILLION * partsPerMillion + nanos % MILLION * partsPerMillion / MILLION;
+    return skippedNanos
+        + nanos
+        + nanos / MILLION * partsPerMillion
+        + nanos % MILLION * partsPerMillion / MILLION;
   }
 
   /// The simulated time until `delay` has passed on this clock, exact to a few nanoseconds. Later

@@ -114,11 +114,15 @@ public final class MetricsPage {
     for (var kind : MemberCondition.Kind.values()) {
       out.gauge(
           "concordkv_node_condition",
-          "1 while the member has this problem with its disk, its files or its progress.",
+          "1 while the member has this problem with its disk, its files, its progress or its clock.",
           active.contains(kind) ? 1 : 0,
           "condition",
           kind.label());
     }
+    out.gauge(
+        "concordkv_node_clock_skew_seconds",
+        "Lead of the wall clock over the other members, or its unconfirmed step, whichever is larger.",
+        node.clocks().skewMillis() / 1000.0);
     out.gauge(
         "concordkv_disk_reserve_bytes",
         "The free space below which large keyspaces cannot grow.",

@@ -24,7 +24,10 @@ public record MemberCondition(Kind kind, String text) {
     /// A keyspace cannot grow, because the member needs the remaining disk space.
     DISK_FULL,
     /// The disk is nearly full.
-    DISK_LOW;
+    DISK_LOW,
+
+    /// The wall clock has jumped, or differs from those of the other members.
+    CLOCK_SKEW;
 
     /// The name in metrics and reports, such as `disk_stalled`.
     public String label() {
@@ -33,7 +36,7 @@ public record MemberCondition(Kind kind, String text) {
 
     /// Whether the member completes no write at all, not even a deletion.
     public boolean stopsWrites() {
-      return this != DISK_FULL && this != DISK_LOW;
+      return this != DISK_FULL && this != DISK_LOW && this != CLOCK_SKEW;
     }
   }
 }

@@ -14,6 +14,7 @@ import io.concordkv.backup.store.BackupException;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
+import io.concordkv.base.env.SteadyClock;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.command.ScheduleChange;
 import io.concordkv.node.journal.CopyErrors;
@@ -27,6 +28,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -54,6 +56,7 @@ public final class BackupSchedules {
   private final TreeMap<String, Long> reportedNanos = new TreeMap<>();
   private final TreeSet<String> reporting = new TreeSet<>();
   private boolean connected;
+  private LongSupplier retentionMillis;
   private RestoreProof.@Nullable Prover prover;
   private Consumer<String> warnings = _ -> {};
   private Consumer<String> notes = _ -> {};
@@ -65,6 +68,7 @@ public final class BackupSchedules {
     this.cluster = cluster;
     this.shards = shards;
     this.readers = readers;
+    retentionMillis = new SteadyClock(env.clock())::retentionMillis;
     startedNanos = env.clock().nanos();
   }
 
@@ -72,6 +76,11 @@ public final class BackupSchedules {
   public void connect(Map<String, RepositoryWorker> named) {
     targets.putAll(named);
     connected = true;
+  }
+
+  /// Sets the clock for pruning, as in [ScheduleRunner#pruningBy]. Call it before [#connect].
+  public void pruneBy(LongSupplier retentionMillis) {
+    this.retentionMillis = retentionMillis;
   }
 
   /// Sets the way in which this member runs the proofs of schedules.
@@ -82,7 +91,7 @@ public final class BackupSchedules {
   /// Reports the schedules that this member runs, one line for each event.
   ///
   /// @param warnings gets failures and gaps
-  /// @param notes gets full backups, proofs and the end of a failure
+  /// @param notes gets full and pruned backups, proofs and the end of a failure
   public void observe(Consumer<String> warnings, Consumer<String> notes) {
     this.warnings = warnings;
     this.notes = notes;
@@ -248,7 +257,16 @@ public final class BackupSchedules {
     return runners
         .computeIfAbsent(
             schedule.name(),
-            _ -> new ScheduleRunner(target, readers, cluster, schedule, state, uptime))
+            _ ->
+                new ScheduleRunner(target, readers, cluster, schedule, state, uptime)
+                    .pruningBy(
+                        retentionMillis,
+                        id ->
+                            notes.accept(
+                                "the backup schedule "
+                                    + schedule.name()
+                                    + " has pruned the backup "
+                                    + id)))
         .sweep(schedule, shards.cluster().tables().identity(), prover, state);
   }
 

@@ -44,6 +44,9 @@ public record MemberIdentity(
   /// member.
   public static final String REMOVED = "removed";
 
+  /// The file with the last trusted time. It describes the machine, so a new member may find it.
+  public static final String CLOCK = "clock";
+
   private static final int MAGIC = 0x434B4944;
   private static final int VERSION = 2;
   private static final String FRESH = "identity.new";
@@ -52,7 +55,16 @@ public record MemberIdentity(
   /// Names that a directory of a new node may have. `fixtures` has certificates that it made. k3s
   /// and RKE2 write `config` and `name`.
   private static final List<String> HARMLESS =
-      List.of("lost+found", "lock", FRESH, "fixtures", "config", "name", REMOVED);
+      List.of(
+          CLOCK,
+          CLOCK + ".new",
+          "lost+found",
+          "lock",
+          FRESH,
+          "fixtures",
+          "config",
+          "name",
+          REMOVED);
 
   /// Paths that belong to a node, an embedded store, a snapshot or etcd.
   private static final List<String> OF_STORES =

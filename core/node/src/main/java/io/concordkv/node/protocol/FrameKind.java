@@ -95,7 +95,10 @@ public enum FrameKind {
   JOURNAL_ANSWER(104),
   /// A request about a lease of a sharded keyspace, for any replica of a shard.
   LEASE_CALL(121),
-  LEASE_RESULT(122);
+  LEASE_RESULT(122),
+
+  /// Reads the clocks of a member.
+  CLOCK(123);
 
   private static final @Nullable FrameKind[] BY_NUMBER = new FrameKind[256];
 

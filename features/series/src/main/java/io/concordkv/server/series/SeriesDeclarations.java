@@ -4,12 +4,14 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.node.Node;
 import io.concordkv.node.cluster.Declaration;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardRouter;
 import io.concordkv.proto.v1.SeriesKeyspace;
 import io.concordkv.proto.v1.SeriesSettings;
+import io.concordkv.server.local.NodeAnswers;
 import io.concordkv.server.points.SeriesName;
 import io.concordkv.server.points.SeriesPartition;
 import io.concordkv.server.points.SortedPoints;
@@ -96,11 +98,20 @@ final class SeriesDeclarations {
   }
 
   /// The time of the oldest point that has not expired.
-  static long oldestMillis(SeriesSettings settings) {
+  ///
+  /// @param nowMillis 0: the time is in doubt, so nothing expires
+  static long oldestMillis(SeriesSettings settings, long nowMillis) {
     long retention = settings.getRetentionMillis();
-    return retention == 0
+    return retention == 0 || nowMillis == 0
         ? SortedPoints.FIRST_MILLIS
-        : Math.max(SortedPoints.FIRST_MILLIS, System.currentTimeMillis() - retention);
+        : Math.max(SortedPoints.FIRST_MILLIS, nowMillis - retention);
+  }
+
+  /// As [#oldestMillis], for a decision that discards points. Blocks.
+  static long oldestKeptMillis(SeriesSettings settings, Node node) {
+    return oldestMillis(
+        settings,
+        NodeAnswers.<Long>ofCluster(reply -> node.inspect(node.clocks()::retentionMillis, reply)));
   }
 
   static SeriesKeyspace describe(ShardMap map, KeyspaceDescriptor keyspace) {

@@ -142,7 +142,7 @@ final class SeriesReplica {
               : SeriesDeclarations.settings(
                   NodeAnswers.<ShardMap>ofCluster(node.keyspaces()::map), keyspace);
       long retention = latest.getRetentionMillis();
-      long oldest = SeriesDeclarations.oldestMillis(latest);
+      long oldest = SeriesDeclarations.oldestKeptMillis(latest, node);
       attempt(() -> writer.expire(oldest, full));
       writer.merge(oldest, retention == 0 ? Long.MAX_VALUE : retention / BLOCKS_PER_RETENTION);
       if (shorter) {

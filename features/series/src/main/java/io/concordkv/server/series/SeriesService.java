@@ -319,16 +319,19 @@ public final class SeriesService implements ServerFeature {
   }
 
   /// Returns the time of the oldest point that has not expired. If that hides a point from
-  /// `firstMillis` on, it reads the latest retention, which may just have become longer. Blocks.
+  /// `firstMillis` on, it checks the clock, and reads the latest retention, which may just have
+  /// become longer. Blocks.
   private long oldestMillis(String keyspace, long firstMillis) {
     var settings = SeriesDeclarations.settings(keyspaces.map(), keyspace);
-    if (settings.getRetentionMillis() > 0
-        && firstMillis < SeriesDeclarations.oldestMillis(settings)) {
-      settings =
-          SeriesDeclarations.settings(
-              NodeAnswers.<ShardMap>ofCluster(node.keyspaces()::map), keyspace);
+    long oldest =
+        SeriesDeclarations.oldestMillis(settings, node.env().clock().wall().toEpochMilli());
+    if (settings.getRetentionMillis() == 0 || firstMillis >= oldest) {
+      return oldest;
     }
-    return SeriesDeclarations.oldestMillis(settings);
+    return SeriesDeclarations.oldestKeptMillis(
+        SeriesDeclarations.settings(
+            NodeAnswers.<ShardMap>ofCluster(node.keyspaces()::map), keyspace),
+        node);
   }
 
   private static RangeSeriesRequest asRange(ListSeriesRequest request) {

@@ -4,6 +4,7 @@ import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.backup.repository.BackupHistory;
 import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.backup.repository.ShardItems;
 import io.concordkv.base.Bytes;
@@ -19,11 +20,15 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// Sends the items of a restore point to a cluster, and makes them visible. It holds two objects at
-/// a time. After a failure, a new job continues behind the last commit. On the loop.
+/// a time, or two groups of small ones. After a failure, a new job continues after the last commit.
+/// On the loop.
 public final class ClusterRestore {
   private static final int PARALLEL_SHARDS = 8;
   private static final long COMMIT_BYTES = 16 << 20;
   private static final int APPEND_BYTES = 512 << 10;
+
+  /// A group has at most one in this many objects, so that the progress stays visible.
+  private static final int LEAST_GROUPS = 100;
 
   private final RepositoryWorker worker;
   private final RestorePoint point;
@@ -40,6 +45,10 @@ public final class ClusterRestore {
   private final TreeMap<Long, ArrayDeque<JournalItem>> unsent = new TreeMap<>();
   private @Nullable List<ShardItems> readAhead;
   private int taken;
+
+  /// The number of parts that are taken, or are being read.
+  private int requested;
+
   private int calls;
   private long uncommittedBytes;
   private boolean failed;
@@ -76,14 +85,27 @@ public final class ClusterRestore {
 
   private void readNext() {
     if (taken < point.parts().size()) {
-      var part = point.parts().get(taken);
+      var group = nextGroup();
+      requested = taken + group.size();
       worker.run(
-          () -> point.history().read(part),
+          () -> group.stream().flatMap(part -> point.history().read(part).stream()).toList(),
           then(items -> {
             readAhead = items;
             proceed();
           }));
     }
+  }
+
+  /// The next object, with the small ones that fit into the same append.
+  private List<BackupHistory.Part> nextGroup() {
+    var parts = point.parts();
+    int limit = Math.min(parts.size(), taken + parts.size() / LEAST_GROUPS);
+    int end = taken + 1;
+    long bytes = parts.get(taken).data().contentBytes();
+    while (end < limit && bytes + parts.get(end).data().contentBytes() <= APPEND_BYTES) {
+      bytes += parts.get(end++).data().contentBytes();
+    }
+    return parts.subList(taken, end);
   }
 
   private void proceed() {
@@ -106,7 +128,7 @@ public final class ClusterRestore {
     } else if (readAhead != null) {
       readAhead.forEach(this::take);
       readAhead = null;
-      taken++;
+      taken = requested;
       readNext();
       proceed();
     }

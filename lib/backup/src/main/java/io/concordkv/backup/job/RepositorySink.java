@@ -9,9 +9,11 @@ import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.backup.repository.BackupCoverage;
 import io.concordkv.backup.repository.BackupIndex;
 import io.concordkv.backup.repository.ChainWriter;
+import io.concordkv.backup.repository.ClockDoubts;
 import io.concordkv.backup.repository.RepositoryClaim;
 import io.concordkv.backup.repository.ShardItems;
 import io.concordkv.backup.store.BackupException;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +28,9 @@ public final class RepositorySink implements DatedSink {
   /// @param repository its id
   public record State(Saved saved, BackupCoverage coverage, long repository) {}
 
+  /// The rates of the two clocks of a machine differ by at most one part in this many.
+  private static final int DRIFT_PARTS = 10;
+
   private final RepositoryWorker worker;
   private final RepositoryClaim claim;
 
@@ -39,6 +44,13 @@ public final class RepositorySink implements DatedSink {
   private ShardPositions newestMillis = ShardPositions.NONE;
   private @Nullable State state;
   private long savedMillis;
+
+  // The last reading of the two clocks.
+  private long readMillis;
+  private long readNanos;
+
+  /// The wall clock after its last step, if that went forward; otherwise 0.
+  private long jumpedToMillis;
 
   // Only the worker uses these.
   private @Nullable ChainWriter writer;
@@ -55,6 +67,22 @@ public final class RepositorySink implements DatedSink {
     this.objectBytes = objectBytes;
     this.resumed = resumed;
     this.skipped = skipped;
+    readMillis = worker.nowMillis();
+    readNanos = worker.env().clock().nanos();
+  }
+
+  /// Returns the wall clock, and notes its steps.
+  private long readClock() {
+    long nanos = worker.env().clock().nanos();
+    long millis = worker.nowMillis();
+    long elapsed = Duration.ofNanos(nanos - readNanos).toMillis();
+    long step = millis - readMillis - elapsed;
+    if (Math.abs(step) > ClockDoubts.SKEW_MILLIS + elapsed / DRIFT_PARTS) {
+      jumpedToMillis = step > 0 ? millis : 0;
+    }
+    readMillis = millis;
+    readNanos = nanos;
+    return millis;
   }
 
   /// A sink for a new backup, in a new repository or in one of the cluster in its catalogs.
@@ -107,7 +135,7 @@ public final class RepositorySink implements DatedSink {
 
   @Override
   public void open(Completion<ShardPositions> reply) {
-    long now = worker.nowMillis();
+    long now = readClock();
     catalogSeenMillis = 0;
     worker.run(
         () -> {
@@ -118,6 +146,7 @@ public final class RepositorySink implements DatedSink {
                   ? ChainWriter.create(claim, objectBytes, continuous, skipped, now)
                   : ChainWriter.resume(claim, id, objectBytes, continuous);
           writer = next;
+          next.checkPause(now);
           intact = true;
           return next.index();
         },
@@ -135,7 +164,7 @@ public final class RepositorySink implements DatedSink {
   @Override
   public void catalog(ClusterCatalog catalog, Completion<Boolean> reply) {
     long seen = catalogSeenMillis;
-    long now = worker.nowMillis();
+    long now = readClock();
     write(open -> open.catalog(catalog, seen, now), reply.after(_ -> reply.done(true)));
   }
 
@@ -146,7 +175,7 @@ public final class RepositorySink implements DatedSink {
 
   @Override
   public void surveyed(long shard, long sinceMillis) {
-    long now = worker.nowMillis();
+    long now = readClock();
     // After a failure, the append of these records fails, too.
     write(open -> open.addGap(shard, sinceMillis, now), Completion.of(_ -> {}, _ -> {}));
   }
@@ -158,7 +187,7 @@ public final class RepositorySink implements DatedSink {
 
   @Override
   public void confirm(long millis, Completion<Boolean> reply) {
-    long now = worker.nowMillis();
+    long now = readClock();
     write(
         open -> open.confirm(millis, now),
         reply.after(written -> {
@@ -172,7 +201,7 @@ public final class RepositorySink implements DatedSink {
 
   @Override
   public void append(long shard, List<JournalItem> items, Completion<Boolean> reply) {
-    long now = worker.nowMillis();
+    long now = readClock();
     write(
         open -> open.append(new ShardItems(shard, items), now),
         reply.after(_ -> {
@@ -188,7 +217,7 @@ public final class RepositorySink implements DatedSink {
 
   @Override
   public void commit(ShardPositions cut, ShardPositions newestMillis, Completion<Boolean> reply) {
-    long now = worker.nowMillis();
+    long now = readClock();
     write(
         open -> open.commit(cut, newestMillis, now),
         reply.after(written -> {
@@ -214,6 +243,7 @@ public final class RepositorySink implements DatedSink {
   }
 
   private void write(Consumer<ChainWriter> change, Completion<State> reply) {
+    long jumped = jumpedToMillis;
     worker.run(
         () -> {
           var open = writer;
@@ -222,6 +252,7 @@ public final class RepositorySink implements DatedSink {
             throw new BackupException(BackupException.Kind.TARGET, "an earlier upload has failed");
           }
           intact = false;
+          open.skipTo(jumped);
           change.accept(open);
           intact = true;
           return new State(

@@ -7,6 +7,8 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.Workers;
+import java.time.Duration;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -14,6 +16,9 @@ import java.util.function.Supplier;
 ///
 /// @param workers in a server not those of the node, whose log a silent target would block
 public record RepositoryWorker(Env env, Workers workers, Repository repository) {
+  /// A check takes at most a quarter of the worker's time.
+  private static final int CHECK_PAUSE_FACTOR = 3;
+
   /// A [BackupException] arrives as `BACKUP_DAMAGED` or `BACKUP_FAILED`.
   public <T> void run(Supplier<T> work, Completion<T> reply) {
     workers.<Runnable>run(
@@ -49,6 +54,29 @@ public record RepositoryWorker(Env env, Workers workers, Repository repository) 
             }
           }));
     }
+  }
+
+  /// As [#repeat], with pauses in which uploads have the worker to themselves.
+  public void repeatSlowly(
+      Supplier<Boolean> step, BooleanSupplier wanted, Completion<Boolean> reply) {
+    if (!wanted.getAsBoolean()) {
+      return;
+    }
+    run(
+        () -> {
+          long start = env.clock().nanos();
+          return step.get()
+              ? Optional.of(Duration.ofNanos(env.clock().nanos() - start))
+              : Optional.<Duration>empty();
+        },
+        reply.after(took ->
+            took.ifPresentOrElse(
+                time ->
+                    env.loop()
+                        .after(
+                            time.multipliedBy(CHECK_PAUSE_FACTOR),
+                            () -> repeatSlowly(step, wanted, reply)),
+                () -> reply.done(true))));
   }
 
   long nowMillis() {

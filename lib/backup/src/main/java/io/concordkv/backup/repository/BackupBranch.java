@@ -1,5 +1,7 @@
 package io.concordkv.backup.repository;
 
+import static java.util.Objects.requireNonNull;
+
 import io.concordkv.backup.journal.ContentHash;
 import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.backup.journal.JournalItem;
@@ -11,15 +13,18 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// One path through the indexes of a backup. It finds times and positions by binary search, so a
-/// comparison reads few indexes.
+/// comparison reads few indexes. After [#release], its size does not depend on their number.
 final class BackupBranch {
   /// An index may list a record before the cut reaches it, and a hash after that.
   private static final int SEARCHED_INDEXES = 4;
 
   final String backup;
-  final IndexChain chain;
-  final StoredIndex first;
-  final BackupIndex last;
+  final long cluster;
+
+  /// The id of the repository at its start; 0: unknown.
+  final long repositoryId;
+
+  final boolean adopts;
 
   /// As [SaveRecords#after]. Also empty if they are damaged.
   final Optional<SaveRecords> records;
@@ -27,59 +32,97 @@ final class BackupBranch {
   private final Repository repository;
   private final TreeMap<Integer, BackupIndex> cache = new TreeMap<>();
 
+  /// The run of the indexes from each number on.
+  private final TreeMap<Integer, String> runs = new TreeMap<>();
+
+  private final int size;
+  private final boolean single;
+  private final HistoryIds ids;
+  private final long fromMillis;
+  private final long savedMillis;
+  private final long endMillis;
+
   BackupBranch(Repository repository, String backup, IndexChain chain) {
     this.repository = repository;
     this.backup = backup;
-    this.chain = chain;
-    first = repository.storedIndex(backup, IndexChain.Link.FIRST);
+    size = chain.links().size();
+    chain.links().stream()
+        .filter(link -> !link.run().equals(link.previousRun()))
+        .forEach(link -> runs.put(link.number(), link.run()));
+    var first = repository.storedIndex(backup, IndexChain.Link.FIRST);
     cache.put(0, first.index());
-    last = index(size() - 1);
+    cluster = first.index().catalogs().getLast().clusterId();
+    repositoryId = first.repository();
+    adopts = first.adopts();
+    fromMillis = first.index().millis();
+    var last = last();
+    single = !last.evidence().continuous();
+    ids = last.evidence().source().ids();
+    savedMillis = chain.savedMillis(last);
+    endMillis = Math.max(savedMillis, last.millis());
     records =
         isSingle()
             ? BackupForks.ifReadable(() -> SaveRecords.after(repository, backup), Optional.empty())
             : Optional.empty();
   }
 
+  /// Frees the indexes that it has read.
+  void release() {
+    cache.clear();
+  }
+
+  IndexChain.Link link(int number) {
+    return number == 0
+        ? IndexChain.Link.FIRST
+        : new IndexChain.Link(number, run(number), run(number - 1));
+  }
+
+  private String run(int number) {
+    return requireNonNull(runs.floorEntry(number)).getValue();
+  }
+
+  BackupIndex last() {
+    return index(size - 1);
+  }
+
   /// Whether it has only one state.
   boolean isSingle() {
-    return !last.evidence().continuous();
+    return single;
   }
 
   HistoryIds ids() {
-    return last.evidence().source().ids();
+    return ids;
   }
 
   int size() {
-    return chain.links().size();
+    return size;
   }
 
   BackupIndex index(int number) {
-    return cache.computeIfAbsent(number, _ -> repository.index(backup, chain.links().get(number)));
+    return cache.computeIfAbsent(number, _ -> repository.index(backup, link(number)));
   }
 
   long fromMillis() {
-    return first.index().millis();
+    return fromMillis;
   }
 
   long savedMillis() {
-    return chain.savedMillis(last);
+    return savedMillis;
   }
 
   /// It has no change from after this time.
   long endMillis() {
-    return Math.max(savedMillis(), last.millis());
+    return endMillis;
   }
 
   BackupCoverage coverage() {
-    return new BackupCoverage(
-        fromMillis(), savedMillis(), last.evidence().continuous(), last.gaps());
+    return new BackupCoverage(fromMillis(), savedMillis(), !single, last().gaps());
   }
 
   /// The number of indexes that it shares with another branch of its backup.
   int sharedWith(BackupBranch other) {
     int shared = 0;
-    while (shared < Math.min(size(), other.size())
-        && chain.links().get(shared).equals(other.chain.links().get(shared))) {
+    while (shared < Math.min(size(), other.size()) && link(shared).equals(other.link(shared))) {
       shared++;
     }
     return shared;
@@ -93,6 +136,11 @@ final class BackupBranch {
   /// The time of an index. It does not go back with the clock of a new leader.
   static long timeOf(BackupIndex index) {
     return Math.max(index.millis(), index.evidence().savedMillis());
+  }
+
+  /// The time of the last index at or before `millis`, or else of the first one.
+  long indexMillisAt(long millis) {
+    return index(Math.max(0, firstIndexWith(index -> timeOf(index) > millis) - 1)).millis();
   }
 
   /// Positions that the source had certainly reached at a time.
@@ -110,10 +158,10 @@ final class BackupBranch {
   /// Empty if it has this position only in a base, or far ahead of its cut.
   Optional<JournalItem.Change> record(long shard, long position) {
     int number = firstIndexWith(index -> index.cut().of(shard) >= position);
-    var run = chain.links().get(number).run();
+    var run = run(number);
     BackupIndex.Data earliest = null;
     for (int i = number; i >= Math.max(0, number - SEARCHED_INDEXES); i--) {
-      if (chain.links().get(i).run().equals(run)) {
+      if (run(i).equals(run)) {
         for (var data : index(i).data().reversed()) {
           earliest = data.last().of(shard) >= position ? data : earliest;
         }
@@ -145,7 +193,7 @@ final class BackupBranch {
 
   /// [#size] if there is none. The condition must also hold for all later indexes.
   private int firstIndexWith(Predicate<BackupIndex> condition) {
-    if (!condition.test(last)) {
+    if (!condition.test(last())) {
       return size();
     }
     int low = 0;

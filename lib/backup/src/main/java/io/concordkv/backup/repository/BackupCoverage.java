@@ -44,6 +44,22 @@ public record BackupCoverage(
     return gaps;
   }
 
+  /// As [#gapsOf], for backups in [order][BackupOrder]. If the last one is continuous, later times
+  /// come from a wrong clock, and end no gap.
+  public static List<BackupIndex.Gap> gapsInOrder(List<BackupCoverage> backups) {
+    return gapsOf(backups).stream()
+        .filter(gap ->
+            !backups.getLast().continuous || gap.fromMillis() < backups.getLast().savedMillis)
+        .toList();
+  }
+
+  /// The latest time that it mentions.
+  public long highestMillis() {
+    return gaps.stream()
+        .mapToLong(BackupIndex.Gap::toMillis)
+        .reduce(Math.max(fromMillis, savedMillis), Math::max);
+  }
+
   /// Its periods between the gaps.
   private List<BackupCoverage> parts() {
     var parts = new ArrayList<BackupCoverage>();

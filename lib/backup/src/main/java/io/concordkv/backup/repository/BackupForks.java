@@ -1,11 +1,14 @@
 package io.concordkv.backup.repository;
 
+import static java.util.Objects.requireNonNull;
+
 import io.concordkv.backup.store.BackupException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -21,9 +24,6 @@ public final class BackupForks {
 
   private static final long OPEN = Long.MAX_VALUE;
 
-  /// Bounds the work for backups without a common time.
-  private static final int COMPARED_PREDECESSORS = 100;
-
   /// Each single backup after a fork is a branch of its own. A description names the newest ones.
   private static final int MAX_NAMED_BRANCHES = 10;
 
@@ -31,6 +31,12 @@ public final class BackupForks {
 
   /// The backups whose own branches diverge.
   private final List<String> divided = new ArrayList<>();
+
+  /// All readable branches, in the [order][BackupOrder] of their backups.
+  final List<BackupBranch> ordered = new ArrayList<>();
+
+  /// The place of each backup in that order.
+  private final TreeMap<String, Integer> ranks = new TreeMap<>();
 
   /// The backups that `--adopt` has started.
   private final List<BackupBranch> adoptions = new ArrayList<>();
@@ -46,38 +52,45 @@ public final class BackupForks {
     }
   }
 
-  private BackupForks() {}
+  BackupForks() {}
 
   /// Compares all backups. Damaged objects prove no fork; a [ChainVerifier] reports them.
   public static BackupForks of(Repository repository) {
-    var found = new BackupForks();
-    var branches = new ArrayList<BackupBranch>();
-    for (var id : repository.backups()) {
-      branches.addAll(
-          ifReadable(() -> found.branchesOf(repository, id, repository.chain(id)), List.of()));
+    return new ForkScan(repository).finish();
+  }
+
+  /// Adds the next backup.
+  void add(String backup, List<BackupBranch> branches) {
+    ranks.put(backup, ranks.size());
+    ordered.addAll(branches);
+    branches.stream().filter(each -> each.adopts).forEach(adoptions::add);
+  }
+
+  private int rank(String backup) {
+    return requireNonNull(ranks.get(backup));
+  }
+
+  /// Records a fork if the branches of two backups diverge.
+  ///
+  /// @param near whether to compare them even without a common time
+  void compareBackups(BackupBranch earlier, BackupBranch later, boolean near) {
+    if (!earlier.backup.equals(later.backup)
+        && ifReadable(() -> diverge(earlier, later, near), false)) {
+      forks.add(new Fork(earlier, later, later.fromMillis() - 1));
     }
-    branches.stream().filter(each -> each.first.adopts()).forEach(found.adoptions::add);
-    branches.sort(Comparator.comparingLong(BackupBranch::fromMillis));
-    for (int i = 0; i < branches.size(); i++) {
-      var later = branches.get(i);
-      for (int j = 0; j < i; j++) {
-        var earlier = branches.get(j);
-        boolean near = i - j <= COMPARED_PREDECESSORS;
-        if (!earlier.backup.equals(later.backup)
-            && ifReadable(() -> found.diverge(earlier, later, near), false)) {
-          found.forks.add(new Fork(earlier, later, later.fromMillis() - 1));
-        }
-      }
-    }
-    return found;
+  }
+
+  /// Whether a backup is part of any fork.
+  boolean concerns(String backup) {
+    return forks.stream().anyMatch(fork -> fork.concerns(backup));
   }
 
   private boolean diverge(BackupBranch earlier, BackupBranch later, boolean near) {
     boolean adopted =
         adoptions.stream()
             .anyMatch(each ->
-                each.fromMillis() > earlier.fromMillis()
-                    && each.fromMillis() <= later.fromMillis());
+                (rank(each.backup) > rank(earlier.backup))
+                    != (rank(each.backup) > rank(later.backup)));
     return (!adopted
             && (BranchComparison.haveOtherOwners(earlier, later)
                 || (near && BranchComparison.breaksWith(earlier, later))))
@@ -104,7 +117,7 @@ public final class BackupForks {
   }
 
   /// The usual path of a backup, and the longest of those that diverge from it and each other.
-  private List<BackupBranch> branchesOf(Repository repository, String id, IndexChain chain) {
+  List<BackupBranch> branchesOf(Repository repository, String id, IndexChain chain) {
     var main = new BackupBranch(repository, id, chain);
     var branches = new ArrayList<>(List.of(main));
     for (var end : chain.otherEnds().reversed()) {
@@ -145,6 +158,7 @@ public final class BackupForks {
   private long endMillis(Fork fork) {
     return adoptions.stream()
         .filter(each -> !fork.concerns(each.backup))
+        .filter(each -> fork.branches().anyMatch(branch -> rank(branch.backup) < rank(each.backup)))
         .mapToLong(BackupBranch::fromMillis)
         .filter(millis -> millis >= Math.min(fork.one.endMillis(), fork.other.endMillis()))
         .min()
@@ -180,7 +194,7 @@ public final class BackupForks {
     return forks.stream()
         .filter(this::isOpen)
         .flatMap(Fork::branches)
-        .anyMatch(each -> each.backup.compareTo(backup) <= 0);
+        .anyMatch(each -> rank(each.backup) <= rank(backup));
   }
 
   /// Fails if the state at a time depends on the branch.
@@ -221,7 +235,7 @@ public final class BackupForks {
 
   private String name(BackupBranch branch) {
     return divided.contains(branch.backup)
-        ? branch.chain.links().getLast().branch(branch.backup)
+        ? branch.link(branch.size() - 1).branch(branch.backup)
         : branch.backup;
   }
 }

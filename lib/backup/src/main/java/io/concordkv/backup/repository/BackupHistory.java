@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -23,6 +24,10 @@ public final class BackupHistory {
   /// A data object with the run and the time of its index.
   public record Part(BackupIndex.Data data, String run, long indexMillis) {}
 
+  // Limits of the objects that are read ahead.
+  private static final int AHEAD_OBJECTS = 32;
+  private static final long AHEAD_BYTES = 10 << 20;
+
   final String id;
 
   /// The id, or the name of the chosen branch.
@@ -30,6 +35,12 @@ public final class BackupHistory {
 
   final List<Part> parts = new ArrayList<>();
   final TreeSet<Long> indexTimes = new TreeSet<>();
+
+  /// The periods in which the times of records contradict those of the indexes.
+  final GapRecorder misdated = new GapRecorder(List.of(), 0);
+
+  /// Another backup that has a different state at the requested time; empty: none.
+  String rival = "";
 
   /// The last index at or before the requested time, and the last one of all.
   BackupIndex reached;
@@ -46,6 +57,9 @@ public final class BackupHistory {
   final long askedMillis;
 
   private final Repository repository;
+
+  /// The place of each data object in [#parts].
+  private final TreeMap<String, Integer> places = new TreeMap<>();
 
   /// The newest hash of each shard in a cut, those that wait for one, and the newest bases.
   private final TreeMap<Long, ContentHash> hashes = new TreeMap<>();
@@ -77,7 +91,12 @@ public final class BackupHistory {
     reached = newest;
     catalog = newest.catalogs().getLast();
     try {
+      var names = chain.links().stream().map(link -> link.name(id)).toList();
       for (var link : chain.links()) {
+        if (link.number() > 0) {
+          repository.store.readAhead(
+              names.subList(link.number(), Math.min(names.size(), link.number() + AHEAD_OBJECTS)));
+        }
         stored = link.number() == 0 ? stored : successor(stored, link);
         add(link.run(), stored.index(), millis);
       }
@@ -108,8 +127,12 @@ public final class BackupHistory {
     reached = early ? index : reached;
     ends.put(run, index.cut());
     indexTimes.add(index.millis());
+    findMisdated(index);
     addHashes(index);
-    index.data().forEach(data -> parts.add(new Part(data, run, index.millis())));
+    for (var data : index.data()) {
+      places.put(data.name(), parts.size());
+      parts.add(new Part(data, run, index.millis()));
+    }
     for (var each : index.catalogs()) {
       catalog = each;
       for (var keyspace : each.keyspaces()) {
@@ -127,6 +150,20 @@ public final class BackupHistory {
                         older.shards()));
         var known = shards.computeIfAbsent(keyspace.id(), _ -> new TreeMap<>());
         keyspace.shards().forEach(shard -> known.put(shard.id(), shard));
+      }
+    }
+  }
+
+  /// A record arrives after the receipt for its time only if a clock was wrong.
+  private void findMisdated(BackupIndex index) {
+    for (var data : index.data()) {
+      // The oldest indexes have no receipts, and the first one has no predecessor.
+      if (!parts.isEmpty()
+          && index.evidence().continuous()
+          && data.firstMillis() < index.evidence().savedMillis() - ClockDoubts.RECORD_SKEW_MILLIS) {
+        misdated.addForAll(
+            Objects.requireNonNullElse(indexTimes.lower(data.firstMillis()), indexTimes.first()),
+            BackupBranch.timeOf(index));
       }
     }
   }
@@ -189,6 +226,7 @@ public final class BackupHistory {
 
   /// Reads the items of an object that belong to the backup.
   public List<ShardItems> read(Part part) {
+    readAhead(part);
     var end = requireNonNull(ends.get(part.run));
     try {
       return repository.read(part.data).stream()
@@ -199,6 +237,20 @@ public final class BackupHistory {
           ? explain(failed, part.indexMillis)
           : failed;
     }
+  }
+
+  private void readAhead(Part first) {
+    var names = new ArrayList<String>();
+    long bytes = 0;
+    for (var part :
+        parts.subList(places.getOrDefault(first.data.name(), parts.size()), parts.size())) {
+      bytes += part.data.contentBytes();
+      if (names.size() == AHEAD_OBJECTS || bytes > AHEAD_BYTES) {
+        break;
+      }
+      names.add(part.data.name());
+    }
+    repository.store.readAhead(names);
   }
 
   /// Adds the last time that needs no object of the index at `millis`.

@@ -3,7 +3,6 @@ package io.concordkv.backup.repository;
 import io.concordkv.backup.store.BackupException;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -17,40 +16,60 @@ public final class BackupPruner {
   private static final Duration LONGEST_SAVE = Duration.ofDays(1);
 
   private final Repository repository;
-  private final List<String> expired = new ArrayList<>();
+  private final ExpiredBackups expired;
+  private final long nowMillis;
   private final ArrayDeque<String> backups = new ArrayDeque<>();
   private final ArrayDeque<String> objects = new ArrayDeque<>();
 
   /// Checks the backup that takes the place of the expired ones, before any deletion.
   private @Nullable ChainVerifier successor;
 
+  private boolean chosen;
+  private int deleted;
+
   /// Chooses the backups; it deletes nothing yet.
   public BackupPruner(Repository repository, Duration keep, long nowMillis) {
+    this(repository, new ExpiredBackups(repository, keep, nowMillis), nowMillis);
+    while (choose()) {
+      // Each step reads one backup.
+    }
+  }
+
+  private BackupPruner(Repository repository, ExpiredBackups expired, long nowMillis) {
     this.repository = repository;
+    this.expired = expired;
+    this.nowMillis = nowMillis;
+  }
+
+  /// A pruner that deletes nothing until [#choose] has returned false.
+  public static BackupPruner inSteps(Repository repository, Duration keep, long nowMillis) {
+    return new BackupPruner(repository, new ExpiredBackups(repository, keep, nowMillis), nowMillis);
+  }
+
+  /// Does one short step of the choice. Returns false when it is complete.
+  public boolean choose() {
+    if (!chosen && !expired.step()) {
+      chosen = true;
+      plan();
+    }
+    return !chosen;
+  }
+
+  /// The complete backups that stay, oldest first.
+  public List<String> kept() {
+    return expired.order.ids().stream().filter(id -> !expired.ids.contains(id)).toList();
+  }
+
+  /// The expired backups that are no longer listed, oldest first.
+  public List<String> deleted() {
+    return expired().subList(0, deleted);
+  }
+
+  private void plan() {
     var complete = repository.backups();
-    long since = Math.max(0, nowMillis - keep.toMillis());
-    // The time of the newest state before the period, in a backup with all keyspaces.
-    long covered = -1;
-    var covering = "";
-    for (var id : complete.reversed()) {
-      var summary =
-          id.compareTo(Repository.idAt(since + 1)) < 0
-              ? repository.summaryIfIntact(id).orElse(null)
-              : null;
-      if (covered >= 0 && (summary == null || summary.endMillis() <= covered)) {
-        expired.addFirst(id);
-      } else if (summary != null
-          && summary.first().millis() <= since
-          && summary.first().skipped().isEmpty()) {
-        covering = id;
-        covered = Math.min(since, summary.savedMillis());
-      }
-    }
-    if (!expired.isEmpty()) {
-      expired.removeIf(BackupForks.of(repository)::keeps);
-    }
-    successor = expired.isEmpty() ? null : ChainVerifier.ofFirstState(repository, covering);
-    backups.addAll(expired);
+    successor =
+        expired.ids.isEmpty() ? null : ChainVerifier.ofFirstState(repository, expired.covering);
+    backups.addAll(expired.ids);
     var old = Repository.idAt(Math.max(0, nowMillis - LONGEST_SAVE.toMillis()));
     repository.ids(Repository.STARTED).stream()
         .filter(id -> id.compareTo(old) < 0 && !complete.contains(id))
@@ -59,7 +78,7 @@ public final class BackupPruner {
 
   /// The complete backups that it deletes, oldest first.
   public List<String> expired() {
-    return Collections.unmodifiableList(expired);
+    return Collections.unmodifiableList(expired.ids);
   }
 
   /// Checks or deletes one object. Returns false when none is left.
@@ -67,7 +86,14 @@ public final class BackupPruner {
     if (successor != null) {
       check(successor);
     } else if (!objects.isEmpty()) {
-      repository.store.delete(objects.remove());
+      var name = objects.remove();
+      repository.store.delete(name);
+      if (deleted < expired.ids.size()
+          && name.equals(IndexChain.Link.FIRST.name(expired.ids.get(deleted)))) {
+        deleted++;
+      }
+    } else if (!backups.isEmpty() && hasCompleted(backups.getFirst())) {
+      backups.remove();
     } else if (!backups.isEmpty()) {
       var id = backups.remove();
       objects.add(IndexChain.Link.FIRST.name(id));
@@ -76,6 +102,12 @@ public final class BackupPruner {
       return false;
     }
     return true;
+  }
+
+  /// A running backup looks interrupted if the clock was behind at its start.
+  private boolean hasCompleted(String id) {
+    return !expired.ids.contains(id)
+        && repository.store.get(IndexChain.Link.FIRST.name(id), 0, 1) != null;
   }
 
   private void check(ChainVerifier verifier) {

@@ -9,8 +9,7 @@ import java.util.Comparator;
 /// One cluster also writes several branches: those of two leaders, and backups that overlap in
 /// time. Their ids equal those of a clone, so only their content tells them from a fork.
 final class BranchComparison {
-  /// The clocks of two writers may differ by this much.
-  private static final long SKEW_MILLIS = 5000;
+  private static final long SKEW_MILLIS = ClockDoubts.SKEW_MILLIS;
 
   /// Each compared shard costs two data objects.
   private static final int COMPARED_SHARDS = 4;
@@ -41,7 +40,7 @@ final class BranchComparison {
       return timed && overlapMillis > SKEW_MILLIS;
     }
     return (timed && (lacksWrites(earlier, later) || lacksWrites(later, earlier)))
-        || haveDifferentRecords(earlier, later, later.first.index().cut())
+        || haveDifferentRecords(earlier, later, later.index(0).cut())
         || haveDifferentHashes(earlier, later);
   }
 
@@ -69,33 +68,29 @@ final class BranchComparison {
   /// A wrong clock looks like a fork. So times do not count if the writers have excluded each
   /// other.
   private static boolean timesCount(BackupBranch one, BackupBranch other) {
-    return !isFenced(one) || !isFenced(other) || one.first.repository() != other.first.repository();
+    return !isFenced(one) || !isFenced(other) || one.repositoryId != other.repositoryId;
   }
 
   /// Whether they were saved by different clusters into different repositories.
   static boolean haveOtherOwners(BackupBranch one, BackupBranch other) {
-    return one.first.repository() != 0
-        && other.first.repository() != 0
-        && one.first.repository() != other.first.repository()
+    return one.repositoryId != 0
+        && other.repositoryId != 0
+        && one.repositoryId != other.repositoryId
         && !haveSameHistory(one, other);
   }
 
   /// Whether its writer has made sure that no other copy of the cluster writes the repository.
   private static boolean isFenced(BackupBranch branch) {
-    return branch.first.repository() != 0 && (!branch.first.adopts() || !branch.isSingle());
+    return branch.repositoryId != 0 && (!branch.adopts || !branch.isSingle());
   }
 
-  private static boolean haveSameHistory(BackupBranch one, BackupBranch other) {
+  static boolean haveSameHistory(BackupBranch one, BackupBranch other) {
     var ids = one.ids();
     var others = other.ids();
-    return clusterOf(one) == clusterOf(other)
+    return one.cluster == other.cluster
         && (!ids.isKnown()
             || !others.isKnown()
             || (ids.founding() == others.founding() && ids.lineage() == others.lineage()));
-  }
-
-  private static long clusterOf(BackupBranch branch) {
-    return branch.first.index().catalogs().getLast().clusterId();
   }
 
   /// Whether `branch` claims all writes up to a time, and lacks some that `witness` had by then.
@@ -108,13 +103,13 @@ final class BranchComparison {
     var reached = witness.reachedAt(millis - SKEW_MILLIS);
     var complete = branch.completeAt(millis);
     boolean hasAllShards =
-        branch.last.skipped().isEmpty()
+        branch.last().skipped().isEmpty()
             && branch.coverage().covers(millis)
             && witness.savedMillis() > branch.fromMillis() + SKEW_MILLIS;
     return reached.byShard().keySet().stream()
         .anyMatch(shard ->
-            branch.last.cut().of(shard) == ShardPositions.ABSENT
-                ? hasAllShards && witness.last.cut().of(shard) != ShardPositions.DROPPED
+            branch.last().cut().of(shard) == ShardPositions.ABSENT
+                ? hasAllShards && witness.last().cut().of(shard) != ShardPositions.DROPPED
                 : complete.of(shard) != ShardPositions.ABSENT
                     && complete.of(shard) < reached.of(shard));
   }
@@ -124,9 +119,9 @@ final class BranchComparison {
   private static boolean haveDifferentRecords(
       BackupBranch one, BackupBranch other, ShardPositions start) {
     record Probe(long shard, long position) {}
-    return one.last.cut().byShard().keySet().stream()
+    return one.last().cut().byShard().keySet().stream()
         .map(shard ->
-            new Probe(shard, Math.min(one.last.cut().of(shard), other.last.cut().of(shard))))
+            new Probe(shard, Math.min(one.last().cut().of(shard), other.last().cut().of(shard))))
         .filter(
             each -> each.position > start.of(each.shard) && each.position != ShardPositions.DROPPED)
         .sorted(Comparator.comparingLong(each -> start.of(each.shard) - each.position))

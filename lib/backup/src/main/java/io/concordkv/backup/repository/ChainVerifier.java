@@ -33,6 +33,16 @@ public final class ChainVerifier {
         new BackupHistory(repository, id, RestorePoint.LATEST, IndexChain.of(List.of())));
   }
 
+  /// The periods in which the times of the backup contradict each other.
+  public List<BackupIndex.Gap> misdated() {
+    return history.misdated.gaps();
+  }
+
+  /// The backup has no change from after this time.
+  public long endMillis() {
+    return Math.max(history.savedMillis, history.newest.millis());
+  }
+
   /// The number of data objects.
   public int objects() {
     return history.parts.size();

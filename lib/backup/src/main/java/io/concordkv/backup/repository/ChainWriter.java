@@ -25,6 +25,9 @@ public final class ChainWriter {
   /// A listing may miss a receipt that is written meanwhile, so its predecessor stays.
   private static final int KEPT_RECEIPTS = 2;
 
+  /// The newest backups with which [#checkPause] compares.
+  private static final int COMPARED_BACKUPS = 3;
+
   private final Repository repository;
   private final RepositoryClaim claim;
   private final String id;
@@ -41,6 +44,7 @@ public final class ChainWriter {
   private BackupIndex previous;
   private Bytes previousDigest = Bytes.EMPTY;
   private long fromMillis;
+  private final List<String> follows;
   private boolean mayBeComplete;
   private long totalBytes;
   private int objects;
@@ -54,6 +58,8 @@ public final class ChainWriter {
   private final List<ContentHash> hashes = new ArrayList<>();
   private SourceIdentity source;
   private List<Integer> keyspaces;
+  private boolean hasClockGap;
+  private boolean hasFutureRecord;
 
   // The next object.
   private ByteWriter content = new ByteWriter();
@@ -80,6 +86,12 @@ public final class ChainWriter {
             previous.gaps(), chain == null ? previous.millis() : chain.savedMillis(previous));
     inventory = new ChainInventory(repository, id, chain == null ? List.of() : chain.links());
     totalBytes = previous.totalBytes();
+    follows =
+        chain != null
+            ? List.of()
+            : repository.ids(Repository.COMPLETE).stream()
+                .filter(each -> each.compareTo(id) > 0)
+                .toList();
     source = previous.evidence().source();
     keyspaces = previous.evidence().keyspaces();
     if (chain != null) {
@@ -212,6 +224,7 @@ public final class ChainWriter {
     for (var item : items.items()) {
       firstMillis = Math.min(firstMillis, Math.min(nowMillis, ShardItems.millis(item, nowMillis)));
       gaps.appended(items.shard(), item, nowMillis);
+      hasFutureRecord |= ShardItems.millis(item, 0) > nowMillis + ClockDoubts.RECORD_SKEW_MILLIS;
       if (item instanceof JournalItem.BaseEnd) {
         bases.put(items.shard(), item.position());
       }
@@ -227,6 +240,49 @@ public final class ChainWriter {
   /// Adds a gap that the items do not show.
   public void addGap(long shard, long fromMillis, long toMillis) {
     gaps.add(shard, fromMillis, toMillis);
+  }
+
+  /// Records that the clock has jumped forward to `millis`. The skipped times are a gap.
+  public void skipTo(long millis) {
+    if (link != null && !gaps.includes(gaps.savedMillis(), millis)) {
+      gaps.addForAll(gaps.savedMillis(), millis);
+      hasClockGap = true;
+    }
+  }
+
+  /// Call it at the start of a later run. The pause before it was a step of the clock, not an
+  /// outage, if another continuous backup already has times in it.
+  public void checkPause(long nowMillis) {
+    long since = gaps.savedMillis() + ClockDoubts.RECORD_SKEW_MILLIS;
+    if (link != null
+        && nowMillis > since
+        && repository.backups().reversed().stream()
+            .filter(each -> !each.equals(id) && each.compareTo(Repository.idAt(nowMillis)) < 0)
+            .limit(COMPARED_BACKUPS)
+            .anyMatch(each ->
+                BackupForks.ifReadable(
+                    () -> {
+                      var other = repository.summary(each).coverage();
+                      return other.continuous()
+                          && other.savedMillis() > since
+                          && !ClockDoubts.isFuture(other.savedMillis(), nowMillis);
+                    },
+                    false))) {
+      skipTo(nowMillis);
+    }
+  }
+
+  /// After a step back, the times that the clock shows again are a gap. It starts at an index,
+  /// because the clock may have been ahead since then.
+  private void findStepBack(long nowMillis) {
+    long highest = Math.max(previous.millis(), gaps.savedMillis());
+    if (link != null
+        && ClockDoubts.isFuture(highest, nowMillis)
+        && !gaps.includes(Math.max(fromMillis, nowMillis), highest)) {
+      gaps.addForAll(
+          new BackupBranch(repository, id, repository.chain(id)).indexMillisAt(nowMillis), highest);
+      hasClockGap = true;
+    }
   }
 
   /// Adds a hash to the next index.
@@ -271,6 +327,10 @@ public final class ChainWriter {
     }
     data.forEach(each -> repository.require(each.name()));
     long millis = Math.max(nowMillis, previous.millis());
+    findStepBack(nowMillis);
+    if (hasFutureRecord) {
+      gaps.addForAll(gaps.savedMillis(), millis);
+    }
     if (link == null) {
       fromMillis = millis;
       gaps.begin(millis);
@@ -300,7 +360,12 @@ public final class ChainWriter {
             evidence);
     mayBeComplete = true;
     var encoded =
-        StoredIndex.encode(index, previousDigest, claim.id(), link == null && claim.isAdopting());
+        StoredIndex.encode(
+            index,
+            previousDigest,
+            claim.id(),
+            link == null && claim.isAdopting(),
+            link == null ? follows : List.of());
     var _ = repository.write(next.name(id), encoded);
     if (link == null) {
       claim.endAdoption();
@@ -313,13 +378,17 @@ public final class ChainWriter {
     data.clear();
     bases.clear();
     hashes.clear();
+    hasClockGap = false;
+    hasFutureRecord = false;
   }
 
   /// Writes the receipt that the last index has each write from before `millis`.
   public void confirm(long millis, long nowMillis) {
-    if (link == null) {
+    if (link == null || ClockDoubts.isFuture(millis, nowMillis)) {
       return;
-    } else if (!hashes.isEmpty()) {
+    }
+    findStepBack(nowMillis);
+    if (!hashes.isEmpty() || hasClockGap) {
       commit(previous.cut(), previous.evidence().newestMillis(), nowMillis);
     }
     requireChain();

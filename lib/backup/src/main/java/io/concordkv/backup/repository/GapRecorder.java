@@ -65,10 +65,29 @@ final class GapRecorder {
 
   void add(long shard, long fromMillis, long toMillis) {
     long from = Math.max(savedMillis, fromMillis);
-    if (from >= toMillis) {
+    add(new BackupIndex.Gap(from, toMillis, List.of(shard)));
+  }
+
+  /// Adds a period with unreliable times, even if it is confirmed.
+  void addForAll(long fromMillis, long toMillis) {
+    add(new BackupIndex.Gap(fromMillis, toMillis));
+  }
+
+  /// Whether a gap of all shards includes this period.
+  boolean includes(long fromMillis, long toMillis) {
+    return fromMillis >= toMillis
+        || gaps.stream()
+            .anyMatch(gap ->
+                gap.shards().isEmpty()
+                    && gap.fromMillis() <= fromMillis
+                    && toMillis <= gap.toMillis());
+  }
+
+  private void add(BackupIndex.Gap gap) {
+    if (gap.fromMillis() >= gap.toMillis()) {
       return;
     }
-    gaps.add(new BackupIndex.Gap(from, toMillis, List.of(shard)));
+    gaps.add(gap);
     while (gaps.size() > 1 && distance(gaps.size() - 1) < 0) {
       join(gaps.size() - 1);
     }

@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -82,9 +83,19 @@ public final class Repository {
       @Nullable EncryptionKeys keys,
       IntFunction<byte[]> entropy,
       BlockCompression compression) {
+    this(store, entropy, new BlockSeal(keys, entropy, compression));
+  }
+
+  private Repository(ObjectStore store, IntFunction<byte[]> entropy, BlockSeal seal) {
     this.store = store;
     this.entropy = entropy;
-    seal = new BlockSeal(keys, entropy, compression);
+    this.seal = seal;
+  }
+
+  /// This repository behind a wrapper of its store. Another thread may read it, if the store allows
+  /// concurrent reads.
+  public Repository through(UnaryOperator<ObjectStore> wrapper) {
+    return new Repository(wrapper.apply(store), entropy, seal.copy());
   }
 
   public String location() {
@@ -111,7 +122,8 @@ public final class Repository {
     }
   }
 
-  /// The ids of the complete backups, oldest first. Fails if the place has no repository.
+  /// The ids of the complete backups, in ascending order; see [BackupOrder]. Fails if the place has
+  /// no repository.
   public List<String> backups() {
     var ids = ids(COMPLETE);
     if (ids.isEmpty() && store.get(HEADER, 0, 1) == null) {
@@ -137,8 +149,8 @@ public final class Repository {
     return continued.stream().filter(id -> !complete.contains(id)).toList();
   }
 
-  /// The backup or the [branch][BackupForks] `id`, or all backups if it is empty. Fails if there is
-  /// none.
+  /// The backup or the [branch][BackupForks] `id`, or all backups if it is empty, oldest first.
+  /// Fails if there is none.
   public List<String> select(String id) {
     var ids = backups().stream().filter(each -> id.isEmpty() || each.equals(backupOf(id))).toList();
     if (ids.isEmpty()) {
@@ -147,7 +159,7 @@ public final class Repository {
               ? location() + " has no complete backup: a save is still running, or was interrupted"
               : location() + " has no backup " + id + "; `concord backup list` prints the ids");
     }
-    return id.isEmpty() ? ids : List.of(id);
+    return id.isEmpty() ? BackupOrder.of(this).ids() : List.of(id);
   }
 
   /// The id of the backup in the name of a branch.
@@ -176,10 +188,10 @@ public final class Repository {
     }
   }
 
-  /// As [BackupCoverage#gapsOf], for all intact backups.
+  /// As [BackupCoverage#gapsInOrder], for all intact backups.
   public List<BackupIndex.Gap> gaps() {
-    return BackupCoverage.gapsOf(
-        backups().stream()
+    return BackupCoverage.gapsInOrder(
+        BackupOrder.of(this).ids().stream()
             .flatMap(id -> summaryIfIntact(id).stream())
             .map(Summary::coverage)
             .toList());

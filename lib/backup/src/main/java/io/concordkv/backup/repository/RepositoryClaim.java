@@ -173,7 +173,7 @@ public final class RepositoryClaim {
   /// The newest backup stands for a lost header.
   private @Nullable Owner present(@Nullable Owner header) {
     var backups = header == null ? repository.ids(Repository.COMPLETE) : List.<String>of();
-    var owner = backups.isEmpty() ? header : ownerOf(backups.getLast());
+    var owner = backups.isEmpty() ? header : ownerOf(BackupOrder.of(repository).ids().getLast());
     if (owner == null ? used : id != 0 && owner.id != id) {
       throw new BackupException(
           BackupException.Kind.TARGET,

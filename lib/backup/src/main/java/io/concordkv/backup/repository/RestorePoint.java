@@ -44,8 +44,10 @@ public record RestorePoint(
   /// @param backup an id or a branch; empty: any backup
   public static RestorePoint at(Repository repository, String backup, long millis) {
     var chosen = choose(repository, backup, millis);
-    BackupForks.choices(repository, backup).requireOneState(millis);
+    var forks = BackupForks.choices(repository, backup);
+    forks.requireOneState(millis);
     var history = new BackupHistory(repository, chosen, millis);
+
     if (history.damage != null && history.newest.millis() < millis) {
       throw history.damage;
     }
@@ -83,6 +85,7 @@ public record RestorePoint(
       parts.add(part);
     }
     var cut = finder.advance();
+    history.rival = ClockDoubts.rival(forks.ordered, history, cut);
     return new RestorePoint(
         history,
         parts,
@@ -96,7 +99,11 @@ public record RestorePoint(
     String best = null;
     long bestMillis = -1;
     long earliest = LATEST;
-    for (var id : repository.select(backup).reversed()) {
+    var ids =
+        millis == LATEST && backup.isEmpty() && !repository.backups().isEmpty()
+            ? List.of(BackupOrder.of(repository).newest())
+            : repository.select(backup);
+    for (var id : ids.reversed()) {
       try {
         var first = repository.first(id);
         earliest = Math.min(earliest, first.millis());
@@ -258,6 +265,7 @@ public record RestorePoint(
 
   private Stream<BackupIndex.Gap> gaps() {
     var gaps = new ArrayList<>(history.newest.gaps());
+    gaps.addAll(history.misdated.gaps());
     if (history.newest.evidence().continuous()) {
       gaps.add(new BackupIndex.Gap(history.savedMillis, LATEST));
     }

@@ -73,7 +73,9 @@ public final class SingleSaveCheck {
     // The cut is read now, because a schedule of this cluster may overtake the single backup.
     var backups = repository.ids(Repository.COMPLETE);
     var newest =
-        backups.isEmpty() ? null : repository.summaryIfIntact(backups.getLast()).orElse(null);
+        backups.isEmpty()
+            ? null
+            : repository.summaryIfIntact(BackupOrder.of(repository).ids().getLast()).orElse(null);
     if (newest == null || !ids.isKnown()) {
       return;
     }

@@ -4,6 +4,8 @@ import io.concordkv.backup.store.BlockSeal;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// An index with the trailer that ties it to its predecessor and its repository. Older releases
 /// neither write nor read the trailer.
@@ -12,10 +14,24 @@ import io.concordkv.base.Bytes;
 /// @param previous the digest of its predecessor; empty: the first index, or no trailer
 /// @param repository the id of the repository at its commit; 0: no trailer
 /// @param adopts whether it is the first index of a backup that `--adopt` has started
+/// @param follows in a first index, the backups with higher ids that were complete at its start;
+///   null: an older release has written it
 record StoredIndex(
-    BackupIndex index, Bytes digest, Bytes previous, long repository, boolean adopts) {
-  static Bytes encode(BackupIndex index, Bytes previous, long repository, boolean adopts) {
-    return index.write(new ByteWriter()).bytes(previous).u64(repository).flag(adopts).finish();
+    BackupIndex index,
+    Bytes digest,
+    Bytes previous,
+    long repository,
+    boolean adopts,
+    @Nullable List<String> follows) {
+  static Bytes encode(
+      BackupIndex index, Bytes previous, long repository, boolean adopts, List<String> follows) {
+    return index
+        .write(new ByteWriter())
+        .bytes(previous)
+        .u64(repository)
+        .flag(adopts)
+        .list(follows, ByteWriter::text)
+        .finish();
   }
 
   static StoredIndex read(ByteReader whole) {
@@ -24,7 +40,13 @@ record StoredIndex(
     var in = new ByteReader(content);
     var index = BackupIndex.read(in);
     return in.remaining() == 0
-        ? new StoredIndex(index, digest, Bytes.EMPTY, 0, false)
-        : new StoredIndex(index, digest, in.bytes().detached(), in.u64(), in.flag());
+        ? new StoredIndex(index, digest, Bytes.EMPTY, 0, false, null)
+        : new StoredIndex(
+            index,
+            digest,
+            in.bytes().detached(),
+            in.u64(),
+            in.flag(),
+            in.remaining() == 0 ? null : in.list(ByteReader::text));
   }
 }

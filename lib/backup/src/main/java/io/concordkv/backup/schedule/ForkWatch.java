@@ -3,7 +3,9 @@ package io.concordkv.backup.schedule;
 import io.concordkv.backup.job.RepositoryWorker;
 import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.repository.BackupForks;
+import io.concordkv.backup.repository.ForkScan;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /// Looks regularly for [forks][BackupForks] in the target of a schedule. On the loop.
 final class ForkWatch {
@@ -11,18 +13,23 @@ final class ForkWatch {
   private static final long LONGEST_PAUSE_NANOS = Duration.ofHours(1).toNanos();
 
   /// A pause is this many times as long as the check, so a large repository is checked less often.
-  private static final int PAUSE_FACTOR = 100;
+  private static final int PAUSE_FACTOR = 25;
 
   private final RepositoryWorker worker;
-  private String error = "";
+  private String error;
   private String checkedBackup = "";
   private long dueNanos;
   private boolean busy;
 
-  private record Result(String error, long nanos) {}
+  private boolean stopped;
 
-  ForkWatch(RepositoryWorker worker) {
+  /// The last complete scan. Only the worker calls it.
+  private @Nullable ForkScan last;
+
+  /// @param knownError that of the previous leader. A fork in it holds until the first scan ends
+  ForkWatch(RepositoryWorker worker, String knownError) {
     this.worker = worker;
+    error = knownError.startsWith(BackupForks.HEADLINE) ? knownError : "";
   }
 
   /// @param backup the newest one of the schedule. A new one may have ended a fork
@@ -33,22 +40,36 @@ final class ForkWatch {
     }
     busy = true;
     checkedBackup = backup;
+    long start = clock.nanos();
+    var previous = last;
+    // Uploads and probes report a failing target.
+    Completion<String> end =
+        Completion.of(problem -> checked(problem, clock.nanos() - start), _ -> checked(error, 0));
     worker.run(
-        () -> {
-          long start = clock.nanos();
-          return new Result(
-              BackupForks.of(worker.repository()).problem().orElse(""), clock.nanos() - start);
-        },
-        // Uploads and probes report a failing target.
-        Completion.of(this::checked, _ -> checked(new Result(error, 0))));
+        () -> previous == null ? new ForkScan(worker.repository()) : previous.again(backup),
+        end.after(scan -> complete(scan, end)));
   }
 
-  private void checked(Result result) {
+  private void complete(ForkScan scan, Completion<String> end) {
+    worker.repeatSlowly(
+        scan::step,
+        () -> !stopped,
+        end.after(_ -> {
+          last = scan;
+          worker.run(() -> scan.finish().problem().orElse(""), end);
+        }));
+  }
+
+  void stop() {
+    stopped = true;
+  }
+
+  private void checked(String problem, long nanos) {
     busy = false;
-    error = result.error;
+    error = problem;
     dueNanos =
         worker.env().clock().nanos()
-            + Math.clamp(result.nanos * PAUSE_FACTOR, SHORTEST_PAUSE_NANOS, LONGEST_PAUSE_NANOS);
+            + Math.clamp(nanos * PAUSE_FACTOR, SHORTEST_PAUSE_NANOS, LONGEST_PAUSE_NANOS);
   }
 
   /// Empty: no fork is open.

@@ -17,7 +17,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +36,9 @@ public final class ScheduleRunner {
   private static final long REPEAT_DAMAGED_MILLIS = Duration.ofMinutes(10).toMillis();
   private static final long PROBE_NANOS = Duration.ofSeconds(2).toNanos();
   private static final int PARALLEL_SHARDS = 2;
+
+  /// The times of a backup never go back. After a larger step, a new backup ends the gap.
+  private static final long MAX_STEP_BACK_MILLIS = Duration.ofMinutes(1).toMillis();
 
   /// Memory that a schedule leaves for the reads of the journals and for clients.
   private static final long SPARE_BYTES = 2 << 20;
@@ -115,7 +120,7 @@ public final class ScheduleRunner {
     var known = samePlace ? state : TargetState.NONE;
     upkeep = new TargetUpkeep(worker, known);
     proofs = new ScheduledProofs(worker, known.evidence().proof());
-    forks = new ForkWatch(worker);
+    forks = new ForkWatch(worker, known.error());
     currentId = known.current();
     renewal = new LeaseRenewal(worker, state.count(), samePlace, false, uptime, this::leaveCurrent);
     startedMillis = known.startedMillis();
@@ -132,6 +137,14 @@ public final class ScheduleRunner {
             .timedBy(worker.env().clock());
     renewedNanos = clock().nanos();
     probeNanos = renewedNanos;
+  }
+
+  /// Sets the clock for pruning, and the observer of deleted backups.
+  ///
+  /// @param retentionMillis a time that has certainly passed; 0: pruning waits
+  public ScheduleRunner pruningBy(LongSupplier retentionMillis, Consumer<String> onPruned) {
+    upkeep.pruneBy(retentionMillis, onPruned);
+    return this;
   }
 
   /// Returns the refusal, or null. It uses no account, since answers wait for the holders of those.
@@ -193,6 +206,7 @@ public final class ScheduleRunner {
       SourceIdentity identity,
       RestoreProof.@Nullable Prover prover,
       TargetState replicated) {
+    upkeep.readClock();
     source = identity;
     resumed &= wanted.uploadMillis() == schedule.uploadMillis();
     schedule = wanted;
@@ -235,7 +249,6 @@ public final class ScheduleRunner {
               source.ids().defaultHistory());
     }
     if (!currentId.isEmpty()) {
-      // This check runs first, because a probe clears the error of the previous leader.
       forks.sweep(currentId);
       probe();
       if (prover != null && (current == null || current.isHashed())) {
@@ -379,10 +392,21 @@ public final class ScheduleRunner {
     return currentId.isEmpty()
         || requestedMillis != schedule.requestedMillis()
         || age >= schedule.everyMillis()
+        || highestMillis() - nowMillis() > MAX_STEP_BACK_MILLIS
         || history != source.ids().defaultHistory()
         || ((upkeep.foundDamage() || proofs.foundDamageIn(currentId))
             && age >= REPEAT_DAMAGED_MILLIS)
         || (saved != null && saved.indexes() > MAX_INDEXES);
+  }
+
+  /// The latest time in the current backup.
+  private long highestMillis() {
+    var saved = current == null ? null : current.state();
+    if (saved == null) {
+      // A resumed upload must first record its gap.
+      return current == null ? savedMillis : 0;
+    }
+    return Math.max(saved.saved().millis(), saved.coverage().highestMillis());
   }
 
   private TargetState state() {
@@ -417,6 +441,7 @@ public final class ScheduleRunner {
     stopUploads(ended);
     renewal.stop(ended);
     upkeep.stop();
+    forks.stop();
     worker.env().memory().release(MemoryUse.ANSWERS, reservedBytes);
     reservedBytes = 0;
   }

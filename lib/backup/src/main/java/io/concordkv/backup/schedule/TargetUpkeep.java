@@ -9,10 +9,16 @@ import io.concordkv.backup.repository.BackupPruner;
 import io.concordkv.backup.repository.ChainVerifier;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.env.SteadyClock;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.TreeMap;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Reads each new backup of a schedule back, then prunes the target and lists its backups. Pruning
@@ -24,8 +30,17 @@ final class TargetUpkeep {
   private static final Duration RETRY = Duration.ofSeconds(10);
 
   private final RepositoryWorker worker;
-  private final TreeMap<String, TargetState.Listed> listed = new TreeMap<>();
-  private final TreeMap<String, BackupCoverage> coverages = new TreeMap<>();
+
+  // Both have the oldest backup first.
+  private final LinkedHashMap<String, TargetState.Listed> listed = new LinkedHashMap<>();
+  private final LinkedHashMap<String, BackupCoverage> coverages = new LinkedHashMap<>();
+
+  /// The entries that uploads have reported since the start of the last pruning.
+  private final LinkedHashMap<String, Entry> uploaded = new LinkedHashMap<>();
+
+  private LongSupplier retentionMillis;
+  private long prunableMillis;
+  private Consumer<String> onPruned = _ -> {};
 
   /// Until the first listing those of the previous leader; null: to be computed.
   private @Nullable List<BackupIndex.Gap> gaps;
@@ -44,9 +59,20 @@ final class TargetUpkeep {
 
   TargetUpkeep(RepositoryWorker worker, TargetState known) {
     this.worker = worker;
+    retentionMillis = new SteadyClock(worker.env().clock())::retentionMillis;
     gaps = known.evidence().gaps();
     known.backups().forEach(each -> listed.put(each.id(), each));
     dueIn(Duration.ZERO);
+  }
+
+  void pruneBy(LongSupplier retentionMillis, Consumer<String> onPruned) {
+    this.retentionMillis = retentionMillis;
+    this.onPruned = onPruned;
+  }
+
+  /// A clock can tell a lasting step from two short ones only if it is read between them.
+  void readClock() {
+    prunableMillis = retentionMillis.getAsLong();
   }
 
   void verify(String id) {
@@ -56,7 +82,12 @@ final class TargetUpkeep {
   }
 
   void note(RepositorySink.State state) {
-    note(new Entry(state.saved().id(), state.coverage(), state.saved().sizeBytes()));
+    var entry = new Entry(state.saved().id(), state.coverage(), state.saved().sizeBytes());
+    uploaded.put(entry.id, entry);
+    if (uploaded.size() > MAX_LISTED) {
+      uploaded.pollFirstEntry();
+    }
+    note(entry);
   }
 
   private record Entry(String id, BackupCoverage coverage, long sizeBytes) {}
@@ -79,7 +110,7 @@ final class TargetUpkeep {
   List<BackupIndex.Gap> gaps() {
     if (gaps == null) {
       gaps =
-          BackupCoverage.gapsOf(List.copyOf(coverages.values())).stream()
+          BackupCoverage.gapsInOrder(List.copyOf(coverages.values())).stream()
               .sorted(Comparator.comparingLong(gap -> gap.fromMillis() - gap.toMillis()))
               .limit(MAX_GAPS)
               .sorted(Comparator.comparingLong(BackupIndex.Gap::fromMillis))
@@ -130,24 +161,53 @@ final class TargetUpkeep {
   }
 
   private void prune(Duration keep, Runnable ownership) {
-    long now = worker.env().clock().wall().toEpochMilli();
-    Completion<Boolean> pruned =
-        Completion.of(
-            _ -> worker.run(this::list, Completion.of(this::listed, this::fail)), this::fail);
+    long now = prunableMillis;
+    uploaded.clear();
     worker.run(
         () -> {
           ownership.run();
-          return new BackupPruner(worker.repository(), keep, now);
+          return BackupPruner.inSteps(worker.repository(), keep, now);
         },
-        pruned.after(pruner -> worker.repeat(pruner::step, () -> !stopped, pruned)));
+        then(pruner ->
+            worker.repeatSlowly(pruner::choose, () -> !stopped, then(_ -> delete(pruner, 0)))));
   }
 
-  private List<Entry> list() {
-    return worker.repository().backups().reversed().stream()
-        .limit(MAX_LISTED)
-        .flatMap(id -> worker.repository().summaryIfIntact(id).stream())
-        .map(each -> new Entry(each.id(), each.coverage(), each.last().totalBytes()))
-        .toList();
+  /// @param reported the number of deleted backups that are in the log
+  private void delete(BackupPruner pruner, int reported) {
+    if (stopped) {
+      return;
+    }
+    worker.run(
+        pruner::step,
+        then(more -> {
+          var deleted = pruner.deleted();
+          deleted.stream().skip(reported).forEach(onPruned);
+          if (more) {
+            delete(pruner, deleted.size());
+          } else {
+            deleted.forEach(uploaded::remove);
+            list(pruner.kept());
+          }
+        }));
+  }
+
+  private void list(List<String> ids) {
+    var unread = new ArrayDeque<>(ids.subList(Math.max(0, ids.size() - MAX_LISTED), ids.size()));
+    var entries = new ArrayList<Entry>();
+    worker.repeatSlowly(
+        () -> {
+          Optional.ofNullable(unread.poll())
+              .flatMap(worker.repository()::summaryIfIntact)
+              .ifPresent(each ->
+                  entries.add(new Entry(each.id(), each.coverage(), each.last().totalBytes())));
+          return !unread.isEmpty();
+        },
+        () -> !stopped,
+        then(_ -> listed(entries)));
+  }
+
+  private <T> Completion<T> then(Consumer<T> next) {
+    return Completion.of(next, this::fail);
   }
 
   private void listed(List<Entry> backups) {
@@ -155,6 +215,7 @@ final class TargetUpkeep {
     listed.clear();
     coverages.clear();
     backups.forEach(this::note);
+    uploaded.values().forEach(this::note);
     hasListed = true;
     gaps = null;
     error = "";

@@ -54,6 +54,11 @@ public final class BlockSeal {
     this.entropy = entropy;
   }
 
+  /// A seal with the same keys, for another thread.
+  public BlockSeal copy() {
+    return new BlockSeal(keys, entropy, compression);
+  }
+
   public boolean encrypts() {
     return keys != null;
   }

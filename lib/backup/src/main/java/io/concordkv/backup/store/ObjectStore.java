@@ -30,6 +30,10 @@ public interface ObjectStore extends AutoCloseable {
   /// Reads `length` bytes from `offset` on, or fewer at the end. Null: there is no such object.
   @Nullable Bytes get(String name, long offset, int length);
 
+  /// Announces the next reads of whole objects that never change, in place of earlier
+  /// announcements. A store may start these reads. It neither blocks nor fails.
+  default void readAhead(List<String> names) {}
+
   /// The names of the objects in a folder, with the folder, in ascending order. The remains of an
   /// interrupted `put` may appear under its name with a suffix.
   List<String> list(String folder);

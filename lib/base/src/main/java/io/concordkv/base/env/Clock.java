@@ -7,6 +7,6 @@ public interface Clock {
   /// Nanoseconds since an arbitrary origin; never decreases. Compare with `a - b <= 0`.
   long nanos();
 
-  /// The time of day, which may jump. Use it for display, never for a decision.
+  /// The time of day, which may jump. Never order data by it; delete only by a [SteadyClock].
   Instant wall();
 }

@@ -89,6 +89,14 @@ final class OperatedCluster {
     terminal = simulation.env(clone.name + "-clone-terminal");
   }
 
+  /// Lets the members compare their clocks, as servers do. Call it before the start.
+  void watchClocks() {
+    site.onOpened((env, node) -> {
+      node.watchClocks(_ -> {});
+      node.backups().connect(Map.of(TARGET, worker(env, target)));
+    });
+  }
+
   /// Starts a copy of the disks, which calls the peer of this cluster and has no backup target.
   OperatedCluster startClone() {
     return new OperatedCluster(simulation, site.startClone(site.copyDisks()));
@@ -137,7 +145,7 @@ final class OperatedCluster {
     return await(done -> call.accept(node, Reply.ofCluster(done::done, done::failed)));
   }
 
-  private <T> T insist(Supplier<T> call) {
+  <T> T insist(Supplier<T> call) {
     long end = simulation.nanos() + PATIENCE.toNanos();
     while (true) {
       try {

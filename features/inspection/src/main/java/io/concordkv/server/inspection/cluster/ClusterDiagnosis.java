@@ -43,6 +43,7 @@ final class ClusterDiagnosis {
           MemberChecks::slowDisk,
           OverloadChecks::overload,
           ConditionChecks::slowWitness,
+          ConditionChecks::clockSkew,
           MemberChecks::lag,
           MemberChecks::lowDisk,
           DataChecks::quota,

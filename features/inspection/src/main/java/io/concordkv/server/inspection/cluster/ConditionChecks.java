@@ -79,6 +79,16 @@ final class ConditionChecks {
             + " by themselves.");
   }
 
+  static Stream<Finding.Builder> clockSkew(ClusterFacts facts) {
+    return of(
+            facts,
+            Kind.CLOCK_SKEW,
+            "The clock of %s may be wrong",
+            "Check the time and its synchronization on all machines. A step that lasts is accepted within"
+                + " a day, and retention then deletes by it.")
+        .map(finding -> finding.setSeverity(Severity.WARNING));
+  }
+
   static boolean has(MemberDescription member, Kind kind) {
     return texts(member, kind.label()).findAny().isPresent();
   }

@@ -227,6 +227,13 @@ class ClusterDiagnosisTest {
   }
 
   @Test
+  void a_wrong_clock_is_a_warning() {
+    three.report(
+        2, report -> report.addConditionsBuilder().setKind("clock_skew").setText("the cause"));
+    assertThat(only(three, "clock-skew", WARNING).getSummary()).contains("n2");
+  }
+
+  @Test
   void an_overload_names_its_keyspace_and_its_client() {
     three.report(
         2,

@@ -1,0 +1,116 @@
+package io.concordkv.backup.repository;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/// Searches a repository for [forks][BackupForks] in short steps, so that uploads can run between
+/// them. Only the thread of the repository may use it. Internal.
+///
+/// A step lists one backup, or compares one branch with its predecessors. Only a summary of each
+/// branch stays in memory. A [repeated][#again] scan reuses those of finished backups.
+public final class ForkScan {
+  /// Bounds the work for backups without a common time.
+  private static final int COMPARED_PREDECESSORS = 100;
+
+  /// The newest backups may still grow, so each scan lists them.
+  private static final int GROWING_BACKUPS = 2;
+
+  private final Repository repository;
+  private final BackupOrder order;
+  private final BackupForks found = new BackupForks();
+
+  /// The branches that an earlier scan has compared with each other, by backup.
+  private final TreeMap<String, BackupBranch> reused = new TreeMap<>();
+
+  private final List<BackupBranch> byTime = new ArrayList<>();
+  private int round;
+  private int listed;
+  private int compared;
+
+  public ForkScan(Repository repository) {
+    this(repository, new BackupOrder(repository));
+  }
+
+  ForkScan(Repository repository, BackupOrder order) {
+    this.repository = repository;
+    this.order = order;
+  }
+
+  /// The scan after this complete one. A second writer may extend any backup, so it also lists one
+  /// finished backup, in rotation.
+  ///
+  /// @param current the backup that receives uploads
+  public ForkScan again(String current) {
+    var ids = order.ids();
+    boolean same = new TreeSet<>(ids).equals(new TreeSet<>(repository.backups()));
+    var next = same ? new ForkScan(repository, order) : new ForkScan(repository);
+    next.round = (round + 1) % Math.max(1, ids.size());
+    byTime.stream()
+        .filter(each -> !found.concerns(each.backup))
+        .forEach(each -> next.reused.put(each.backup, each));
+    ids.reversed().stream().limit(GROWING_BACKUPS).forEach(next.reused::remove);
+    ids.stream().skip(round).limit(1).forEach(next.reused::remove);
+    next.reused.remove(current);
+    return next;
+  }
+
+  /// Returns false when the scan is complete.
+  public boolean step() {
+    if (order.step()) {
+      return true;
+    }
+    while (listed < order.ids().size()) {
+      var id = order.ids().get(listed++);
+      var known = reused.get(id);
+      var branches =
+          known != null
+              ? List.of(known)
+              : BackupForks.ifReadable(
+                  () -> found.branchesOf(repository, id, repository.chain(id)),
+                  List.<BackupBranch>of());
+      found.add(id, branches);
+      byTime.addAll(branches);
+      if (known == null) {
+        branches.forEach(BackupBranch::release);
+        return true;
+      }
+    }
+    if (compared == 0) {
+      byTime.sort(Comparator.comparingLong(BackupBranch::fromMillis));
+    }
+    if (compared < byTime.size()) {
+      compare(compared++);
+      return true;
+    }
+    byTime.forEach(BackupBranch::release);
+    return false;
+  }
+
+  private void compare(int number) {
+    var later = byTime.get(number);
+    boolean known = reused.containsKey(later.backup);
+    // Only a single backup needs the indexes of all near predecessors.
+    boolean singles = byTime.stream().anyMatch(BackupBranch::isSingle);
+    for (int i = 0; i < number; i++) {
+      var earlier = byTime.get(i);
+      boolean near = number - i <= COMPARED_PREDECESSORS;
+      if (!known || !reused.containsKey(earlier.backup)) {
+        found.compareBackups(earlier, later, near);
+      }
+      if (!near || !singles) {
+        earlier.release();
+      }
+    }
+  }
+
+  /// Runs the remaining steps.
+  public BackupForks finish() {
+    while (step()) {
+      // Each step lists or compares one backup.
+    }
+    return found;
+  }
+}

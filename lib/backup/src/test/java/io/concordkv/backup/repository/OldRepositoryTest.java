@@ -1,0 +1,137 @@
+package io.concordkv.backup.repository;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.concordkv.backup.journal.HistoryIds;
+import io.concordkv.backup.journal.SourceIdentity;
+import io.concordkv.base.Bytes;
+import java.time.Duration;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Repositories that an older release has written under a wrong clock, and the cost of large ones.
+final class OldRepositoryTest {
+  private static final long HOUR = Duration.ofHours(1).toMillis();
+
+  private final OldRepository old = new OldRepository();
+
+  private String backup(long position, long... hours) {
+    return old.backup(position, LongStream.of(hours).map(hour -> hour * HOUR).toArray());
+  }
+
+  private RestorePoint at(long hour) {
+    return RestorePoint.at(old.repository, "", hour * HOUR);
+  }
+
+  private String newest() {
+    return RestorePoint.at(old.repository, "", RestorePoint.LATEST).backup();
+  }
+
+  private List<String> expired(long keepHours, long hour) {
+    return new BackupPruner(old.repository, Duration.ofHours(keepHours), hour * HOUR).expired();
+  }
+
+  @Test
+  void positions_order_the_backups() {
+    var ids = List.of(backup(1, 10, 99), backup(2, 99), backup(3, 11, 12), backup(5, 1));
+    assertThat(old.repository.select("")).isEqualTo(ids);
+    assertThat(newest()).isEqualTo(ids.getLast());
+    assertThat(expired(0, 200)).doesNotContain(ids.getLast());
+  }
+
+  @Test
+  void the_lease_orders_two_backups_with_the_same_start() {
+    var ids = List.of(backup(1, 99), backup(1, 10, 11));
+    old.schedule(ids.getLast());
+    assertThat(old.repository.select("")).isEqualTo(ids);
+    assertThat(newest()).isEqualTo(ids.getLast());
+  }
+
+  @Test
+  void later_uploads_overtake_a_backup_with_a_future_time() {
+    var running = backup(1, 10, 11, 12);
+    old.continuous = false;
+    var _ = backup(2, 99);
+    assertThat(newest()).isEqualTo(running);
+    assertThat(expired(0, 200)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void an_accepted_loss_of_writes_is_not_mistaken_for_a_wrong_clock(boolean adopts) {
+    var _ = backup(50, 10, 11);
+    old.adopts = adopts;
+    var reverted = backup(1, 12, 13);
+    old.schedule(adopts ? "" : reverted);
+    assertThat(newest()).isEqualTo(reverted);
+  }
+
+  @Test
+  void a_restored_cluster_follows_its_predecessor() {
+    var origin = backup(50, 99);
+    old.source = new SourceIdentity(new HistoryIds(4, 4, 4, false), List.of(origin), 0);
+    assertThat(backup(1, 10)).isEqualTo(newest());
+  }
+
+  @Test
+  void times_that_the_clock_has_shown_twice_are_a_gap() {
+    var id = backup(1, 8, 10, 20, 12, 21, 23);
+    assertThat(LongStream.of(9, 11, 13, 22).mapToObj(hour -> at(hour).gap().isPresent()))
+        .containsExactly(false, true, true, false);
+    assertThat(new ChainVerifier(old.repository, id).misdated()).hasSize(1);
+  }
+
+  @Test
+  void a_backup_with_too_early_times_is_doubted_and_expires_no_other() {
+    var right = backup(1, 10, 12, 14);
+    var _ = backup(4, 1, 15);
+    assertThat(ClockDoubts.of(at(13), 20 * HOUR).orElseThrow()).contains(right, "--backup");
+    assertThat(ClockDoubts.of(RestorePoint.at(old.repository, right, 13 * HOUR), 20 * HOUR))
+        .isEmpty();
+    var _ = backup(6, 2, 3);
+    var _ = backup(8, 4);
+    assertThat(expired(10, 16)).isEmpty();
+  }
+
+  @Test
+  void a_backup_that_jumped_over_a_time_does_not_hide_the_writes_of_its_successor() {
+    var jumped = backup(1, 10);
+    old.put(new IndexChain.Receipt(99 * HOUR, 0, "0").name(jumped), Bytes.EMPTY);
+    var successor = backup(1, 11, 12, 14);
+    assertThat(at(13).backup()).isEqualTo(successor);
+    assertThat(ClockDoubts.of(at(13), 100 * HOUR)).isEmpty();
+    assertThat(ClockDoubts.of(at(15), 100 * HOUR).orElseThrow()).contains(successor);
+  }
+
+  @Test
+  void a_scan_lists_one_backup_in_a_step_and_few_when_repeated() {
+    var ids =
+        LongStream.range(1, 20).mapToObj(day -> backup(2 * day, 24 * day, 24 * day + 1)).toList();
+    var scan = new ForkScan(old.repository);
+    do {
+      assertThat(old.listings).hasSizeLessThan(2);
+      old.listings.clear();
+    } while (scan.step());
+    var seen = new TreeSet<String>();
+    for (var _ : ids) {
+      old.listings.clear();
+      scan = scan.again(ids.getLast());
+      assertThat(scan.finish().problem()).isEmpty();
+      assertThat(old.listings).hasSizeLessThan(5);
+      seen.addAll(old.listings);
+    }
+    assertThat(seen).containsAll(ids);
+  }
+
+  @Test
+  void a_reader_announces_nearly_all_objects() {
+    var _ = backup(1, LongStream.range(1, 200).toArray());
+    var point = at(200);
+    assertThat(point.hasRecord(1, _ -> false)).isFalse();
+    assertThat(old.unannounced).hasSizeLessThan(20);
+  }
+}
