@@ -140,6 +140,32 @@ final class WrongClockTest {
     assertThat(expiredIn(8)).isEqualTo(old);
   }
 
+  @Test
+  void a_small_step_back_is_a_gap_without_a_new_backup() {
+    world.run(30_000, () -> {});
+    long repeated = world.cluster.now() - 10_000;
+    world.simulation.clock("leader").jumpWall(Duration.ofSeconds(-20));
+    write();
+    world.run(20_000, () -> {});
+    assertThat(isDoubted(repeated)).isTrue();
+    assertThat(isDoubted(world.state.savedMillis())).isFalse();
+    assertThat(world.repository.backups()).hasSize(1);
+  }
+
+  @Test
+  void a_backup_that_completes_during_a_pruning_stays() {
+    world.cluster.leaderless = 4;
+    request(2);
+    var pruner =
+        new BackupPruner(world.repository, Duration.ofDays(7), world.cluster.now() + 2 * DAY);
+    world.cluster.leaderless = 0;
+    write();
+    while (pruner.step()) {
+      assertThat(world.repository.backups()).hasSize(2);
+    }
+    world.verify();
+  }
+
   private List<String> expiredIn(int days) {
     return new BackupPruner(world.repository, Duration.ofDays(7), world.cluster.now() + days * DAY)
         .expired();
