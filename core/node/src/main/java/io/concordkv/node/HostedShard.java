@@ -330,8 +330,18 @@ public final class HostedShard implements EtcdStore {
   /// its application here. On the loop.
   public void submit(
       Command.TableChange command, Runnable settled, Consumer<ConcordException> failed) {
+    whenKnown(command, () -> context.writes().submit(command, settled, failed), failed);
+  }
+
+  /// As [#submit], but it fails unless this member leads, and never reaches a later leader.
+  void submitAsLeader(
+      Command.TableChange command, Runnable settled, Consumer<ConcordException> failed) {
+    whenKnown(command, () -> context.writes().submitAsLeader(command, settled, failed), failed);
+  }
+
+  private void whenKnown(
+      Command.TableChange command, Runnable send, Consumer<ConcordException> failed) {
     var feature = command.kind().feature();
-    Runnable send = () -> context.writes().submit(command, settled, failed);
     if (stateMachine().tables().uses(feature)) {
       send.run();
     } else {

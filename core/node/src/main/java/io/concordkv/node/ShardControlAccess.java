@@ -51,6 +51,12 @@ record ShardControlAccess(HostedShards shards, ToLongFunction<LocalShard> commit
   }
 
   @Override
+  public void submitAsLeader(
+      Command.TableChange command, Runnable settled, Consumer<ConcordException> failed) {
+    shards.defaultShard().submitAsLeader(command, settled, failed);
+  }
+
+  @Override
   public LoadReport report() {
     return shards.report(commits);
   }

@@ -290,7 +290,8 @@ public final class BackupSchedules {
         && (urgent || last == null || now - last >= pause)
         && reporting.add(name)) {
       reportedNanos.put(name, now);
-      shards.submit(
+      // A late report would replace the token of the next leader by a lower one.
+      shards.submitAsLeader(
           new ScheduleChange.Report(name, state),
           () -> {
             reporting.remove(name);

@@ -29,6 +29,13 @@ public interface ControlledShards {
   /// Sends `command` through the log of the default shard.
   void submit(Command.TableChange command, Runnable settled, Consumer<ConcordException> failed);
 
+  /// As [#submit], for a command that a later leader must not get. The default only calls
+  /// [#submit].
+  default void submitAsLeader(
+      Command.TableChange command, Runnable settled, Consumer<ConcordException> failed) {
+    submit(command, settled, failed);
+  }
+
   /// The replicas that are here or have to be.
   LoadReport report();
 

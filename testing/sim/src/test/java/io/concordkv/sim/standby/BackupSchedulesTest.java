@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.concordkv.backup.job.RepositoryWorker;
 import io.concordkv.backup.repository.Repository;
 import io.concordkv.backup.repository.RestorePoint;
+import io.concordkv.backup.schedule.BackupSchedule;
 import io.concordkv.backup.schedule.TargetState;
 import io.concordkv.backup.store.DirectoryStore;
 import io.concordkv.base.budget.MemoryBudget;
@@ -18,7 +19,10 @@ import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.standby.Standby;
 import io.concordkv.raft.Role;
+import io.concordkv.sim.net.LinkSet;
+import io.concordkv.sim.net.NetworkFault;
 import io.concordkv.testkit.SimEnv;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -126,6 +130,41 @@ class BackupSchedulesTest {
     long elected = backups.nowMillis();
     three.until(() -> backups.table().state("a").count() >= elected);
     assertThat(backups.nowMillis() - elected).isLessThan(1000);
+  }
+
+  /// With a lower token, the next leader would take its own cluster for a clone.
+  @Test
+  void a_late_report_of_a_deposed_leader_does_not_lower_the_token() {
+    var three = new TwoSites(4096, MemberRules.DEFAULT, 3);
+    var repository = repository("a");
+    var envs = three.east.envs();
+    var nodes = three.east.nodes();
+    for (int i = 0; i < nodes.size(); i++) {
+      nodes
+          .get(i)
+          .backups()
+          .connect(
+              Map.of("a", new RepositoryWorker(envs.get(i), envs.get(i).workers(), repository)));
+    }
+    var schedule = new BackupSchedule("a", 1_000_000, 1_000_000, 100, 1);
+    three.<Boolean>ask(reply -> node(three.east).backups().schedule("a", _ -> schedule, reply));
+    three.pass(10);
+    var old =
+        nodes.stream()
+            .filter(node -> node.defaultShard().replica().status().role() == Role.LEADER)
+            .findAny()
+            .orElseThrow();
+    var other = nodes.get((nodes.indexOf(old) + 1) % nodes.size()).backups();
+    var cut = new NetworkFault.Cut(LinkSet.of(old.id()));
+    three.east.network.add(cut);
+    long later = other.nowMillis() + 3000;
+    three.until(() -> other.table().state("a").count() >= later);
+    three.east.network.remove(cut);
+
+    assertThat(
+            three.simulation.runUntil(
+                () -> other.table().state("a").count() < later, Duration.ofSeconds(5)))
+        .isFalse();
   }
 
   @Test
