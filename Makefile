@@ -348,6 +348,10 @@ sim-operator: SEEDS = 1-100
 sim-operator: $(sim-jar) ## simulate commands for backups and standbys in any order for each of SEEDS=1-100
 	@$(java) -XX:+UseSerialGC -Xmx1g $(sim) io.concordkv.sim.operator.OperatorRun '$(SEEDS)'
 
+sim-aging: SEEDS = 1-10
+sim-aging: $(sim-jar) ## simulate 90 days of backups under wrong clocks for each of SEEDS=1-10
+	@$(java) -XX:+UseSerialGC -Xmx1g $(sim) io.concordkv.sim.operator.AgingRun '$(SEEDS)'
+
 sim-stores: SEEDS = 1-1000
 sim-stores: $(sim-jar) ## simulate an embedded store with crashes and disk failures for each of SEEDS=1-1000; ENGINE=lsm
 	@$(java) -XX:+UseSerialGC -Xmx1g $(sim) io.concordkv.sim.store.StoreSim '$(SEEDS)' '$(ENGINE)'

@@ -34,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Compares random aggregations with groups of a list, and their measures with decimal arithmetic.
 @Tag("scaled")
+@Tag("heavy")
 final class AggregateProperty {
   private static final String MISSING = "missing";
 

@@ -6,6 +6,7 @@ import io.concordkv.testkit.Repetitions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("heavy")
 class AgingRunTest {
   @Test
   @Tag("scaled")
