@@ -316,6 +316,7 @@ test-benchmark: ROUNDS = 1
 test-benchmark: export SECONDS_PER ?= 1
 test-benchmark: export WARMUP ?= 1
 test-benchmark: export PREPARE ?= 5
+test-benchmark: export STEPS ?= single
 test-benchmark: bench ## run a short benchmark, to check that it works
 
 lint-queries: ## check types and lint of the scripts of bench-queries
