@@ -30,6 +30,7 @@ import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -63,7 +64,7 @@ final class CallRouter implements MemberOrder, AutoCloseable {
   private final NearestSite<MemberConnection> site;
   private final Set<CallAttempt<?, ?>> waitingReads;
   private final AtomicBoolean hurrying;
-  private final AtomicBoolean closed;
+  private final CountDownLatch closed;
 
   CallRouter(ClientOptions options, Consumer<NettyChannelBuilder> channels) {
     this.options = options;
@@ -97,7 +98,7 @@ final class CallRouter implements MemberOrder, AutoCloseable {
             this::prefer);
     this.waitingReads = ConcurrentHashMap.newKeySet();
     this.hurrying = new AtomicBoolean();
-    this.closed = new AtomicBoolean();
+    this.closed = new CountDownLatch(1);
   }
 
   private CallRouter(CallRouter other, ClientOptions options) {
@@ -389,8 +390,13 @@ final class CallRouter implements MemberOrder, AutoCloseable {
     return members.of(endpoint);
   }
 
+  /// Sleeps until the time has passed or the client is closed. Returns whether it is closed.
+  boolean awaitClose(long nanos) throws InterruptedException {
+    return closed.await(nanos, TimeUnit.NANOSECONDS);
+  }
+
   boolean closed() {
-    return closed.get();
+    return closed.getCount() == 0;
   }
 
   /// Returns the exception for calls of a closed client.
@@ -435,7 +441,7 @@ final class CallRouter implements MemberOrder, AutoCloseable {
 
   @Override
   public void close() {
-    closed.set(true);
+    closed.countDown();
     members.order().forEach(MemberConnection::close);
     callbacks.execute(this::endNetwork);
   }

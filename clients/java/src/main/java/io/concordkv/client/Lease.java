@@ -30,6 +30,7 @@ public final class Lease implements AutoCloseable {
   private final long id;
   private final long ttlNanos;
   private final CompletableFuture<Throwable> lost = new CompletableFuture<>();
+  private final CompletableFuture<Throwable> expiry = new CompletableFuture<>();
   private final Thread keeper;
 
   // The fields below are guarded by this.
@@ -69,13 +70,27 @@ public final class Lease implements AutoCloseable {
         if (renewalIsDue()) {
           renew();
         }
-        TimeUnit.NANOSECONDS.sleep(pauseNanos());
+        if (client.awaitClose(pauseNanos())) {
+          expireWithoutThread();
+          return;
+        }
       }
     } catch (InterruptedException closed) {
       return;
     }
     if (end()) {
       lost.complete(reason());
+    }
+  }
+
+  /// The lease of a closed client is lost at its deadline. The timer keeps neither of them
+  /// reachable.
+  private synchronized void expireWithoutThread() {
+    if (!ended) {
+      var unused =
+          expiry
+              .completeOnTimeout(reason(), deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)
+              .thenAcceptAsync(lost::complete);
     }
   }
 
@@ -141,6 +156,7 @@ public final class Lease implements AutoCloseable {
   private synchronized boolean end() {
     boolean first = !ended;
     ended = true;
+    expiry.cancel(false);
     return first;
   }
 

@@ -120,6 +120,11 @@ public final class LeaseClient {
     }
   }
 
+  /// As [CallRouter#awaitClose].
+  boolean awaitClose(long nanos) throws InterruptedException {
+    return calls.awaitClose(nanos);
+  }
+
   static boolean saysNotFound(Throwable why) {
     return why instanceof ClientException.Rejected rejected
         && rejected.code() == Status.Code.NOT_FOUND;
