@@ -79,7 +79,8 @@ record TrialRestore(
           result.completeExceptionally(failure);
           ended.complete(false);
         };
-    try (var env = RealEnv.open(directory, "trial", fatal)) {
+    var env = RealEnv.open(directory, "trial", fatal);
+    try (env) {
       env.loop()
           .post(() ->
               opened.complete(
@@ -101,6 +102,7 @@ record TrialRestore(
     } catch (InterruptedException _) {
       throw new ConcordException(ErrorCode.STOPPED);
     } finally {
+      env.closeFiles();
       LocalCluster.deleteTree(directory);
     }
   }

@@ -422,6 +422,7 @@ public final class RunningServer implements AutoCloseable {
     closeAudit();
     if (env != null) {
       env.close();
+      env.closeFiles();
     }
     loop.close();
     return true;

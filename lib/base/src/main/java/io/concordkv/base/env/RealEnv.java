@@ -30,6 +30,7 @@ public final class RealEnv implements Env, AutoCloseable {
   private final AtomicLong streams = new AtomicLong();
   private final AtomicBoolean failed = new AtomicBoolean();
   private final Consumer<Throwable> fatal;
+  private final RealOpenFiles openFiles = new RealOpenFiles();
   private final FileSystem files;
   private final RealWorkers workers;
   private final @Nullable EventLoop own;
@@ -38,7 +39,7 @@ public final class RealEnv implements Env, AutoCloseable {
   private RealEnv(
       Path directory, String name, Consumer<Throwable> fatal, @Nullable Scheduler loop) {
     this.fatal = fatal;
-    files = RealFileSystem.layered(directory, true);
+    files = RealFileSystem.layered(directory, true, openFiles);
     workers = new RealWorkers(name, this::fail);
     own = loop == null ? new EventLoop(name, clock, this::fail) : null;
     this.loop = loop == null ? Objects.requireNonNull(own) : loop;
@@ -163,5 +164,11 @@ public final class RealEnv implements Env, AutoCloseable {
       own.stop();
     }
     workers.stop();
+  }
+
+  /// Closes all files that are still open, without a sync. Call it after [#close], which drops the
+  /// tasks that would have closed them, such as the rest of a compaction or the release of a view.
+  public void closeFiles() {
+    openFiles.all().forEach(StoredFile::close);
   }
 }

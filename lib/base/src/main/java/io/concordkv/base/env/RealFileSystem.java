@@ -26,25 +26,32 @@ final class RealFileSystem implements FileSystem {
   private static final int COPY_BYTES = 256 << 10;
 
   private final Path root;
+  private final RealOpenFiles open;
 
   /// Whether a layer above reads encrypted files.
   private final boolean layered;
 
-  private RealFileSystem(Path root, boolean layered) {
+  private RealFileSystem(Path root, boolean layered, RealOpenFiles open) {
+    this.open = open;
     this.root = root;
     this.layered = layered;
   }
 
   static RealFileSystem raw(Path directory) {
-    return new RealFileSystem(directory.toAbsolutePath().normalize(), true);
+    return new RealFileSystem(directory.toAbsolutePath().normalize(), true, new RealOpenFiles());
   }
 
   /// The files in `directory`, with the layer for them.
   ///
   /// @param creates whether to create a missing directory
   static FileSystem layered(Path directory, boolean creates) {
+    return layered(directory, creates, new RealOpenFiles());
+  }
+
+  /// @param open gets each file while it is open
+  static FileSystem layered(Path directory, boolean creates, RealOpenFiles open) {
     var layer = FileLayers.of(directory);
-    var files = new RealFileSystem(directory.toAbsolutePath().normalize(), layer != null);
+    var files = new RealFileSystem(directory.toAbsolutePath().normalize(), layer != null, open);
     if (creates) {
       files.createDirectories(".");
     }
@@ -70,7 +77,7 @@ final class RealFileSystem implements FileSystem {
       refuseEncrypted(path);
     }
     try {
-      return RealStoredFile.open(path, resolve(path), options(mode));
+      return RealStoredFile.open(open, path, resolve(path), options(mode));
     } catch (IOException e) {
       throw failure("open", path, e);
     }

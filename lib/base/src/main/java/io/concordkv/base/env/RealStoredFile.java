@@ -27,6 +27,7 @@ final class RealStoredFile implements StoredFile {
 
   private final String path;
   private final Path place;
+  private final RealOpenFiles owner;
   private final ReentrantLock opening = new ReentrantLock();
 
   /// Null if the file is read-only.
@@ -38,10 +39,12 @@ final class RealStoredFile implements StoredFile {
   private volatile boolean closed;
 
   private RealStoredFile(
+      RealOpenFiles owner,
       String path,
       Path place,
       @Nullable AsynchronousFileChannel writes,
       @Nullable FileChannel reads) {
+    this.owner = owner;
     this.path = path;
     this.place = place;
     this.writes = writes;
@@ -52,11 +55,16 @@ final class RealStoredFile implements StoredFile {
   /// name while it is read here, because a closed channel is opened again.
   ///
   /// @param options null for a read-only file
-  static RealStoredFile open(String path, Path place, @Nullable Set<OpenOption> options)
+  static RealStoredFile open(
+      RealOpenFiles owner, String path, Path place, @Nullable Set<OpenOption> options)
       throws IOException {
-    return options == null
-        ? new RealStoredFile(path, place, null, FileChannel.open(place, StandardOpenOption.READ))
-        : new RealStoredFile(path, place, RealChannels.open(place, options), null);
+    var file =
+        options == null
+            ? new RealStoredFile(
+                owner, path, place, null, FileChannel.open(place, StandardOpenOption.READ))
+            : new RealStoredFile(owner, path, place, RealChannels.open(place, options), null);
+    owner.add(file, options != null);
+    return file;
   }
 
   @Override
@@ -205,6 +213,7 @@ final class RealStoredFile implements StoredFile {
   @Override
   public void close() {
     closed = true;
+    owner.remove(this);
     opening.lock();
     try (var reading = reads;
         var writing = writes) {

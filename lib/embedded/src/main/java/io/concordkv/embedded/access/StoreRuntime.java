@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// @param directory of the store; empty if the files are simulated
 /// @param archive the directory to which the log is archived
 /// @param stop ends the loop and the workers of `env`
-/// @param unlock releases the lock on the directory after the store is closed
+/// @param unlock closes the remaining files and unlocks the directory, after the store is closed
 public record StoreRuntime(
     Env env,
     Path directory,
@@ -57,13 +57,21 @@ public record StoreRuntime(
           config.sync().interval() == null
               ? env::close
               : ShutdownFlush.register(env::close, env.loop(), calls, store);
-      return new StoreRuntime(env, directory, archive, store, calls, views, stop, lock::close);
+      var held = lock;
+      Runnable unlock =
+          () -> {
+            try (held) {
+              env.closeFiles();
+            }
+          };
+      return new StoreRuntime(env, directory, archive, store, calls, views, stop, unlock);
     } finally {
       if (!opened) {
         env.close();
         if (lock != null) {
           lock.close();
         }
+        env.closeFiles();
       }
     }
   }
