@@ -2,6 +2,7 @@ package io.concordkv.server;
 
 import io.concordkv.base.NetworkUrl;
 import io.concordkv.node.Node;
+import io.concordkv.node.table.Member;
 import io.concordkv.server.keyspace.KnownMembers;
 import io.concordkv.server.keyspace.MemberResolver;
 import io.concordkv.server.keyspace.MemberTrust;
@@ -10,6 +11,7 @@ import io.concordkv.server.keyspace.PassedClients;
 import io.concordkv.server.wire.NetworkLimits;
 import io.concordkv.tls.TlsSettings;
 import io.grpc.ManagedChannel;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
@@ -28,6 +30,9 @@ final class MemberConnections implements AutoCloseable {
   private final NodeChannels channels;
   private final MemberTrust trust;
   private final PassedClients clients;
+
+  /// The members at the last [#tick].
+  private List<Member> retained = List.of();
 
   MemberConnections(Node node, ServerConfig config, IoLoop loop) {
     this.loop = loop;
@@ -80,6 +85,11 @@ final class MemberConnections implements AutoCloseable {
   /// Call it once per election timeout.
   void tick() {
     members.refresh();
+    var current = members.all();
+    if (!current.equals(retained)) {
+      retained = current;
+      channels.retain(current.stream().map(Member::id).toList());
+    }
     if (members.all().size() > 1 && trust.refresh()) {
       channels.renew();
     }

@@ -5,6 +5,7 @@ import io.grpc.Channel;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -74,7 +75,19 @@ public final class NodeChannels implements AutoCloseable {
 
   /// Lets further calls use new channels. Open calls go on.
   public void renew() {
-    for (var address : List.copyOf(channels.keySet())) {
+    retain(List.of());
+  }
+
+  /// Closes the channels to all but the current addresses of `nodes`. Open calls go on.
+  public void retain(List<Long> nodes) {
+    var unused = new HashSet<>(channels.keySet());
+    for (long node : nodes) {
+      var url = addresses.apply(node);
+      if (url != null) {
+        unused.remove(url.toString());
+      }
+    }
+    for (var address : unused) {
       var old = channels.remove(address);
       if (old != null) {
         old.shutdown();

@@ -159,6 +159,7 @@ public final class MemberMetrics {
             pair);
       }
     }
+    peers.keySet().retainAll(members);
     peers.forEach((member, peer) -> peer.collect(out, Long.toHexString(member)));
   }
 }

@@ -116,6 +116,15 @@ final class NodeChannelsIT {
   }
 
   @Test
+  void the_channel_to_a_removed_node_is_closed() {
+    var _ = channels.to(List.of(0L, 1L));
+
+    channels.retain(List.of(1L));
+
+    assertThat(dialled).map(ManagedChannel::isShutdown).containsExactly(true, false);
+  }
+
+  @Test
   void a_node_gets_calls_as_soon_as_it_returns_from_a_long_outage()
       throws IOException, InterruptedException {
     outage(List.of(0L));
