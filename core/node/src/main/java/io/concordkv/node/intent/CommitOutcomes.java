@@ -2,7 +2,6 @@ package io.concordkv.node.intent;
 
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.Bytes;
-import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /// The outcomes of commits by idempotency key, in the order of their log entries.
@@ -36,6 +35,11 @@ final class CommitOutcomes {
     return size;
   }
 
+  /// The number of keys that fit into the allocated memory.
+  int capacity() {
+    return high.length;
+  }
+
   boolean isEmpty() {
     return size == 0;
   }
@@ -50,7 +54,7 @@ final class CommitOutcomes {
   /// Adds an unknown key. No other one has a higher `index`.
   void add(Bytes key, long index, boolean committed) {
     if (size == high.length) {
-      grow();
+      resize(2 * size);
     }
     var in = new ByteReader(key);
     int place = (first + size) & (high.length - 1);
@@ -72,6 +76,10 @@ final class CommitOutcomes {
       free(slot(high[first], low[first]));
       first = (first + 1) & (high.length - 1);
       size--;
+    }
+    // The budget counts the memory of forgotten keys as free.
+    if (high.length > MIN_CAPACITY && size < high.length / 4) {
+      resize(Math.max(MIN_CAPACITY, 4 * Integer.highestOneBit(size)));
     }
   }
 
@@ -110,8 +118,7 @@ final class CommitOutcomes {
     table[hole] = 0;
   }
 
-  private void grow() {
-    int capacity = 2 * high.length;
+  private void resize(int capacity) {
     high = unrolled(high, capacity);
     low = unrolled(low, capacity);
     stored = unrolled(stored, capacity);
@@ -122,10 +129,12 @@ final class CommitOutcomes {
     }
   }
 
-  /// A copy of a full ring that begins with its first entry.
+  /// A copy of a ring that begins with its first entry.
   private long[] unrolled(long[] ring, int capacity) {
-    var copy = Arrays.copyOf(Arrays.copyOfRange(ring, first, ring.length), capacity);
-    System.arraycopy(ring, 0, copy, ring.length - first, first);
+    var copy = new long[capacity];
+    int beforeWrap = Math.min(size, ring.length - first);
+    System.arraycopy(ring, first, copy, 0, beforeWrap);
+    System.arraycopy(ring, 0, copy, beforeWrap, size - beforeWrap);
     return copy;
   }
 }
