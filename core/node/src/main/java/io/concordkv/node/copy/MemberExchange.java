@@ -7,6 +7,7 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Timer;
+import io.concordkv.node.cluster.ShardNotes;
 import io.concordkv.node.journal.CopyErrors;
 import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.node.table.Member;
@@ -43,7 +44,7 @@ final class MemberExchange {
   private final TreeMap<Long, Open> open = new TreeMap<>();
 
   /// The members that have answered last, for shards without a replica here.
-  private final TreeMap<Long, Long> learned = new TreeMap<>();
+  private final ShardNotes<Long> learned;
 
   private long numbers;
   private boolean closed;
@@ -76,6 +77,7 @@ final class MemberExchange {
       LongFunction<@Nullable JournalKeeper> keepers,
       Handler handler) {
     this.context = context;
+    learned = new ShardNotes<>(id -> context.map().wasDropped(id));
     this.transport = transport;
     this.keepers = keepers;
     this.handler = handler;
@@ -127,7 +129,7 @@ final class MemberExchange {
     var here = keepers.apply(shard);
     if (here != null && here.leader() != 0) {
       return here.leader();
-    } else if (attempts == 0 && learned.containsKey(shard)) {
+    } else if (attempts == 0 && learned.get(shard) != null) {
       return learned.getOrDefault(shard, LEADER);
     }
     var members = context.shards().cluster().members();

@@ -4,12 +4,12 @@ import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.cluster.ShardNotes;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.journal.JournalRecords;
 import io.concordkv.txn.StepResult;
 import io.concordkv.txn.TransactionId;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -23,25 +23,27 @@ import org.jspecify.annotations.Nullable;
 final class HeardPositions {
   private final LocalShard shard;
   private final Supplier<ShardMap> map;
-  private final TreeMap<Long, Long> heard = new TreeMap<>();
+  private final ShardNotes<Long> heard;
 
   /// The coordinators whose outcomes a third party has told.
-  private final TreeSet<Long> relayed = new TreeSet<>();
+  private final ShardNotes<Boolean> relayed;
 
   HeardPositions(LocalShard shard, Supplier<ShardMap> map) {
     this.shard = shard;
     this.map = map;
+    heard = new ShardNotes<>(id -> map.get().wasDropped(id));
+    relayed = new ShardNotes<>(id -> map.get().wasDropped(id));
   }
 
   /// @param position 0: the sender has no journal yet, so each of its bases is later
   void heard(long sender, long position) {
     if (position > 0) {
-      heard.merge(sender, position, Math::max);
+      heard.put(sender, Math.max(position, heard.getOrDefault(sender, 0L)));
     }
   }
 
   void relayed(TransactionId transaction) {
-    relayed.add(transaction.shard());
+    relayed.put(transaction.shard(), true);
   }
 
   /// As [io.concordkv.node.requests.TransactionSteps#propose], with the needs of `step`.
@@ -54,7 +56,7 @@ final class HeardPositions {
   private @Nullable ShardPositions needs(Command.TransactionStep step) {
     var needs = new TreeMap<Long, Long>();
     for (long other : JournalRecords.neededShards(step, shard.state())) {
-      if (relayed.contains(other) || map.get().wasDropped(other)) {
+      if (relayed.getOrDefault(other, false) || map.get().wasDropped(other)) {
         return null;
       }
       needs.put(other, heard.getOrDefault(other, 0L));

@@ -2,6 +2,7 @@ package io.concordkv.node.transaction;
 
 import io.concordkv.base.env.Scheduler;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.cluster.ShardNotes;
 import io.concordkv.node.transaction.TransactionFrames.Attempt;
 import io.concordkv.node.transaction.TransactionFrames.AttemptLimit;
 import io.concordkv.node.transaction.TransactionFrames.Content;
@@ -17,7 +18,6 @@ import io.concordkv.txn.ShardTransactions;
 import io.concordkv.txn.StepResult;
 import io.concordkv.txn.TransactionMessage;
 import java.util.List;
-import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
@@ -38,7 +38,7 @@ final class ShardRoutes
   private final BiConsumer<Long, Envelope> receiver;
 
   /// The last known leaders of shards without a replica here.
-  private final TreeMap<Long, Long> learned = new TreeMap<>();
+  private final ShardNotes<Long> learned;
 
   private int turn;
 
@@ -58,6 +58,7 @@ final class ShardRoutes
     this.transport = transport;
     this.roundTripNanos = roundTripNanos;
     this.receiver = receiver;
+    learned = new ShardNotes<>(id -> map.get().wasDropped(id));
   }
 
   /// The node to which a message for the leader of `shard` goes; 0: unknown.
