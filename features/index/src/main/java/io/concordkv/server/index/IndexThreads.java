@@ -5,6 +5,7 @@ import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.FileException;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
@@ -22,15 +23,15 @@ final class IndexThreads {
   private static final int IDLE_SECONDS = 30;
 
   // The number of indexes and of admitted calls bounds the queues.
-  private final Executor queries = pool("index-query-", COUNT);
-  private final Executor indexing = pool("index-write-", COUNT);
-  private final Executor merges = pool("index-merge-", 1);
+  private final ThreadPoolExecutor queries = pool("index-query-", COUNT);
+  private final ThreadPoolExecutor indexing = pool("index-write-", COUNT);
+  private final ThreadPoolExecutor merges = pool("index-merge-", 1);
 
   interface Step {
     void run() throws IOException;
   }
 
-  private static Executor pool(String name, int threads) {
+  private static ThreadPoolExecutor pool(String name, int threads) {
     var pool =
         new ThreadPoolExecutor(
             threads,
@@ -41,6 +42,12 @@ final class IndexThreads {
             Thread.ofPlatform().daemon().name(name, 1).factory());
     pool.allowCoreThreadTimeOut(true);
     return pool;
+  }
+
+  /// Ends each thread as soon as it is idle. Late work still runs.
+  void release() {
+    List.of(queries, indexing, merges)
+        .forEach(pool -> pool.setKeepAliveTime(1, TimeUnit.MILLISECONDS));
   }
 
   Executor merges() {

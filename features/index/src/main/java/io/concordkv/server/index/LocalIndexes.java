@@ -175,6 +175,10 @@ public final class LocalIndexes implements MetricSource {
         .thenApply(_ -> true)
         .completeOnTimeout(false, STOP_SECONDS, TimeUnit.SECONDS)
         .join();
+    var used = shared;
+    if (used != null) {
+      used.threads.release();
+    }
   }
 
   @Override

@@ -82,7 +82,7 @@ final class TouchedWatches {
   }
 
   private void touch(Event event, long revision) {
-    found.clear();
+
     synced.find(event.pair().key(), found);
     for (var watch : found) {
       if (watch.next <= revision && watch.passes(event)) {
@@ -92,5 +92,6 @@ final class TouchedWatches {
         watch.pending.add(event);
       }
     }
+    found.clear();
   }
 }
