@@ -1,7 +1,9 @@
 package io.concordkv.node;
 
 import io.concordkv.base.ConcordException;
+import io.concordkv.base.env.Lifetime;
 import io.concordkv.base.env.Scheduler;
+import io.concordkv.base.env.ScopedEnv;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.RangeQuery;
@@ -67,6 +69,10 @@ import java.util.function.Consumer;
 /// - A write with an unknown outcome fails with a timeout. The shard never sends it again.
 public final class HostedShard implements EtcdStore {
   final ShardAssembly parts;
+
+  /// Owns the timers, registrations and jobs of all parts. [#stop] ends it.
+  final ScopedEnv env;
+
   private final ShardContext context;
   private final Scheduler loop;
   private final FeatureLevels levels;
@@ -78,11 +84,13 @@ public final class HostedShard implements EtcdStore {
   /// As [ShardAssembly#ShardAssembly].
   HostedShard(
       NodeContext node,
+      ScopedEnv env,
       NodeConfig config,
       ShardSite site,
       ShardEngines engine,
       ShardEvents.Observer observer) {
-    parts = new ShardAssembly(node, config, site, engine, observer);
+    this.env = env;
+    parts = new ShardAssembly(node, env, config, site, engine, observer);
     context = parts.context;
     loop = node.env().loop();
     levels = node.levels();
@@ -369,6 +377,11 @@ public final class HostedShard implements EtcdStore {
     loop.post(() -> parts.conditions.observeFollowing(observer));
   }
 
+  /// As [#observeFollowing(Consumer)], until `owner` ends.
+  public void observeFollowing(Lifetime owner, Consumer<Boolean> observer) {
+    loop.post(() -> parts.conditions.observeFollowing(owner, observer));
+  }
+
   @Override
   public void observeMemberType(Consumer<MemberType> observer) {
     loop.post(() -> parts.readiness.observeMemberType(observer));
@@ -402,10 +415,11 @@ public final class HostedShard implements EtcdStore {
     parts.components.sweep();
   }
 
-  /// Fails all waiting requests and refuses new ones. On the loop.
+  /// Fails all waiting requests, refuses new ones, and cancels the timers. On the loop.
   void stop() {
     parts.events.stop();
     parts.components.stop();
+    env.loop().end();
   }
 
   /// Closes the state, after [#stop] and after the host of the replica is closed. The log has all

@@ -3,6 +3,7 @@ package io.concordkv.node;
 import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.env.Env;
+import io.concordkv.base.env.ScopedEnv;
 import io.concordkv.node.admission.FairAdmission;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.MemberCondition;
@@ -11,7 +12,6 @@ import io.concordkv.node.cluster.Declaration;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.copy.JournalKeeper;
 import io.concordkv.node.health.DiskWatch;
-import io.concordkv.node.intent.ReadBarriers;
 import io.concordkv.node.limits.NodeLimits;
 import io.concordkv.node.maintenance.SweepRounds;
 import io.concordkv.node.members.FeatureLevels;
@@ -24,6 +24,7 @@ import io.concordkv.node.sharded.LocalReplica;
 import io.concordkv.node.sharded.ShardedLeases;
 import io.concordkv.node.table.Member;
 import io.concordkv.node.transaction.LocalShard;
+import io.concordkv.node.transaction.TransactionDriver;
 import io.concordkv.replica.ReplicaHost;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
@@ -35,7 +36,6 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
@@ -55,8 +55,8 @@ final class HostedShards {
   private final SweepRounds<HostedShard> rounds = new SweepRounds<>(DefaultShardPace::isIdle);
   private final DefaultShardPace pace = new DefaultShardPace();
 
-  /// Returns the way to the leader of a shard for its waiting reads.
-  private LongFunction<ReadBarriers> barriers = _ -> (_, _, _) -> {};
+  /// Null until the node has started.
+  private @Nullable TransactionDriver transactions;
 
   private Supplier<@Nullable ConcordException> clusterRefusal = () -> null;
 
@@ -110,8 +110,9 @@ final class HostedShards {
             admission);
     var site = ShardSite.ofDefault(identity);
     valueHeads = config.members().autoFinalize() || identity.isFounderSinceFinalization();
-    var engine = ShardEngines.ofDefault(env, site, config.lsm(), valueHeads);
-    defaultShard = new HostedShard(node, config, site, engine, new ClusterEvents(members));
+    var scope = new ScopedEnv(env);
+    var engine = ShardEngines.ofDefault(scope, site, config.lsm(), valueHeads);
+    defaultShard = new HostedShard(node, scope, config, site, engine, new ClusterEvents(members));
     limits =
         new ShardLimits(
             new NodeLimits(env, config, host), admission, config.background().quotaBytes());
@@ -125,6 +126,7 @@ final class HostedShards {
     host.onWake(this::wake);
     soleVoters = new SoleVoterCheck(env, identity.member(), transport, defaultShard, this::delete);
     follower = new ShardMapFollower(node, config, this, limits);
+    follower.discardLeftovers(durable);
     follower.follow();
   }
 
@@ -185,9 +187,9 @@ final class HostedShards {
     }
   }
 
-  /// Sets the way to the leader of each shard for its waiting reads.
-  void connect(LongFunction<ReadBarriers> barriers) {
-    this.barriers = barriers;
+  /// Lets each replica take part in transactions until it stops.
+  void connect(TransactionDriver transactions) {
+    this.transactions = transactions;
     shards.values().forEach(this::connect);
   }
 
@@ -209,7 +211,9 @@ final class HostedShards {
     shard
         .stateMachine()
         .sendFilesIf(() -> defaultShard.stateMachine().tables().uses(ClusterFeature.HISTORIES));
-    shard.stateMachine().transactions().connect(barriers.apply(shard.id()));
+    var driver = Objects.requireNonNull(transactions);
+    shard.stateMachine().transactions().connect(driver.barriers(shard.id()));
+    shard.env.loop().onEnd(() -> driver.stopped(shard.id()));
   }
 
   HostedShard defaultShard() {

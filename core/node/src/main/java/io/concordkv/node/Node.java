@@ -145,7 +145,7 @@ public final class Node {
     transactions =
         new TransactionDriver(
             env, id(), hosted.stateMachine()::shardMap, shards::local, transport, config.leaders());
-    shards.connect(transactions::barriers);
+    shards.connect(transactions);
     var access = new ShardControlAccess(shards, transactions::owedCommits);
     control =
         new ClusterControl(

@@ -2,6 +2,7 @@ package io.concordkv.node;
 
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.env.Env;
 import io.concordkv.node.access.AccessControl;
 import io.concordkv.node.access.CallerGuard;
 import io.concordkv.node.access.UserAccounts;
@@ -64,14 +65,16 @@ final class ShardAssembly {
   ///
   /// Fails with a [CorruptionError] if the state is damaged and no other member has a copy.
   ///
+  /// @param env that of this replica, which owns its timers and jobs
   /// @param engine opens the engine of the state
   ShardAssembly(
       NodeContext node,
+      Env env,
       NodeConfig config,
       ShardSite site,
       ShardEngines engine,
       ShardEvents.Observer observer) {
-    var env = node.env();
+
     var identity = node.identity();
     readiness = new ReadinessListeners(site.firstType(), this::isPublished);
     events = new ShardEvents(env.loop(), site, identity, readiness, observer);
@@ -83,13 +86,13 @@ final class ShardAssembly {
       throw identity.removed();
     }
     var replica =
-        node.host().start(config.replica(identity.member(), site.id(), site.first()), state);
+        node.host().start(env, config.replica(identity.member(), site.id(), site.first()), state);
     // A random start: late answers to requests of an earlier process match no request of this one.
     long life = new ByteReader(Bytes.wrap(env.entropy(8))).u64();
     var changes =
         new MemberChanges(
             env.clock(), config.members(), state, replica, node.transport(), !site.isDefault());
-    context = context(node, config, site.id(), state, replica, changes, life);
+    context = context(node, env, config, site.id(), state, replica, changes, life);
     var dispatcher = context.dispatcher();
     var headers = context.headers();
     var writes = context.writes();
@@ -166,13 +169,14 @@ final class ShardAssembly {
   /// Builds the paths of writes and linearizable reads, which all components use.
   private ShardContext context(
       NodeContext node,
+      Env env,
       NodeConfig config,
       long group,
       ShardStateMachine state,
       Replica replica,
       MemberChanges changes,
       long life) {
-    var env = node.env();
+
     long self = node.identity().member();
     var proposals = new LeaderProposals(config, replica, changes::propose, changes.fence());
     var first = new RequestId(self, life, life);

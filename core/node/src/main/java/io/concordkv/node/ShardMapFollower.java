@@ -1,6 +1,7 @@
 package io.concordkv.node;
 
 import io.concordkv.base.env.Env;
+import io.concordkv.base.env.ScopedEnv;
 import io.concordkv.base.env.Workers.Lane;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
@@ -11,7 +12,6 @@ import io.concordkv.node.members.JoiningReplicas;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.requests.NodeFrames;
 import io.concordkv.replica.ReplicaHost;
-import io.concordkv.storage.engine.lsm.LsmDirectory;
 import io.concordkv.transport.Transport;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -250,21 +250,22 @@ final class ShardMapFollower {
     boolean mayRenew = host.mayRenew(id);
     var caches = defaultShard.stateMachine().engine().caches().share();
     boolean heads = shards.allowsValueHeads();
+    var scope = new ScopedEnv(env);
     opening.add(id);
     env.workers()
         .run(
             Lane.BACKGROUND,
-            () -> ShardEngines.prepare(env, site, settings.lsm(), caches, fresh, mayRenew, heads),
+            () -> ShardEngines.prepare(scope, site, settings.lsm(), caches, fresh, mayRenew, heads),
             env.loop(),
-            engine -> opened(site, settings, engine));
+            engine -> opened(scope, site, settings, engine));
   }
 
-  private void opened(ShardSite site, NodeConfig settings, ShardEngines engine) {
+  private void opened(ScopedEnv scope, ShardSite site, NodeConfig settings, ShardEngines engine) {
     opening.remove(site.id());
     if (closed) {
       return;
     }
-    var shard = new HostedShard(node, settings, site, engine, ShardEvents.Observer.NONE);
+    var shard = new HostedShard(node, scope, settings, site, engine, ShardEvents.Observer.NONE);
     shards.add(shard);
     observers.replicaChanged();
     // The map may have changed while the replica opened.
@@ -317,11 +318,25 @@ final class ShardMapFollower {
     if (shard != null) {
       shard.stop();
     }
-    host.remove(id, term, () -> discard(id, done));
+    Runnable discard = () -> discard(id, done);
+    // A running flush or compaction still uses the directory.
+    host.remove(id, term, shard == null ? discard : () -> shard.env.whenIdle(discard));
     if (shard != null) {
       shard.close();
     }
     env.reached("node/replica-removed");
+  }
+
+  /// Deletes the files of removals that a crash has interrupted.
+  ///
+  /// @param durable the stored shard map
+  void discardLeftovers(ShardMap durable) {
+    for (long id : ShardSite.stored(env.files())) {
+      if (!host.has(id) && (durable.wasDropped(id) || host.removedIn(id) > 0)) {
+        discarding.add(id);
+        discard(id, () -> {});
+      }
+    }
   }
 
   private void discard(long id, Runnable done) {
@@ -329,7 +344,7 @@ final class ShardMapFollower {
         .run(
             Lane.BACKGROUND,
             () -> {
-              LsmDirectory.discard(env.files(), ShardSite.state(id));
+              ShardSite.delete(env.files(), id);
               return true;
             },
             env.loop(),

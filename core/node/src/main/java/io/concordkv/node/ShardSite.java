@@ -82,6 +82,26 @@ record ShardSite(long id, int keyspace, String directory, ConfigurationEntry fir
             LsmDirectory.durableMark(files, id == ShardMap.DEFAULT_SHARD ? STATE : state(id)));
   }
 
+  /// The ids of the shards with a directory. Blocks.
+  static List<Long> stored(FileSystem files) {
+    var names = files.exists(SHARDS) ? files.list(SHARDS) : List.<String>of();
+    return names.stream()
+        .filter(name -> name.matches("[1-9][0-9]{0,17}"))
+        .map(Long::valueOf)
+        .toList();
+  }
+
+  /// Deletes the state of a removed replica. Its directory stays only if it has saved snapshots.
+  /// Blocks.
+  static void delete(FileSystem files, long id) {
+    LsmDirectory.discard(files, state(id));
+    for (var directory : List.of(state(id), SHARDS + "/" + id)) {
+      if (files.exists(directory) && files.list(directory).isEmpty()) {
+        files.delete(directory);
+      }
+    }
+  }
+
   /// As [#state()], of a shard that is not the default one.
   static String state(long id) {
     return directory(id) + STATE;

@@ -7,6 +7,7 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.FileSystem;
+import io.concordkv.base.env.Workers;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Result;
@@ -32,10 +33,13 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -104,6 +108,47 @@ final class KeyspacesTest {
       assertThat(shard(nodes.one(name), a).stateMachine().store().revision()).isEqualTo(3);
       assertThat(shard(nodes.one(name), b).stateMachine().store().revision()).isEqualTo(2);
     }
+  }
+
+  @Test
+  void a_drop_during_a_flush_leaves_no_directory() {
+    var one = nodes.one("n0");
+    long id = create(one, "a");
+    put(one, id, "x");
+    var replica = shard(one, id);
+    var files = one.env().files();
+    var finished = new AtomicBoolean();
+    Supplier<Optional<Boolean>> flush =
+        () -> {
+          files.createDirectories(ShardSite.state(id));
+          return finished.get() ? Optional.of(true) : Optional.empty();
+        };
+    replica.env.workers().runSteps(Workers.Lane.BACKGROUND, flush, replica.env.loop(), _ -> {});
+
+    change(reply -> one.node().keyspaces().drop("a", reply));
+    nodes.simulation.runFor(Duration.ofSeconds(2));
+    finished.set(true);
+    nodes.simulation.runFor(Duration.ofSeconds(2));
+
+    assertThat(files.list("shards")).isEmpty();
+  }
+
+  @Test
+  void a_start_deletes_the_state_that_an_interrupted_drop_has_left_and_nothing_else() {
+    var one = nodes.one("n0");
+    long id = create(one, "a");
+    change(reply -> one.node().keyspaces().drop("a", reply));
+    nodes.simulation.runFor(Duration.ofSeconds(2));
+    var kept = List.of("shards/" + id + "/snapshots", "shards/other", ShardSite.state(99));
+    kept.forEach(one.env().files()::createDirectories);
+    one.env().files().createDirectories(ShardSite.state(id));
+
+    nodes.stop("n0");
+    var files = nodes.start("n0").env().files();
+    nodes.simulation.runFor(Duration.ofSeconds(2));
+
+    assertThat(files.exists(ShardSite.state(id))).isFalse();
+    assertThat(kept).allMatch(files::exists);
   }
 
   @Test

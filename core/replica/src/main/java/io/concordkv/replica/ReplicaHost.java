@@ -255,11 +255,17 @@ public final class ReplicaHost implements AutoCloseable {
 
   /// Starts the replica of a group from its log. Once per group, on the loop.
   public Replica start(ReplicaConfig config, StateMachine machine) {
+    return start(env, config, machine);
+  }
+
+  /// As [#start(ReplicaConfig, StateMachine)], with the replica's own view of this host's
+  /// environment.
+  public Replica start(Env scope, ReplicaConfig config, StateMachine machine) {
     long group = config.group();
     var recovery = recovery(config, machine.applied());
     var replica =
         new Replica(
-            env,
+            scope,
             transport,
             wal,
             this.config,

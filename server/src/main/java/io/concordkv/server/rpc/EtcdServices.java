@@ -1,5 +1,6 @@
 package io.concordkv.server.rpc;
 
+import io.concordkv.base.env.Lifetime;
 import io.concordkv.node.HostedShard;
 import io.concordkv.node.Node;
 import io.concordkv.node.cluster.ShardRange;
@@ -83,6 +84,10 @@ public final class EtcdServices implements KeyspaceStreams {
   private final MemberTypeRule memberTypeRule;
   private final PermissionRule permissionRule;
   private final OpenStreams streams;
+
+  /// Null in the default keyspace, whose services last as long as their replica.
+  private final @Nullable Lifetime lifetime;
+
   private final ProcessLimits process;
   private final KeyspaceMemory memory;
   private final SlowCalls slowCalls;
@@ -192,7 +197,8 @@ public final class EtcdServices implements KeyspaceStreams {
   /// The differences of a keyspace from the default one.
   ///
   /// @param defaults the services of the default keyspace
-  private record Tenant(KeyspaceMembers members, List<ServerServiceDefinition> defaults) {}
+  private record Tenant(
+      Lifetime lifetime, KeyspaceMembers members, List<ServerServiceDefinition> defaults) {}
 
   /// @param keyspace empty: the default one, without a `tenant`
   private EtcdServices(
@@ -212,12 +218,17 @@ public final class EtcdServices implements KeyspaceStreams {
     var name = keyspace.isEmpty() ? KeyspaceSelector.DEFAULT : keyspace;
     memory = memoryOf(name);
     slowCalls = process.slowCalls().of(name, true);
+    lifetime = tenant == null ? null : tenant.lifetime;
     leaderRule =
         new LeaderRule(observer -> {
           // The first call of another keyspace creates its services. It does not wait for the node,
           // and the replica usually knows a leader.
           observer.accept(!keyspace.isEmpty());
-          store.observeFollowing(observer);
+          if (tenant == null) {
+            store.observeFollowing(observer);
+          } else {
+            store.observeFollowing(tenant.lifetime, observer);
+          }
         });
     permissionRule = PermissionRule.of(store.access());
     // A replica of another keyspace is a learner only while it moves, and then serves all calls.
@@ -316,11 +327,14 @@ public final class EtcdServices implements KeyspaceStreams {
   /// @param closed whether only the cluster's root may use the keyspace until it has authentication
   public EtcdServices ofKeyspace(
       String name, HostedShard store, boolean closed, KeyspaceMembers members) {
-    var access = new TenantAccess(store.access(), node.defaultShard().access(), methods(), closed);
+    var lifetime = new Lifetime(node.env().loop());
+    var access =
+        new TenantAccess(lifetime, store.access(), node.defaultShard().access(), methods(), closed);
     var reset =
         new RootReset(name, node.keyspaces(), store.accounts(), process.passwords())
             .bind(service(KeyspacesGrpc.SERVICE_NAME));
     return ofKeyspace(
+        lifetime,
         name,
         store,
         members,
@@ -340,7 +354,8 @@ public final class EtcdServices implements KeyspaceStreams {
   public EtcdServices ofShard(
       String name, HostedShard store, ShardRange range, KeyspaceMembers members) {
     var calls = shardAccess(ShardName.parse(name).keyspace());
-    return ofKeyspace(name, store, members, (_, service) -> calls.guard(service, range));
+    var lifetime = new Lifetime(node.env().loop());
+    return ofKeyspace(lifetime, name, store, members, (_, service) -> calls.guard(service, range));
   }
 
   /// Returns the services of a sharded keyspace, which find the shards of each call.
@@ -395,9 +410,10 @@ public final class EtcdServices implements KeyspaceStreams {
   }
 
   private EtcdServices ofKeyspace(
-      String name, HostedShard store, KeyspaceMembers members, Guard guard) {
+      Lifetime lifetime, String name, HostedShard store, KeyspaceMembers members, Guard guard) {
     var tokens = auth.ofKeyspace(gateway.keyspaces().tokensOf(name, store));
-    return new EtcdServices(shared, store, tokens, new Tenant(members, definitions), name, guard);
+    return new EtcdServices(
+        shared, store, tokens, new Tenant(lifetime, members, definitions), name, guard);
   }
 
   /// The memory for the calls to a keyspace, or to a shard of it.
@@ -465,5 +481,8 @@ public final class EtcdServices implements KeyspaceStreams {
   @Override
   public void stop() {
     streams.stop();
+    if (lifetime != null) {
+      lifetime.post(lifetime::end);
+    }
   }
 }

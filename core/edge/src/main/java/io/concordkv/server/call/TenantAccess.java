@@ -2,6 +2,7 @@ package io.concordkv.server.call;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.env.Lifetime;
 import io.concordkv.node.access.AccessControl;
 import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.CallerCredentials;
@@ -54,16 +55,37 @@ public final class TenantAccess {
   /// Written by the node's loop, read by any thread.
   private volatile boolean enforced;
 
+  /// @deprecated use the constructor with a [Lifetime]; this one observes `own` for ever
+  @Deprecated
+  public TenantAccess(
+      AccessControl own, AccessControl cluster, LocalMethods defaults, boolean closed) {
+    this(own::observe, own, cluster, defaults, closed);
+  }
+
+  /// @param lifetime that of the guarded services
   /// @param own checks the users of the keyspace
   /// @param cluster checks the users of the default keyspace
   /// @param defaults the methods of the default keyspace
   public TenantAccess(
-      AccessControl own, AccessControl cluster, LocalMethods defaults, boolean closed) {
+      Lifetime lifetime,
+      AccessControl own,
+      AccessControl cluster,
+      LocalMethods defaults,
+      boolean closed) {
+    this(observer -> own.observe(lifetime, observer), own, cluster, defaults, closed);
+  }
+
+  private TenantAccess(
+      Consumer<Consumer<Boolean>> observe,
+      AccessControl own,
+      AccessControl cluster,
+      LocalMethods defaults,
+      boolean closed) {
     this.own = own;
     this.cluster = cluster;
     this.defaults = defaults;
     this.closed = closed;
-    own.observe(now -> enforced = now);
+    observe.accept(now -> enforced = now);
   }
 
   /// Returns a service of the keyspace with these rules. Only a certificate that is bound to the

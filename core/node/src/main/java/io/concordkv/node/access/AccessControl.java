@@ -3,6 +3,7 @@ package io.concordkv.node.access;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Clock;
+import io.concordkv.base.env.Lifetime;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.CallerCredentials;
@@ -115,6 +116,11 @@ public final class AccessControl {
   /// Reports to `observer`, now and at each change, whether permissions are enforced. On the loop.
   public void observe(Consumer<Boolean> observer) {
     requests.run(() -> auth.observe(observer));
+  }
+
+  /// As [#observe(Consumer)], until `owner` ends.
+  public void observe(Lifetime owner, Consumer<Boolean> observer) {
+    requests.run(() -> auth.observe(owner, observer));
   }
 
   /// Runs `observer` on the loop at each reset of the user `root`.

@@ -2,6 +2,7 @@ package io.concordkv.node.auth;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.env.Lifetime;
 import io.concordkv.mvcc.Span;
 import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.engine.Order;
@@ -114,6 +115,12 @@ public final class AuthStore {
   /// Reports to `observer`, now and at each change, whether permissions are enforced.
   public void observe(Consumer<Boolean> observer) {
     observers.add(observer);
+    observer.accept(enabled);
+  }
+
+  /// As [#observe(Consumer)], until `owner` ends.
+  public void observe(Lifetime owner, Consumer<Boolean> observer) {
+    owner.register(observers, observer);
     observer.accept(enabled);
   }
 

@@ -41,7 +41,7 @@ final class HashCalls {
       throw CopyErrors.of(ErrorCode.TIMEOUT, "the shard is behind its copy, or loads its keys");
     }
     waiting.add(reply);
-    shard.env().loop().after(PATIENCE, this::release);
+    shard.env().loop().afterOrAtEnd(PATIENCE, this::release);
     if (running == null) {
       last = null;
       stamp = state.journal().stamp();

@@ -61,7 +61,7 @@ final class StagedReplay {
     }
     answer();
     waiting = then;
-    timer = shard.env().loop().after(PATIENCE, this::answer);
+    timer = shard.env().loop().afterOrAtEnd(PATIENCE, this::answer);
     if (cutStamp >= stamp) {
       stamp = cutStamp;
       limit = items;

@@ -1,5 +1,6 @@
 package io.concordkv.node.health;
 
+import io.concordkv.base.env.Lifetime;
 import io.concordkv.node.api.KnownLeader;
 import io.concordkv.node.api.MemberCondition;
 import io.concordkv.node.api.MemberCondition.Kind;
@@ -72,6 +73,12 @@ public final class ShardConditions implements ShardComponent {
   /// follower does not: its watches would stay silent while the others go on.
   public void observeFollowing(Consumer<Boolean> observer) {
     observers.add(observer);
+    observer.accept(follows);
+  }
+
+  /// As [#observeFollowing(Consumer)], until `owner` ends.
+  public void observeFollowing(Lifetime owner, Consumer<Boolean> observer) {
+    owner.register(observers, observer);
     observer.accept(follows);
   }
 

@@ -120,7 +120,7 @@ final class Scrubber {
     if (!closed && checked.state != null) {
       stateDamaged.accept(checked.state);
     }
-    env.loop().after(checked.bytes == 0 ? Duration.ZERO : STEP, this::step);
+    env.loop().afterOrAtEnd(checked.bytes == 0 ? Duration.ZERO : STEP, this::step);
   }
 
   private void release() {

@@ -132,7 +132,7 @@ public final class ClusterMembership {
               var explained = explained(command, failed);
               if (failed.code() == ErrorCode.KEYSPACE_NEEDS_MEMBER
                   && env.clock().nanos() - deadlineNanos < 0) {
-                env.loop().after(RETRY, () -> leave(command, caller, done, deadlineNanos));
+                env.loop().afterOrAtEnd(RETRY, () -> leave(command, caller, done, deadlineNanos));
               } else {
                 caller.failed(explained);
               }

@@ -84,7 +84,7 @@ public final class ApplyPace {
     if (wait == 0) {
       proceed.run();
     } else {
-      var _ = loop.after(Duration.ofNanos(wait), this::waited);
+      var _ = loop.afterOrAtEnd(Duration.ofNanos(wait), this::waited);
     }
   }
 

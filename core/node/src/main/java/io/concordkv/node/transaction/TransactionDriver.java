@@ -309,6 +309,15 @@ public final class TransactionDriver implements Transactions {
     return started.isPassive() ? null : started;
   }
 
+  /// The replica of a shard has stopped here. Its transactions end as after a loss of the
+  /// leadership.
+  public void stopped(long shard) {
+    var leader = led.remove(shard);
+    if (leader != null && !closed) {
+      leader.end();
+    }
+  }
+
   /// Finds the transactions that earlier leaders of the shard left behind. Call it several times a
   /// second for each shard with a replica here.
   public void sweep(LocalShard shard) {

@@ -17,4 +17,10 @@ public interface Scheduler {
 
   /// Runs `task` on the loop after `delay`. Called on the loop.
   Timer after(Duration delay, Runnable task);
+
+  /// Like [#after], for a task that responds to a caller or releases a resource. The end of a
+  /// [Lifetime] does not cancel it, but makes it due at once.
+  default Timer afterOrAtEnd(Duration delay, Runnable task) {
+    return after(delay, task);
+  }
 }

@@ -39,7 +39,7 @@ final class CompactionGrace {
     compactRevision = store.compactRevision();
     release();
     retained = HistoryPage.Retained.of(store);
-    expiry = loop.after(PERIOD, this::release);
+    expiry = loop.afterOrAtEnd(PERIOD, this::release);
     return true;
   }
 

@@ -1,0 +1,94 @@
+package io.concordkv.base.env;
+
+import io.concordkv.base.budget.FileBudget;
+import io.concordkv.base.budget.MemoryBudget;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/// The environment of an object that ends before its node. Its loop is a [Lifetime], so the parts
+/// of the object need no code to cancel their timers. It also counts their jobs on workers, which
+/// must start on the loop. Internal API.
+public final class ScopedEnv implements ForwardingEnv {
+  private final Env env;
+  private final Lifetime lifetime;
+  private final Workers workers = new CountedWorkers();
+  private final List<Runnable> whenIdle = new ArrayList<>();
+  private int jobs;
+
+  public ScopedEnv(Env env) {
+    this.env = env;
+    lifetime = new Lifetime(env.loop());
+  }
+
+  /// Runs `task` as soon as no job is waiting or running, including those that the results of
+  /// others start. On the loop.
+  public void whenIdle(Runnable task) {
+    whenIdle.add(task);
+    runIfIdle();
+  }
+
+  private void runIfIdle() {
+    while (jobs == 0 && !whenIdle.isEmpty()) {
+      whenIdle.removeFirst().run();
+    }
+  }
+
+  @Override
+  public Env env() {
+    return env;
+  }
+
+  @Override
+  public Lifetime loop() {
+    return lifetime;
+  }
+
+  @Override
+  public Workers workers() {
+    return workers;
+  }
+
+  @Override
+  public MemoryBudget memory() {
+    return env.memory();
+  }
+
+  @Override
+  public FileBudget fileBudget() {
+    return env.fileBudget();
+  }
+
+  @Override
+  public void measure(Measure measure, String label, long value) {
+    env.measure(measure, label, value);
+  }
+
+  private final class CountedWorkers implements Workers {
+    @Override
+    public <T> void run(Lane lane, Supplier<T> work, Scheduler home, Consumer<T> then) {
+      env.workers().run(lane, work, unscoped(home), counted(then));
+    }
+
+    @Override
+    public <T> void runSteps(
+        Lane lane, Supplier<Optional<T>> step, Scheduler home, Consumer<T> then) {
+      env.workers().runSteps(lane, step, unscoped(home), counted(then));
+    }
+
+    private Scheduler unscoped(Scheduler home) {
+      return home.equals(lifetime) ? env.loop() : home;
+    }
+
+    private <T> Consumer<T> counted(Consumer<T> then) {
+      jobs++;
+      return result -> {
+        then.accept(result);
+        jobs--;
+        runIfIdle();
+      };
+    }
+  }
+}
