@@ -12,6 +12,7 @@ import io.concordkv.node.cluster.Declaration;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.copy.JournalKeeper;
 import io.concordkv.node.health.DiskWatch;
+import io.concordkv.node.health.WatchedEnv;
 import io.concordkv.node.limits.NodeLimits;
 import io.concordkv.node.maintenance.SweepRounds;
 import io.concordkv.node.members.FeatureLevels;
@@ -70,7 +71,7 @@ final class HostedShards {
   ///
   /// @param members gets the members of the cluster and the removed ones, now and at each change
   HostedShards(
-      Env env,
+      WatchedEnv env,
       NodeConfig config,
       Bootstrap bootstrap,
       MemberIdentity identity,

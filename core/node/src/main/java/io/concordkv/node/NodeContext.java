@@ -1,9 +1,9 @@
 package io.concordkv.node;
 
-import io.concordkv.base.env.Env;
 import io.concordkv.node.admission.FairAdmission;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.health.DiskWatch;
+import io.concordkv.node.health.WatchedEnv;
 import io.concordkv.node.members.FeatureLevels;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.sharded.ShardedLeases;
@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 
 /// The parts of a node that all its shards share.
 record NodeContext(
-    Env env,
+    WatchedEnv env,
     Bootstrap bootstrap,
     MemberIdentity identity,
     ReplicaHost host,

@@ -340,10 +340,15 @@ final class ShardMapFollower {
   }
 
   private void discard(long id, Runnable done) {
+    var readers = defaultShard.stateMachine().engine().caches().files();
     env.workers()
         .run(
             Lane.BACKGROUND,
             () -> {
+              // The open outputs of unfinished compactions and snapshots would keep their disk
+              // space.
+              readers.evictBelow(ShardSite.state(id));
+              node.env().files().closeWriters(ShardSite.state(id));
               ShardSite.delete(env.files(), id);
               return true;
             },

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
+import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.base.env.Workers;
@@ -25,6 +26,7 @@ import io.concordkv.node.members.FeatureLevels;
 import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.node.requests.NodeFrames;
 import io.concordkv.raft.Role;
+import io.concordkv.storage.engine.lsm.options.LsmOptions;
 import io.concordkv.testkit.Simulation;
 import io.concordkv.transport.SilentTransport;
 import java.nio.ByteBuffer;
@@ -32,6 +34,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -131,6 +134,47 @@ final class KeyspacesTest {
     nodes.simulation.runFor(Duration.ofSeconds(2));
 
     assertThat(files.list("shards")).isEmpty();
+  }
+
+  @Test
+  void a_drop_under_writes_leaves_no_open_file() {
+    var lsm =
+        LsmOptions.of(
+            Map.of(
+                "memtable-bytes",
+                "16KiB",
+                "level1-bytes",
+                "64KiB",
+                "table-bytes",
+                "16KiB",
+                "compression",
+                "none"));
+    var single = TestNodes.found(1, NodeConfig.DEFAULT.toBuilder().lsm(lsm).build());
+    var node = single.one("n0").node();
+    for (int round = 0; round < 15; round++) {
+      long id = round + 2;
+      node.keyspaces().create("k" + id, KeyspaceSettings.DEFAULT, Reply.from(_ -> {}, _ -> {}));
+      single.until(
+          "it leads", () -> node.hosted(id) instanceof HostedShard it && it.status().leader() != 0);
+      var replica = Objects.requireNonNull(node.hosted(id));
+      replica.env.files().createDirectories(ShardSite.state(id));
+      // As the output of a compaction that takes many steps.
+      var _ = replica.env.files().open(ShardSite.state(id) + "/unfinished", FileSystem.Mode.CREATE);
+      for (int i = 0; node.hosted(id) != null; i++) {
+        var put =
+            new Operation.Put(
+                Bytes.of("k" + i % 50), Bytes.wrap(new byte[3000]), 0, false, false, false);
+        replica.write(put, Reply.from(_ -> {}, _ -> {}));
+        if (i == 20 + 3 * round) {
+          node.keyspaces().drop("k" + id, Reply.from(_ -> {}, _ -> {}));
+        }
+        single.simulation.runFor(Duration.ofMillis(1));
+      }
+      replica.parts.repair.readFailed(new CorruptionError("a late read misses its table"));
+    }
+    single.simulation.runFor(Duration.ofSeconds(2));
+
+    assertThat(single.simulation.disk("n0").openFiles("shards/")).isZero();
   }
 
   @Test

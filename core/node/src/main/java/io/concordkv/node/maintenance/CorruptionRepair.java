@@ -30,6 +30,7 @@ public final class CorruptionRepair implements ShardComponent {
   private final List<Runnable> whenStatePresent = new ArrayList<>();
   private BooleanSupplier hasLostFiles = () -> false;
   private int reverts;
+  private boolean stopped;
 
   /// @param checksLog whether this shard checks the log, which all shards of the node share
   /// @param discarded the reason why the state was discarded at the start; null if it was not
@@ -84,7 +85,8 @@ public final class CorruptionRepair implements ShardComponent {
 
   /// Returns false if no peer can replace the state.
   private boolean renew(CorruptionError damage) {
-    if (replica.renewing()) {
+    // A late read of a removed replica finds its files deleted.
+    if (stopped || replica.renewing()) {
       return true;
     }
     if (!replica.renewState()) {
@@ -153,6 +155,7 @@ public final class CorruptionRepair implements ShardComponent {
 
   @Override
   public void stop() {
+    stopped = true;
     scrubber.close();
   }
 }

@@ -41,6 +41,9 @@ public final class ExpectedFiles implements FileSystem {
 
     /// Its size at the last check. Only its owner makes it shorter.
     volatile long leastBytes;
+
+    /// Null unless it is open for writing.
+    volatile @Nullable StoredFile writer;
   }
 
   /// @param missing false: another file has its name
@@ -134,7 +137,17 @@ public final class ExpectedFiles implements FileSystem {
     // Opening may replace the file by an encrypted copy.
     change(() -> expected.remove(path));
     var file = files.open(path, mode);
-    return new Writable(this, file, expect(path, true));
+    var writable = new Writable(this, file, expect(path, true));
+    writable.expected.writer = writable;
+    return writable;
+  }
+
+  /// Closes the files below `directory` that are open for writing. Their writers must have ended.
+  public void closeWriters(String directory) {
+    below(directory + "/").values().stream()
+        .map(file -> file.writer)
+        .filter(Objects::nonNull)
+        .forEach(StoredFile::close);
   }
 
   @Override
@@ -294,6 +307,7 @@ public final class ExpectedFiles implements FileSystem {
     @Override
     public void close() {
       expected.identity = null;
+      expected.writer = null;
       file.close();
     }
   }

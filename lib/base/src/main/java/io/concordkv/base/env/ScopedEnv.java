@@ -5,18 +5,19 @@ import io.concordkv.base.budget.MemoryBudget;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /// The environment of an object that ends before its node. Its loop is a [Lifetime], so the parts
-/// of the object need no code to cancel their timers. It also counts their jobs on workers, which
-/// must start on the loop. Internal API.
+/// of the object need no code to cancel their timers. It also counts their jobs on workers.
+/// Internal API.
 public final class ScopedEnv implements ForwardingEnv {
   private final Env env;
   private final Lifetime lifetime;
   private final Workers workers = new CountedWorkers();
   private final List<Runnable> whenIdle = new ArrayList<>();
-  private int jobs;
+  private final AtomicInteger jobs = new AtomicInteger();
 
   public ScopedEnv(Env env) {
     this.env = env;
@@ -31,7 +32,7 @@ public final class ScopedEnv implements ForwardingEnv {
   }
 
   private void runIfIdle() {
-    while (jobs == 0 && !whenIdle.isEmpty()) {
+    while (jobs.get() == 0 && !whenIdle.isEmpty()) {
       whenIdle.removeFirst().run();
     }
   }
@@ -83,10 +84,10 @@ public final class ScopedEnv implements ForwardingEnv {
     }
 
     private <T> Consumer<T> counted(Consumer<T> then) {
-      jobs++;
+      jobs.incrementAndGet();
       return result -> {
         then.accept(result);
-        jobs--;
+        jobs.decrementAndGet();
         runIfIdle();
       };
     }

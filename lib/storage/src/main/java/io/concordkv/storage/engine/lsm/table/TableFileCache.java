@@ -128,6 +128,20 @@ public final class TableFileCache {
     close(file);
   }
 
+  /// Closes the files of a directory that is about to be deleted, unless they are being read. A
+  /// closed engine leaves those open that have not reached its manifest.
+  public void evictBelow(String directory) {
+    var prefix = directory + "/";
+    lock.lock();
+    try {
+      for (var file : idle.stream().filter(each -> each.path().startsWith(prefix)).toList()) {
+        close(file);
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
   private void retain(TableFile wanted) {
     wanted.readers++;
     idle.remove(wanted);
