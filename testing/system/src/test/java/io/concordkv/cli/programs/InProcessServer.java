@@ -26,13 +26,7 @@ public final class InProcessServer implements StartedServer {
   private final CompletableFuture<Boolean> ready = new CompletableFuture<>();
   private final RunningServer server;
 
-  private final AppenderBase<ILoggingEvent> log =
-      new AppenderBase<>() {
-        @Override
-        protected void append(ILoggingEvent event) {
-          lines.add(event.getFormattedMessage());
-        }
-      };
+  private final AppenderBase<ILoggingEvent> log = appender(lines);
 
   /// @param flags those of `concord server`, without the ones for the log and for encryption
   public InProcessServer(List<String> flags) {
@@ -40,6 +34,16 @@ public final class InProcessServer implements StartedServer {
     log.start();
     root.addAppender(log);
     server.whenReady(() -> ready.complete(true));
+  }
+
+  /// Static, because Logback keeps a detached appender until its next event.
+  private static AppenderBase<ILoggingEvent> appender(Queue<String> lines) {
+    return new AppenderBase<>() {
+      @Override
+      protected void append(ILoggingEvent event) {
+        lines.add(event.getFormattedMessage());
+      }
+    };
   }
 
   public static ServerOptions options(List<String> flags) {

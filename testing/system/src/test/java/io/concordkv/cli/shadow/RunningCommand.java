@@ -18,12 +18,12 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /// A command that runs beside the test, in its process.
-final class RunningCommand implements AutoCloseable {
+public final class RunningCommand implements AutoCloseable {
   private final ByteArrayOutputStream printed = new ByteArrayOutputStream();
   private final CompletableFuture<Integer> exit = new CompletableFuture<>();
   private final Thread thread;
 
-  RunningCommand(TestCluster cluster, String line) {
+  public RunningCommand(TestCluster cluster, String line) {
     var words = new ArrayList<>(WordSplitter.of(line));
     words.add("--endpoints=" + cluster.endpoints());
     thread = Thread.ofPlatform().daemon().start(() -> run(words));
@@ -42,13 +42,13 @@ final class RunningCommand implements AutoCloseable {
     return printed.toString(StandardCharsets.UTF_8);
   }
 
-  RunningCommand says(String wanted) {
+  public RunningCommand says(String wanted) {
     var text = Eventually.until(this::text, now -> now.contains(wanted) || exit.isDone());
     assertThat(text()).as(text).contains(wanted);
     return this;
   }
 
-  void endsWith(int code, String wanted) {
+  public void endsWith(int code, String wanted) {
     var _ = Eventually.until(this::text, _ -> exit.isDone());
     assertThat(text()).contains(wanted);
     assertThat(exit.join()).as(text()).isEqualTo(code);
