@@ -152,10 +152,13 @@ final class KeyspacesTest {
     var single = TestNodes.found(1, NodeConfig.DEFAULT.toBuilder().lsm(lsm).build());
     var node = single.one("n0").node();
     for (int round = 0; round < 15; round++) {
-      long id = round + 2;
+      long id = round + 2L;
       node.keyspaces().create("k" + id, KeyspaceSettings.DEFAULT, Reply.from(_ -> {}, _ -> {}));
       single.until(
-          "it leads", () -> node.hosted(id) instanceof HostedShard it && it.status().leader() != 0);
+          "it leads",
+          () ->
+              node.hosted().stream()
+                  .anyMatch(each -> each.id() == id && each.status().leader() != 0));
       var replica = Objects.requireNonNull(node.hosted(id));
       replica.env.files().createDirectories(ShardSite.state(id));
       // As the output of a compaction that takes many steps.
