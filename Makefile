@@ -398,6 +398,12 @@ crash: MINUTES = 10
 crash: $(sim-jar) ## kill processes with an embedded store for MINUTES=10, from SEED on
 	@$(java) -XX:+UseSerialGC -Xmx512m $(sim) io.concordkv.sim.crash.CrashSeries '$(MINUTES)' '$(SEED)' target/crash
 
+soak: MINUTES = 30
+soak: CONCORD = bin/concord
+soak: build $(bench-jar) ## run three members for MINUTES=30, and fail if their resources grow; CONCORD=other/bin/concord tests that build
+	@export CONCORD_JAVA_OPTS="-Xmx256m $$CONCORD_JAVA_OPTS" && $(java) -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx256m $(bench) \
+	  io.concordkv.bench.soak.SoakRun '$(MINUTES)' '$(CONCORD)'
+
 crash-points: DRAWS = 3
 crash-points: MODULE = storage
 crash-points: $(compiled) ## cut the power after each disk operation of 2,000 changes, with DRAWS=3 random outcomes; ENGINE=Lsm

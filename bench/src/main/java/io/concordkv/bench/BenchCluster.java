@@ -47,6 +47,7 @@ public final class BenchCluster implements MeasuredCluster {
   public final String name;
   private final int nodes;
   private final ClusterAccess access;
+  private final List<String> flags;
   private final Path binary;
   private final Path directory;
   private final List<Integer> clientPorts;
@@ -62,10 +63,12 @@ public final class BenchCluster implements MeasuredCluster {
       Path directory,
       int nodes,
       ClusterAccess access,
+      List<String> flags,
       List<Integer> ports) {
     this.name = name;
     this.nodes = nodes;
     this.access = access;
+    this.flags = flags;
     this.binary = binary;
     this.directory = directory;
     this.clientPorts = ports.subList(0, NODES + 1);
@@ -105,8 +108,19 @@ public final class BenchCluster implements MeasuredCluster {
   /// Starts the processes and does not wait for them.
   public static BenchCluster launch(
       String name, Path binary, Path directory, int nodes, ClusterAccess access) {
+    return launch(name, binary, directory, nodes, access, access.flags());
+  }
+
+  /// @param flags replace those of `access`
+  public static BenchCluster launch(
+      String name,
+      Path binary,
+      Path directory,
+      int nodes,
+      ClusterAccess access,
+      List<String> flags) {
     var cluster =
-        new BenchCluster(name, binary, directory, nodes, access, freePorts(2 * (NODES + 1)));
+        new BenchCluster(name, binary, directory, nodes, access, flags, freePorts(2 * (NODES + 1)));
     try {
       deleteTree(directory);
       Files.createDirectories(directory);
@@ -130,7 +144,7 @@ public final class BenchCluster implements MeasuredCluster {
         IntStream.range(0, members)
             .mapToObj(i -> "n" + i + "=" + url(peerPorts.get(i)))
             .collect(Collectors.joining(","));
-    var command = new ArrayList<>(access.flags());
+    var command = new ArrayList<>(flags);
     Stream.of(System.getenv().getOrDefault("FLAGS", "").split(" ", -1))
         .filter(flag -> !flag.isEmpty())
         .forEach(command::add);
