@@ -29,6 +29,7 @@ MODULE ?=
 CLASS ?=
 OPTIONS ?=
 AMOUNT ?= full
+$(if $(filter small sample full,$(AMOUNT)),,$(error AMOUNT must be sample or full))
 AREA ?=
 FROM ?= 5f34d748
 ROTATION ?= $(shell tr -cd 0-9 <.ci/rotation)
@@ -198,11 +199,11 @@ $(compiled): $(sources) $(shell find */pom.xml */*/pom.xml $(wildcard */src/main
 
 build-tests: $(compiled) ## compile all modules with their tests; the targets below do so, too
 
-test: $(compiled) ## run the quick tests of all Java modules; with MODULE=storage or CLASS='Lsm*,WalIT', also their part of test-integration
+test: $(compiled) ## run the quick tests of all Java modules; MODULE=storage or CLASS='Lsm*,WalIT' runs all but the long tests of these
 	@$(call quick-tests,$(CLASS),$(if $(MODULE),,$(call only,!heavy,smoke)))
 
-test-integration: $(compiled) ## run the gate's other Java tests: with real processes, sockets and files, or with the tag heavy
-	@$(call quick-tests,$(CLASS),$(call only,heavy,!smoke))
+test-integration: $(compiled) ## run the slower Java tests: those with real processes and sockets, or with the tag heavy
+	@$(call quick-tests,$(CLASS),$(call only,heavy,$(if $(MODULE),!long,!smoke)))
 
 checkers := testing/lint/target/checkers
 $(checkers): testing/lint/checkers.xml
@@ -240,16 +241,17 @@ lint-python: ## lint the Python client and the contract, and check the client's 
 lint-typescript: $(compiled) ## lint the TypeScript client and the console, and check their types
 	@clients/typescript/check.sh --lint && features/console/check.sh --lint
 
-lint-ci: ## lint the GitHub workflows and the scripts in .ci; .ci/install provides actionlint and shellcheck
-	@PATH="$$PWD/target/tools/bin:$$PATH" && actionlint .github/workflows/*.yml && shellcheck .ci/run .ci/install
+lint-ci: ## lint the GitHub workflows and the shell scripts; .ci/install provides actionlint and shellcheck
+	@PATH="$$PWD/target/tools/bin:$$PATH" && actionlint .github/workflows/*.yml && \
+	  shellcheck --severity=warning .ci/run .ci/install bin/* $$(git ls-files '*.sh')
 
 test-all: ## install missing tools, and run all linters and tests in full: each stage of .ci/stages; it takes hours
-	@AMOUNT='$(AMOUNT)' .ci/run all
+	@AMOUNT='$(if $(filter command,$(origin AMOUNT)),$(AMOUNT),full)' .ci/run all
 
 test-maven: ## run the tests of `make test test-integration` with plain `mvn verify`
 	@rm -f $(compiled) && JAVA_HOME=$$(bin/find-jdk) $(MVN) -B -ntp verify
 
-test-unit: $(compiled) ## run the gate's Java tests without the IT classes
+test-unit: $(compiled) ## run the tests of test and test-integration, except the IT classes
 	@$(call quick-tests,*Test$(comma)*Property)
 
 test-e2e: $(compiled) ## run etcdctl, jetcd and the launchers against a real cluster

@@ -56,6 +56,7 @@ export ETCD JSON=/dev/null
 commit=$(bin/concord version | sed -n 's/^Git commit: //p')
 processor=$(sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -n 1)
 mkdir -p target/bench
+# shellcheck disable=SC2048 # the names of the parts are split into words
 for part in ${*:-$known}; do
   echo "measuring $part ..."
   out=target/bench/$part

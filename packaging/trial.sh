@@ -1,6 +1,7 @@
 # shellcheck shell=sh
 # Functions for trials with three members, in a folder of the temporary directory $work. The caller sets $trial to its
 # name, and $home to the installation. The members use six ports from CONCORD_TEST_PORT (26000) on.
+# shellcheck disable=SC2154 # the caller sets them
 port=${CONCORD_TEST_PORT:-26000}
 endpoints="127.0.0.1:$port 127.0.0.1:$((port + 1)) 127.0.0.1:$((port + 2))"
 members=n0=http://127.0.0.1:$((port + 3)),n1=http://127.0.0.1:$((port + 4)),n2=http://127.0.0.1:$((port + 5))

@@ -24,13 +24,14 @@ fi
 
 rm -f ./*/target/selected ./*/*/target/selected target/tests-compiled
 files=$(git diff --name-only "${2:-HEAD}" --)$(echo && git ls-files --others --exclude-standard)
-[ -n "$files${2:-}" ] || files=$(git diff --name-only HEAD~ --)
-# These tests check the links and the names of the manual.
-if echo "$files" | grep -q '\.md$'; then files=$(echo "$files" && echo testing/rules/); fi
+[ -n "$files${2:-}" ] || files=$(git diff --name-only HEAD~ -- 2>/dev/null || git ls-files)
+# These tests check the manual and the CI scripts.
+if echo "$files" | grep -q -e '\.md$' -e '^\.ci/'; then files=$(echo "$files" && echo testing/rules/); fi
 folders=$(for module in $modules; do if echo "$files" | grep -q "^$module/"; then echo "$module"; fi; done)
 echo "check: changed modules: $(echo "${folders:-none}" | paste -sd ' ' -)" >&2
-if echo "$files" | grep -qx -e pom.xml -e Makefile -e plugins/pom.xml; then
-  echo "check: the build itself has changed, which only  .ci/run gate  checks" >&2
+unchecked=$(echo "$files" | grep -v -e '^$' -e '\.md$' -e "$(echo "$modules" | sed 's|.*|^&/|')" | head -n 5 | paste -sd ' ' -)
+if [ -n "$unchecked" ]; then
+  echo "check: only  .ci/run  and its groups check files outside the Java modules, such as: $unchecked" >&2
 fi
 for folder in $folders; do
   mkdir -p "$folder/target" && : >"$folder/target/selected"

@@ -54,3 +54,5 @@ jobs:
           path: |
             target/ci/*.log
             target/test-results/*.xml
+            */target/*-reports
+            */*/target/*-reports

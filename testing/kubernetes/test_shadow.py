@@ -25,7 +25,7 @@ from traffic import ObjectWatch, ObjectWriter, StoreProxy
 DIRECTORY = WORK / "run/shadow"
 ETCD = os.environ.get("ETCD") or "etcd"
 COUNT = int(os.environ.get("COUNT") or 50_000)
-RESTORE_TOOL = shutil.which("etcdutl") or "etcdctl"
+RESTORE_TOOL = shutil.which(os.path.join(os.path.dirname(ETCD), "etcdutl")) or shutil.which("etcdutl") or "etcdctl"
 PROXY_PORTS = (2379, 2380, 2381)
 COMPACTION_SECONDS = 45
 STORED = f"{CORE}/namespaces/stored/configmaps"

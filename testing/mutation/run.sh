@@ -16,7 +16,7 @@ areas=$(grep "^${1:-[a-z]*} " testing/mutation/areas.txt) || {
 }
 
 if [ -z "$(find "$out/lib" -prune -newer testing/mutation/pit.xml -newer pom.xml 2>/dev/null)" ]; then
-  rm -rf "$out/lib"
+  rm -rf "${out:?}/lib"
   MAVEN_OPTS=${MAVEN_OPTS---sun-misc-unsafe-memory-access=allow} ${MVN:-mvn} -B -q -f testing/mutation/pit.xml dependency:copy-dependencies -DoutputDirectory="$out/lib" \
     -Djunit.version="$(sed -n 's|.*<junit.version>\(.*\)</junit.version>|\1|p' pom.xml)"
 fi

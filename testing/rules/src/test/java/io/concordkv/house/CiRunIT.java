@@ -31,6 +31,7 @@ final class CiRunIT {
     Files.writeString(
         root.resolve("Makefile"),
         """
+        CLASS ?=
         build-tests g a b m:
         \t@echo 'ran $@$(CLASS) $(AMOUNT) $(ROTATION) $(OPTIONS)'
         \t@[ '$(BROKEN)' != $@ ]
@@ -39,7 +40,8 @@ final class CiRunIT {
   }
 
   private Process start(String variables, String arguments) throws IOException {
-    var command = "exec env -u AMOUNT -u STAGE_LIMIT " + variables + " bash .ci/run " + arguments;
+    var command =
+        "exec env -u AMOUNT -u ROTATION -u STAGE_LIMIT " + variables + " bash .ci/run " + arguments;
     return new ProcessBuilder("sh", "-c", command)
         .directory(root.toFile())
         .redirectErrorStream(true)
@@ -55,12 +57,13 @@ final class CiRunIT {
 
   @Test
   void the_number_selects_the_group_and_the_summary_names_the_others() throws Exception {
-    Files.writeString(root.resolve(".ci/rotation"), "2\r\n");
+    Files.writeString(root.resolve(".ci/rotation"), "\ufeff2\r\n");
     assertThat(run("", "", 0))
         .contains("ran g", "ran b sample 2 --fail-on-skips", "did not run: one maven\n")
         .doesNotContain("ran a");
     Files.writeString(root.resolve(".ci/rotation"), "3");
     assertThat(run("", "", 0)).contains("ran a sample 3", "did not run: two maven\n");
+    assertThat(run("ROTATION=4", "", 0)).contains("ran b sample 4");
   }
 
   @Test
@@ -72,9 +75,10 @@ final class CiRunIT {
 
   @Test
   void a_stage_that_fails_or_cannot_run_fails_the_run() throws Exception {
-    assertThat(run("BROKEN=g", "", 1)).contains("g FAILED", "a passed");
+    assertThat(run("BROKEN=g GNUMAKEFLAGS=-i", "", 1)).contains("g FAILED", "a passed");
     assertThat(run("BROKEN=install", "", 1)).contains("install FAILED");
-    assertThat(run("BROKEN=build-tests", "", 1)).contains("g NOT-RUN", "a NOT-RUN");
+    assertThat(run("BROKEN=build-tests", "", 1))
+        .contains("g NOT-RUN", "a NOT-RUN", "did not run: gate one two");
     assertThat(run("HANGS=build-tests STAGE_LIMIT=1", "", 1)).contains("build TIMED-OUT");
   }
 
@@ -94,6 +98,7 @@ final class CiRunIT {
     for (var arguments : List.of("three", "one three", "''", "'one two'")) {
       assertThat(run("", arguments, 2)).contains("The groups are: gate one two maven");
     }
+    assertThat(run("STAGE_LIMIT=1min", "", 2)).contains("such as 45m");
     assertThat(run("AMOUNT=some", "", 2)).contains("sample or full");
     Files.writeString(root.resolve(".ci/rotation"), "1\n2\n");
     assertThat(run("", "", 2)).contains("one positive number");

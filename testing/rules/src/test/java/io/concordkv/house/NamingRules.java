@@ -78,7 +78,7 @@ final class NamingRules {
         for (var path : paths.filter(file -> file.toString().endsWith(".java")).sorted().toList()) {
           int lines = Files.readAllLines(path).size();
           if (lines > MAX_LINES) {
-            found.add(directory.relativize(path) + " has " + lines + " lines");
+            found.add(path + " has " + lines + " lines, more than " + MAX_LINES);
           }
         }
       } catch (IOException unreadable) {
@@ -95,7 +95,8 @@ final class NamingRules {
         .entrySet()
         .stream()
         .filter(each -> each.getValue() > MAX_PACKAGE_FILES)
-        .map(each -> each.getKey() + " has " + each.getValue() + " files")
+        .map(each ->
+            each.getKey() + " has " + each.getValue() + " files, more than " + MAX_PACKAGE_FILES)
         .toList();
   }
 

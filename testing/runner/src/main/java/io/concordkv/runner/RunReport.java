@@ -20,6 +20,8 @@ final class RunReport {
   private static final int FAILURES_OF_CLASS = 5;
   private static final int LINES_OF_FAILURE = 25;
   private static final int LINE_LENGTH = 400;
+  private static final String TARGETS =
+      "`make test-long` runs the long tests, and `make test` with MODULE or CLASS the others";
 
   record Finished(TestClass test, Duration time, ClassResult result) {
     @Override
@@ -35,6 +37,7 @@ final class RunReport {
     }
   }
 
+  private final List<TestClass> classes;
   private final RunOptions options;
   private final PrintStream out;
   private final Set<TestClass> unfinished;
@@ -44,6 +47,7 @@ final class RunReport {
   RunReport(List<TestClass> classes, RunOptions options, PrintStream out) {
     this.options = options;
     this.out = out;
+    this.classes = classes;
     unfinished = new LinkedHashSet<>(classes);
   }
 
@@ -98,7 +102,13 @@ final class RunReport {
         options.globs().stream()
             .filter(glob -> finished.stream().noneMatch(each -> each.test.matches(glob)))
             .toList();
-    unused.forEach(glob -> out.println("no test of " + glob + " has the tags " + options.tags()));
+    unused.forEach(glob -> out.println(whyUnused(glob)));
+    if (finished.isEmpty() && unfinished.isEmpty() && unused.isEmpty()) {
+      out.println("these modules have no test for this target; " + TARGETS);
+    }
+    if (skipped > 0 && options.failsOnSkips()) {
+      out.println("FAILED: this run permits no skipped tests");
+    }
     boolean written = options.xmlFile().map(this::writeXml).orElse(true);
     out.printf("%n%d passed, %d failed, %d skipped%n", passed, failed, skipped);
     return passed + skipped > 0
@@ -107,6 +117,12 @@ final class RunReport {
         && unfinished.isEmpty()
         && unused.isEmpty()
         && (skipped == 0 || !options.failsOnSkips());
+  }
+
+  private String whyUnused(String glob) {
+    return classes.stream().anyMatch(test -> test.matches(glob))
+        ? "no test of " + glob + " has the tags " + options.tags() + "; " + TARGETS
+        : "no test class of these modules has the simple name " + glob;
   }
 
   private boolean writeXml(Path file) {
