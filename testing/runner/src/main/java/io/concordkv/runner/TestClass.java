@@ -1,5 +1,6 @@
 package io.concordkv.runner;
 
+import java.util.regex.PatternSyntaxException;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.FileSystems;
@@ -33,9 +34,14 @@ record TestClass(Path module, String name) {
     return name.substring(name.lastIndexOf('.') + 1);
   }
 
-  /// Whether the simple name matches a glob, such as `Lsm*Test`.
+  /// Whether the simple name matches a glob, such as `Lsm*Test`. A malformed glob matches no
+  /// name, so the report lists it as unused.
   boolean matches(String glob) {
-    return FileSystems.getDefault().getPathMatcher("glob:" + glob).matches(Path.of(simpleName()));
+    try {
+      return FileSystems.getDefault().getPathMatcher("glob:" + glob).matches(Path.of(simpleName()));
+    } catch (PatternSyntaxException malformed) {
+      return false;
+    }
   }
 
   /// Whether the class uses real processes, sockets and clocks.

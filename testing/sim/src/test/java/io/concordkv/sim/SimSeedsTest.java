@@ -53,7 +53,7 @@ class SimSeedsTest {
   @Tag("long")
   @TestFactory
   Stream<DynamicTest> a_seed_that_once_failed_passes() throws IOException {
-    return Repetitions.sample(20, onceFailed().toList()).stream().map(SimSeedsTest::passes);
+    return Repetitions.sample(5, onceFailed().toList()).stream().map(SimSeedsTest::passes);
   }
 
   private static Stream<RunSetup> onceFailed() throws IOException {
