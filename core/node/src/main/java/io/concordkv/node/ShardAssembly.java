@@ -16,6 +16,7 @@ import io.concordkv.node.maintenance.CorruptionRepair;
 import io.concordkv.node.maintenance.ShardMaintenance;
 import io.concordkv.node.members.MemberChanges;
 import io.concordkv.node.members.ShardMembers;
+import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.node.requests.KeyspaceReads;
 import io.concordkv.node.requests.KeyspaceRequests;
 import io.concordkv.node.requests.LeaderProposals;
@@ -109,6 +110,7 @@ final class ShardAssembly {
             stored.discarded());
     repair.checkFilesWith(node.disk()::hasLostFiles);
     maintenance = new ShardMaintenance(context, site.directory(), repair.scans(), node.host());
+    maintenance.files().storeAgesIf(() -> node.levels().isFinalized(ClusterFeature.REVISION_AGES));
     var quota = maintenance.quota();
     access = new AccessControl(dispatcher, state, reads);
     access.belongTo(

@@ -1,12 +1,12 @@
 package io.concordkv.runner;
 
-import java.util.regex.PatternSyntaxException;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.PatternSyntaxException;
 
 /// A class with tests.
 ///
@@ -34,8 +34,8 @@ record TestClass(Path module, String name) {
     return name.substring(name.lastIndexOf('.') + 1);
   }
 
-  /// Whether the simple name matches a glob, such as `Lsm*Test`. A malformed glob matches no
-  /// name, so the report lists it as unused.
+  /// Whether the simple name matches a glob, such as `Lsm*Test`. A malformed glob matches no name,
+  /// so the report lists it as unused.
   boolean matches(String glob) {
     try {
       return FileSystems.getDefault().getPathMatcher("glob:" + glob).matches(Path.of(simpleName()));

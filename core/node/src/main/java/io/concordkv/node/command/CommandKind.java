@@ -65,7 +65,8 @@ public enum CommandKind {
   /// As [#CLOSED_SHARD_MAP], with the rate limit of a keyspace.
   RATE_LIMITED_SHARD_MAP(76, ClusterFeature.TENANT_CERTIFICATES),
   FINALIZE_UPGRADE(71, ClusterFeature.FINALIZATION),
-  SHADOW(72, ClusterFeature.SHADOWS);
+  SHADOW(72, ClusterFeature.SHADOWS),
+  REVISION_AGES(77, ClusterFeature.REVISION_AGES);
 
   private static final @Nullable CommandKind[] BY_NUMBER = new CommandKind[256];
 
@@ -143,6 +144,7 @@ public enum CommandKind {
       case PURGE -> new Command.Purge(purgeStep(in));
       case BACKUP_SCHEDULE, EXTENDED_SCHEDULE -> ScheduleChange.read(in);
       case HISTORY -> HistoryChange.read(in);
+      case REVISION_AGES -> RevisionAges.read(in);
       case FINALIZE_UPGRADE -> FinalizeUpgrade.read(in);
       case SHADOW -> ShadowCommand.read(in);
       case NOTICE -> notice(in);

@@ -8,40 +8,35 @@ import io.concordkv.node.api.HistoryRetention;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.requests.PendingWrites;
+import io.concordkv.node.shard.ShardStateMachine;
 import java.time.Duration;
-import java.util.ArrayDeque;
 
 /// Compacts the history as [HistoryRetention] says, at the times at which etcd does.
 ///
-/// All nodes note the revisions of the last period, so that a new leader knows them. Only the
-/// leader compacts. For a period, that is due once the period has passed since the start of the
-/// node, and from then on after each period, at least once an hour.
+/// Only the leader compacts. For a period, that is due once a revision has reached this age, and
+/// from then on after each period, at least once an hour.
 final class AutoCompaction {
   private static final Duration LONGEST_INTERVAL = Duration.ofHours(1);
 
-  /// Notes in each interval between two compactions.
-  private static final int NOTES = 10;
+  /// Samples in each interval between two compactions.
+  private static final int SAMPLES = 10;
 
   private final Clock clock;
   private final MvccStore store;
   private final PendingWrites writes;
   private final HistoryRetention retention;
 
-  /// The newest revision at each of the last times, oldest first.
-  private final ArrayDeque<Long> noted = new ArrayDeque<>();
-
-  private final long noteNanos;
-  private final long maxNotes;
+  private final RevisionAgeKeeper ages;
+  private final long periodNanos;
   private final long intervalNanos;
-  private long notedAt;
+  private long checkedAt;
   private long compactedAt;
-  private long waitNanos;
-  private long compacted;
   private boolean underWay;
 
-  AutoCompaction(Clock clock, MvccStore store, PendingWrites writes, HistoryRetention retention) {
+  AutoCompaction(
+      Clock clock, ShardStateMachine shard, PendingWrites writes, HistoryRetention retention) {
     this.clock = clock;
-    this.store = store;
+    store = shard.store();
     this.writes = writes;
     this.retention = retention;
     var period =
@@ -50,64 +45,63 @@ final class AutoCompaction {
           case HistoryRetention.Revisions(_, var interval) -> interval;
           case HistoryRetention.All _ -> LONGEST_INTERVAL;
         };
-    waitNanos = period.toNanos();
-    intervalNanos = Math.min(waitNanos, LONGEST_INTERVAL.toNanos());
-    noteNanos = Math.max(1, intervalNanos / NOTES);
-    maxNotes = waitNanos / noteNanos + 1;
-    notedAt = clock.nanos();
-    compactedAt = notedAt;
+    ages = new RevisionAgeKeeper(clock, shard, writes, period);
+    periodNanos = period.toNanos();
+    intervalNanos = Math.min(periodNanos, LONGEST_INTERVAL.toNanos());
+    checkedAt = clock.nanos();
+    compactedAt = checkedAt - intervalNanos;
   }
 
-  void sweep() {
+  /// @param storesAges whether this replica leads, and all members can read the ages of revisions
+  void sweep(boolean storesAges) {
     long now = clock.nanos();
     switch (retention) {
       case HistoryRetention.All _ -> {}
       case HistoryRetention.Revisions(var count, _) -> {
-        if (now - notedAt >= waitNanos) {
-          notedAt = now;
+        if (now - checkedAt >= periodNanos) {
+          checkedAt = now;
           compact(store.revision() - count);
         }
       }
       case HistoryRetention.Period _ -> {
-        if (noted.isEmpty()) {
-          noted.add(store.revision());
-        } else if (now - notedAt >= noteNanos) {
-          if (now - compactedAt >= waitNanos) {
-            compact(noted.element());
+        if (!ages.refresh()) {
+          return;
+        }
+        if (now - checkedAt >= intervalNanos / SAMPLES) {
+          checkedAt = now;
+          ages.sample();
+          if (now - compactedAt >= intervalNanos) {
+            compact(ages.expired());
           }
-          notedAt = now;
-          noted.add(store.revision());
-          if (noted.size() > maxNotes) {
-            noted.remove();
-          }
+        }
+        if (storesAges) {
+          ages.store();
         }
       }
     }
   }
 
   private void compact(long revision) {
-    if (revision <= 0 || revision == compacted || underWay) {
+    if (revision <= Math.max(0, store.compactRevision()) || underWay) {
       return;
     }
     underWay = true;
     writes.submitAsLeader(
         new Command.Change(new Mutation.Compact(revision)),
         Reply.from(
-            _ -> succeeded(revision),
+            _ -> succeeded(),
             error -> {
               // Elsewhere than on the leader, and after a failure, it is due again at the next
               // time.
               underWay = false;
               if (error.code() == ErrorCode.COMPACTED) {
-                succeeded(revision);
+                succeeded();
               }
             }));
   }
 
-  private void succeeded(long revision) {
+  private void succeeded() {
     underWay = false;
-    compacted = revision;
     compactedAt = clock.nanos();
-    waitNanos = intervalNanos;
   }
 }

@@ -37,6 +37,7 @@ public final class ReplicatedMaintenance implements ShardComponent {
   private final BooleanSupplier witness;
   private final AutoCompaction compaction;
   private Runnable reclaimer = () -> {};
+  private BooleanSupplier storesAges = () -> false;
   private boolean purging;
   private boolean requestingFlushPoint;
   private boolean waiting;
@@ -57,12 +58,12 @@ public final class ReplicatedMaintenance implements ShardComponent {
     this.shard = shard;
     this.writes = writes;
     this.witness = witness;
-    compaction = new AutoCompaction(env.clock(), shard.store(), writes, background.retention());
+    compaction = new AutoCompaction(env.clock(), shard, writes, background.retention());
   }
 
   @Override
   public void sweep() {
-    compaction.sweep();
+    compaction.sweep(leads && storesAges.getAsBoolean());
     purge();
     requestFlushPoint();
     flushWhenIdle();
@@ -127,6 +128,11 @@ public final class ReplicatedMaintenance implements ShardComponent {
                   purging = false;
                   purge();
                 });
+  }
+
+  /// Lets periodic compaction store the ages of revisions once `finalized` is true. Internal.
+  public void storeAgesIf(BooleanSupplier finalized) {
+    storesAges = finalized;
   }
 
   void reclaimWith(SpaceReclaimer space) {

@@ -59,13 +59,16 @@ public enum ClusterFeature {
   /// Keyspaces that follow an etcd. An older release would accept writes of clients there.
   SHADOWS(16, 9),
   /// Certificates that are bound to a keyspace. An older release would let them into `default`.
-  TENANT_CERTIFICATES(17, 9);
+  TENANT_CERTIFICATES(17, 9),
+
+  /// The ages of revisions, for periodic compaction. They are stored only after the finalization.
+  REVISION_AGES(18, 10);
 
   /// The newest feature that this release knows.
   public static final ClusterFeature NEWEST = values()[values().length - 1];
 
   /// The newest version in docs/formats/versions.md. It tells apart builds with the same name.
-  public static final int FORMAT_VERSION = 9;
+  public static final int FORMAT_VERSION = 10;
 
   private final int level;
   private final int format;

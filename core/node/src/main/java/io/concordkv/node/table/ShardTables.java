@@ -13,6 +13,7 @@ import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardMapDraft;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.command.CommandEnvelope;
+import io.concordkv.node.command.RevisionAges;
 import io.concordkv.node.journal.ClusterCopies;
 import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.storage.engine.Engine;
@@ -38,6 +39,7 @@ public final class ShardTables {
   private final HistoryTable histories = add(new HistoryTable(copies.copies()));
   private final UpgradeTable upgrade = add(new UpgradeTable());
   private final ShadowTable shadow = add(new ShadowTable());
+  private final RevisionAgeTable ages = add(new RevisionAgeTable());
   private final LeaseTimes leaseTimes;
   private final AuthTable auth;
   private final ArrayDeque<Long> mapChangeMillis = new ArrayDeque<>(0);
@@ -102,6 +104,10 @@ public final class ShardTables {
   public @Nullable ErrorCode refusal(Mutation change) {
     var refusal = shadow.refusal();
     return refusal == null ? notices.refusal(change) : refusal;
+  }
+
+  public RevisionAges revisionAges() {
+    return ages.current();
   }
 
   public LeaseTimes leaseTimes() {

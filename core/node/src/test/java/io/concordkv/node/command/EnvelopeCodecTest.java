@@ -100,6 +100,7 @@ class EnvelopeCodecTest {
         new ShadowCommand.SetLeases(1, List.of(new StoredLease(-2, 3)), List.of(4L)),
         new ShadowCommand.SetUsers(1, AuthCopy.NONE),
         new FinalizeUpgrade(ClusterFeature.FINALIZATION),
+        new RevisionAges(1, 2, List.of(new RevisionAges.Age(3, 4000), new RevisionAges.Age(5, 0))),
         new SplitCommand.Advance(7, SplitCommand.Phase.FROZEN),
         new SplitCommand.Fill(
             3,

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -33,6 +34,17 @@ final class RollingUpgradeIT {
   private final Path older = launcher("older", olderRelease().resolve("bin/concord"));
   private final Path newer = launcher("newer", ServerUnderTest.LAUNCHER);
 
+  /// The format of the older release, or 0 if it prints none.
+  private final int olderFormat =
+      Pattern.compile("Format Version: (\\d+)")
+          .matcher(
+              Ran.program(Map.of(), "", List.of(older.toString(), "server", "--version"))
+                  .succeeded())
+          .results()
+          .mapToInt(found -> Integer.parseInt(found.group(1)))
+          .findFirst()
+          .orElse(0);
+
   /// The members flush often and keep a short log. So each release reads the tables of the other
   /// one, and a restarted member may need a snapshot.
   private final TestCluster cluster =
@@ -40,6 +52,7 @@ final class RollingUpgradeIT {
               directory,
               3,
               "--bcrypt-cost=4",
+              "--auto-compaction-retention=2m",
               "--snapshot-count=40",
               "--snapshot-catchup-entries=20",
               "--audit-log-dir={data}-audit",
@@ -79,10 +92,7 @@ final class RollingUpgradeIT {
   void a_cluster_is_upgraded_rolled_back_upgraded_and_finalized_without_a_loss()
       throws IOException {
     Files.writeString(keys, ServerUnderTest.run("encryption", "new-key", "first").succeeded());
-    boolean sameFormat =
-        Ran.program(Map.of(), "", List.of(older.toString(), "server", "--version"))
-            .succeeded()
-            .contains("Format Version: " + ClusterFeature.FORMAT_VERSION + "\n");
+    boolean sameFormat = olderFormat == ClusterFeature.FORMAT_VERSION;
     try (cluster) {
       cluster.found();
       var lease = createFeatures();
@@ -169,24 +179,32 @@ final class RollingUpgradeIT {
   private void checkMixedCluster() {
     await(0, "upgrade status", "Next: Start n2, n3 with the new release.");
     await(0, "upgrade finalize", ", n3 runs format");
-    await(1, "upgrade finalize", "upgrade this member");
+    await(1, "upgrade finalize", olderFormat < 8 ? "upgrade this member" : "n3 runs format");
   }
 
   /// Uses a feature of the current format, which the older release must read after the rollback.
   private void useFinalizedCluster() {
     await(1, "upgrade finalize", "already finalized at format " + ClusterFeature.FORMAT_VERSION);
-    Eventually.until(
-        () -> cluster.runAt(1, "keyspace alter default --rate-limit=100000"),
-        ran -> ran.exit() == 0);
+    limitRate();
     awaitBackup();
   }
 
-  /// Uses a feature that format 7 has, and earlier ones lack.
+  private void limitRate() {
+    Eventually.until(
+        () -> cluster.runAt(1, "keyspace alter default --rate-limit=100000"),
+        ran -> ran.exit() == 0);
+  }
+
+  /// Uses features of formats 7 and 9, which are held back if the older release lacks them.
   private void useHeldCluster() {
     var status = await(1, "upgrade status -w json", "\"state\":\"ready\"");
     assertThat(status).contains("\"rollback_possible\":true");
     await(1, "doctor", "The upgrade is not finalized");
-    await(1, "keyspace alter default --rate-limit=1000", "concord upgrade finalize");
+    if (olderFormat < 9) {
+      await(1, "keyspace alter default --rate-limit=1000", "concord upgrade finalize");
+    } else {
+      limitRate();
+    }
     await(1, "upgrade finalize --user=app:app", "permission denied");
     if (status.contains("\"format\":5,\"newest")) {
       await(1, "series create held", "concord upgrade finalize");
