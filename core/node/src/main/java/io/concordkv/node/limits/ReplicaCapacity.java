@@ -56,6 +56,8 @@ public final class ReplicaCapacity {
 
   /// Tells the members that have no current number of this node.
   public void sweep() {
+    others.keySet().removeIf(cluster::wasRemoved);
+    told.keySet().removeIf(cluster::wasRemoved);
     long replicas = own.getAsLong();
     if (replicas >= UNLIMITED) {
       return;

@@ -44,6 +44,7 @@ public final class HeartbeatBatcher implements Transport {
   /// Sends the collected frames.
   public void flush() {
     waiting.forEach(this::flush);
+    waiting.clear();
   }
 
   private void flush(long toNode, List<Frame> frames) {

@@ -9,6 +9,9 @@ import java.util.function.LongPredicate;
 /// Tracks which other nodes are alive, by their frames, once for all groups (store liveness, as in
 /// CockroachDB). It is only a hint: a group that wakes checks its peers itself.
 public final class StoreLiveness {
+  /// A node is forgotten after this multiple of `silentTicks`, since it may have been removed.
+  private static final long FORGET_FACTOR = 100;
+
   private static final class PeerState {
     long heardAt;
     long life;
@@ -76,6 +79,7 @@ public final class StoreLiveness {
         died.add(node);
       }
     });
+    known.values().removeIf(peer -> now - peer.heardAt > FORGET_FACTOR * silentTicks);
     return died;
   }
 }

@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.replica.peer;
+
+import org.jspecify.annotations.NullMarked;
