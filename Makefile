@@ -500,5 +500,8 @@ bench-memtables: build $(bench-jar) ## measure memtables alone
 	@$(java) -XX:+UseParallelGC -Xms2g -Xmx2g -XX:+UseTransparentHugePages $(bench) \
 	  io.concordkv.bench.engines.MemtableBench
 
+bench-queues: build $(bench-jar) ## measure embedded maps as queues, after many removals
+	@$(java) -XX:+UseSerialGC $(bench) io.concordkv.bench.QueueBench
+
 bench-log-size: build $(bench-jar) ## measure the log compression of the embedded store
 	@$(java) $(bench) io.concordkv.bench.LogSize

@@ -36,6 +36,7 @@ import io.concordkv.storage.engine.lsm.transfer.FrozenFiles;
 import io.concordkv.storage.engine.lsm.transfer.LsmCheckpoint;
 import io.concordkv.storage.engine.lsm.transfer.LsmReplacement;
 import io.concordkv.storage.engine.lsm.transfer.TableIngestion;
+import io.concordkv.storage.engine.run.TombstoneCache;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -96,7 +97,10 @@ public final class LsmEngine implements Engine {
     this.compactions =
         new CompactionScheduler(env, store, commits, live, options, throttle, this::schedule);
     this.memtables =
-        new MemtableList(options.memtables(), manifest.state(Manifest.MAIN_TREE).mark());
+        new MemtableList(
+            options.memtables(),
+            store.ids().areDeterministic() ? TombstoneCache.ofReplica() : new TombstoneCache(),
+            manifest.state(Manifest.MAIN_TREE).mark());
     compactions.beginInterval();
     schedule();
   }

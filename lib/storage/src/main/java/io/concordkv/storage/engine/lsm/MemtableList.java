@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// their flush; and the marks of the newest write and the newest durable one. Belongs to the loop.
 final class MemtableList {
   private final MemtableOptions options;
-  private final TombstoneCache tombstones = new TombstoneCache();
+  private final TombstoneCache tombstones;
 
   /// Newest first; only the first is writable. A view keeps the array of its moment.
   private Memtable[] all;
@@ -29,8 +29,9 @@ final class MemtableList {
   private long mark;
   private long durableMark;
 
-  MemtableList(MemtableOptions options, long durableMark) {
+  MemtableList(MemtableOptions options, TombstoneCache tombstones, long durableMark) {
     this.options = options;
+    this.tombstones = tombstones;
     this.all = new Memtable[0];
     restart(durableMark);
   }

@@ -7,12 +7,9 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// An immutable set of disjoint key ranges, for [TombstoneCache]. Above 32 KiB, it forgets the
-/// ranges with the fewest tombstones.
+/// An immutable set of disjoint key ranges, for [TombstoneCache]. Above its size limit, it forgets
+/// the ranges with the fewest tombstones.
 final class KeyGaps {
-  static final KeyGaps NONE = new KeyGaps(List.of());
-
-  private static final int MAX_BYTES = 32 << 10;
   private static final int OVERHEAD_BYTES = 120;
 
   /// The keys from `from` (inclusive) to `to` (exclusive).
@@ -46,7 +43,15 @@ final class KeyGaps {
   /// In the order of their keys.
   private final List<Gap> gaps;
 
-  private KeyGaps(List<Gap> gaps) {
+  private final int maxBytes;
+
+  /// Creates an empty set.
+  KeyGaps(int maxBytes) {
+    this(List.of(), maxBytes);
+  }
+
+  private KeyGaps(List<Gap> gaps, int maxBytes) {
+    this.maxBytes = maxBytes;
     this.gaps = gaps;
   }
 
@@ -103,17 +108,17 @@ final class KeyGaps {
   private KeyGaps replace(int first, int count, Gap... parts) {
     var next = new ArrayList<>(gaps.subList(0, first));
     for (var part : parts) {
-      if (part.tombstones > 0 && part.from.compareTo(part.to) < 0 && part.bytes() <= MAX_BYTES) {
+      if (part.tombstones > 0 && part.from.compareTo(part.to) < 0 && part.bytes() <= maxBytes) {
         next.add(part);
       }
     }
     next.addAll(gaps.subList(first + count, gaps.size()));
-    for (long bytes = next.stream().mapToLong(Gap::bytes).sum(); bytes > MAX_BYTES; ) {
+    for (long bytes = next.stream().mapToLong(Gap::bytes).sum(); bytes > maxBytes; ) {
       var least = Collections.min(next, Comparator.comparingLong(Gap::tombstones));
       next.remove(least);
       bytes -= least.bytes();
     }
-    return new KeyGaps(next);
+    return new KeyGaps(next, maxBytes);
   }
 
   private int firstEndingAfter(Bytes key) {

@@ -19,14 +19,38 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Each view keeps the ranges of its moment. The cache is never stored, and changes no file.
 public final class TombstoneCache {
+  private static final int STORE_BYTES = 512 << 10;
+
+  /// A member may have thousands of replicas. Each scans few such ranges, because its index of live
+  /// keys serves the clients.
+  private static final int REPLICA_BYTES = 4 << 10;
+
+  private final KeyGaps none;
+
   /// The ranges without a key in the current content.
-  private KeyGaps empty = KeyGaps.NONE;
+  private KeyGaps empty;
 
   /// The ranges without a put after their [Gap#since()].
-  private KeyGaps candidates = KeyGaps.NONE;
+  private KeyGaps candidates;
 
   /// Grows with each change that may create a key.
   private long version;
+
+  /// Creates a cache of at most 512 KiB.
+  public TombstoneCache() {
+    this(STORE_BYTES);
+  }
+
+  private TombstoneCache(int maxBytes) {
+    none = new KeyGaps(maxBytes / 2);
+    empty = none;
+    candidates = none;
+  }
+
+  /// Creates a cache of at most 4 KiB.
+  public static TombstoneCache ofReplica() {
+    return new TombstoneCache(REPLICA_BYTES);
+  }
 
   /// The empty ranges of one view. Internal to the engines.
   public final class Snapshot {
@@ -78,8 +102,8 @@ public final class TombstoneCache {
   /// Must be called when keys arrive in another way than by a batch.
   public synchronized void clear() {
     version++;
-    empty = KeyGaps.NONE;
-    candidates = KeyGaps.NONE;
+    empty = none;
+    candidates = none;
   }
 
   /// Handles a range that was empty at the earlier version `seen`.

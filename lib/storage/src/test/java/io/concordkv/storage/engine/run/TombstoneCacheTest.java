@@ -86,10 +86,13 @@ final class TombstoneCacheTest {
 
   @Test
   void a_full_cache_forgets_the_ranges_with_the_fewest_tombstones() {
+    var small = TombstoneCache.ofReplica();
     for (int i = 0; i < 1000; i++) {
-      cache.snapshot().report(key(2 * i), key(2 * i + 1), i == 0 ? 5000 : i);
+      small.snapshot().report(key(2 * i), key(2 * i + 1), i == 0 ? 5000 : i);
+      cache.snapshot().report(key(2 * i), key(2 * i + 1), 1);
     }
-    var known = cache.snapshot();
+    assertThat(cache.snapshot().around(key(0))).as("a store has room for all").isNotNull();
+    var known = small.snapshot();
     assertThat(known.around(key(0))).isNotNull();
     assertThat(known.around(key(1000))).isNull();
     assertThat(known.around(key(1998))).isNotNull();
