@@ -287,6 +287,12 @@ public abstract class EngineContract extends RangeDeletionContract {
         var key = key("k" + random.nextInt(100, 250));
         batch.put(key, Bytes.EMPTY);
         model.add(key);
+      } else if (random.nextBoolean()) {
+        for (int i = random.nextInt(100, 250), end = i + 40; i < end; i += 2) {
+          var deleted = new KeyRange(key("k" + i), key("k" + (i + 1) + "x"));
+          batch.put(deleted.from(), Bytes.EMPTY).deleteRange(deleted);
+          model.removeIf(deleted::contains);
+        }
       } else {
         for (int i = random.nextInt(80, 250), end = i + 30; i < end; i++) {
           batch.delete(key("k" + i));

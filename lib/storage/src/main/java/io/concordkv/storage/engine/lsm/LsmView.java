@@ -101,7 +101,7 @@ final class LsmView implements View {
     for (int i = 0; i < memtables.length; i++) {
       var memtable = memtables[i];
       if (!memtable.isEmpty()) {
-        runs.add(memtable.run(sequence, i == 0 ? newest : memtable.ranges()));
+        runs.add(memtable.runWithTombstones(sequence, i == 0 ? newest : memtable.ranges()));
       }
     }
     for (var table : levels.level(0)) {

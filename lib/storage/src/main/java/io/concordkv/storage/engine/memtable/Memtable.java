@@ -135,7 +135,12 @@ public final class Memtable {
 
   /// As [#walk(long)], for a reader that sees the deleted ranges `seen`.
   public SortedRun run(long sequence, MemtableRanges seen) {
-    return seen.isEmpty() ? layered(sequence) : new RangedRun(layered(sequence), seen);
+    return seen.isEmpty() ? layered(sequence) : new RangedRun(layered(sequence), seen, true);
+  }
+
+  /// As [#run], but a key in a deleted range is a tombstone, which scans can learn to skip.
+  public SortedRun runWithTombstones(long sequence, MemtableRanges seen) {
+    return seen.isEmpty() ? layered(sequence) : new RangedRun(layered(sequence), seen, false);
   }
 
   /// The ranges deleted so far. A view keeps the object of its creation time.

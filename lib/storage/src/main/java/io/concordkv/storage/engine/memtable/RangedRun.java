@@ -5,12 +5,14 @@ import io.concordkv.storage.engine.run.RangeTombstones;
 import io.concordkv.storage.engine.run.SortedRun;
 import org.jspecify.annotations.Nullable;
 
-/// The keys of a memtable without those that a later range deletion covers.
+/// The keys of a memtable. Those that a later range deletion covers are hidden, or are tombstones.
 final class RangedRun implements SortedRun {
   private final VersionedRun walk;
   private final MemtableRanges ranges;
+  private final boolean hides;
 
-  RangedRun(VersionedRun walk, MemtableRanges ranges) {
+  RangedRun(VersionedRun walk, MemtableRanges ranges, boolean hides) {
+    this.hides = hides;
     this.walk = walk;
     this.ranges = ranges;
   }
@@ -51,7 +53,7 @@ final class RangedRun implements SortedRun {
 
   @Override
   public @Nullable Bytes value() {
-    return walk.value();
+    return !hides && isDeleted() ? null : walk.value();
   }
 
   @Override
@@ -60,13 +62,13 @@ final class RangedRun implements SortedRun {
   }
 
   private void forward() {
-    while (isDeleted()) {
+    while (hides && isDeleted()) {
       walk.next();
     }
   }
 
   private void back() {
-    while (isDeleted()) {
+    while (hides && isDeleted()) {
       walk.previous();
     }
   }

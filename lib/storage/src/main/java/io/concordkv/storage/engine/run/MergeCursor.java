@@ -43,6 +43,7 @@ public final class MergeCursor implements Cursor {
       TombstoneCache.Snapshot known) {
     this.known = known;
     this.merge = merge;
+    merge.showDeleted();
     this.range = range;
     this.ascending = order == Order.ASCENDING;
     this.owned = owned;

@@ -53,6 +53,7 @@ public final class MergingIterator {
 
   private final boolean ascending;
   private int size;
+  private boolean showsDeleted;
 
   /// @param runs newest first
   public MergingIterator(List<SortedRun> runs, Order order) {
@@ -68,6 +69,12 @@ public final class MergingIterator {
     erasers = deleting.toArray(Eraser[]::new);
     heap = new Source[sources.length];
     ascending = order == Order.ASCENDING;
+  }
+
+  /// Shows the first entry of a run in each deleted range as a tombstone, instead of hiding it. A
+  /// [TombstoneCache] then covers series of such ranges, too. Check [#deletes] before [#value].
+  void showDeleted() {
+    showsDeleted = true;
   }
 
   public boolean valid() {
@@ -100,7 +107,9 @@ public final class MergingIterator {
     var key = heap[0].key;
     do {
       var top = heap[0];
-      if (ascending) {
+      if (showsDeleted && skipRange(top)) {
+        continue;
+      } else if (ascending) {
         top.run.next();
       } else {
         top.run.previous();
@@ -127,26 +136,29 @@ public final class MergingIterator {
 
   /// Skips entries that a newer run deletes.
   private void passDeleted() {
-    if (erasers.length == 0) {
-      return;
+    boolean skips = !showsDeleted && erasers.length > 0;
+    while (skips && size > 0) {
+      skips = skipRange(heap[0]);
     }
-    while (size > 0) {
-      var top = heap[0];
-      var deleted = deletedAbove(top);
-      if (deleted == null) {
-        return;
-      }
-      if (!ascending) {
-        top.run.toLower(deleted.from());
-        moved(top);
-      } else if (deleted.to() != null) {
-        top.run.toCeiling(deleted.to());
-        moved(top);
-      } else {
-        heap[0] = heap[--size];
-        sink();
-      }
+  }
+
+  /// Moves the run on top past the deleted range around its key. Returns false if there is none.
+  private boolean skipRange(Source top) {
+    var deleted = deletedAbove(top);
+    if (deleted == null) {
+      return false;
     }
+    if (!ascending) {
+      top.run.toLower(deleted.from());
+      moved(top);
+    } else if (deleted.to() != null) {
+      top.run.toCeiling(deleted.to());
+      moved(top);
+    } else {
+      heap[0] = heap[--size];
+      sink();
+    }
+    return true;
   }
 
   private @Nullable KeyRange deletedAbove(Source source) {
@@ -183,7 +195,7 @@ public final class MergingIterator {
 
   /// As [SortedRun#deletes()].
   public boolean deletes() {
-    return heap[0].run.deletes();
+    return (showsDeleted && deletedAbove(heap[0]) != null) || heap[0].run.deletes();
   }
 
   /// As [SortedRun#reference()].

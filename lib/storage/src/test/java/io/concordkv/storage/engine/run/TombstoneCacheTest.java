@@ -21,6 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class TombstoneCacheTest {
   private final TombstoneCache cache = new TombstoneCache();
   private final Memtable memtable = new Memtable(MemtableLayout.DEFAULT, 0, 0, 1 << 20);
+  private final Memtable newer = new Memtable(MemtableLayout.DEFAULT, 0, 0, 1 << 20);
   private long sequence;
   private int visits;
 
@@ -35,7 +36,8 @@ final class TombstoneCacheTest {
 
   /// Returns a reader of the first key of the current content.
   private Supplier<Bytes> view(Order order) {
-    var run = memtable.walk(sequence);
+    var deleting = newer.runWithTombstones(Long.MAX_VALUE, newer.ranges());
+    var run = memtable.runWithTombstones(sequence, memtable.ranges());
     var counted =
         (SortedRun)
             Proxy.newProxyInstance(
@@ -50,7 +52,11 @@ final class TombstoneCacheTest {
       visits = 0;
       try (var cursor =
           new MergeCursor(
-              new MergingIterator(List.of(counted), order), KeyRange.ALL, order, null, known)) {
+              new MergingIterator(List.of(deleting, counted), order),
+              KeyRange.ALL,
+              order,
+              null,
+              known)) {
         assertThat(cursor.next()).isTrue();
         return cursor.key();
       }
@@ -70,6 +76,20 @@ final class TombstoneCacheTest {
         assertThat(visits).isBetween(1, 50);
       }
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"ASCENDING,1,false", "DESCENDING,-1,false", "ASCENDING,1,true", "DESCENDING,-1,true"})
+  void keys_in_deleted_ranges_are_skipped_as_well(Order order, int sign, boolean inNewerRun) {
+    for (int i = 0; i < 300; i++) {
+      write(new WriteBatch().put(key(sign * i), Bytes.EMPTY));
+      var previous = key(sign * (i - 1));
+      var deletion = new WriteBatch().deleteRange(new KeyRange(previous, previous.successor()));
+      sequence = (inNewerRun ? newer : memtable).write(deletion, sequence + 1);
+      assertThat(view(order).get()).isEqualTo(key(sign * i));
+      assertThat(visits).isBetween(1, 50);
+    }
+    assertThat(cache.snapshot().around(key(sign * 250))).isNotNull();
   }
 
   @Test
