@@ -160,7 +160,7 @@ public final class Backups {
   ///
   /// Throws a [CorruptionError] if the backup is damaged or incomplete, if a base is missing, or if
   /// commits are missing in between. Throws a [ConcordException] if `until` cannot be reached,
-  /// since the backup is newer or the log ends before.
+  /// since the backup is newer or the log ends before, or if a wrong clock makes its time doubtful.
   ///
   /// @param archive the log archive; null for none
   /// @param progress receives updates in another thread
@@ -189,6 +189,9 @@ public final class Backups {
             archive == null ? null : LogArchive.of(FileSystemDirectory.of(archive)),
             target(until),
             BackupProgress.to(progress));
+    if (archive != null) {
+      restore.compareFileTimes(name -> archive.resolve(name).toFile().lastModified());
+    }
     return restore(
         restore, target.resolveSibling(to.name() + FileSystemDirectory.UNFINISHED), target);
   }

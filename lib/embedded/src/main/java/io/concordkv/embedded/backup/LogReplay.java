@@ -9,12 +9,11 @@ import io.concordkv.embedded.log.CommitHistory;
 import io.concordkv.embedded.log.CommitRecord;
 import io.concordkv.storage.engine.Engine;
 import java.time.Instant;
+import org.jspecify.annotations.Nullable;
 
 /// Replays segments of the log into an engine, from its last commit up to the target of the
 /// restore.
 final class LogReplay {
-  /// The clocks of two machines may differ by this much.
-  private static final long SKEW_MILLIS = 5000;
 
   private final Engine engine;
   private final long nowMillis;
@@ -23,6 +22,9 @@ final class LogReplay {
   private final SegmentOverlap overlap;
   private boolean ended;
   private long time;
+
+  /// Null unless the target is a time.
+  private @Nullable RestoreTimeCheck timeCheck;
 
   /// The history of the commits in the engine.
   private CommitHistory history;
@@ -54,13 +56,23 @@ final class LogReplay {
       throw refused(
           "the backup %s was made at %s, which is after %s: restore an older one"
               .formatted(backup, time, instant));
+    } else if (target instanceof RestoreTarget.Time(var instant)) {
+      timeCheck = new RestoreTimeCheck(instant.toEpochMilli(), nowMillis, engine.mark(), this.time);
     }
   }
 
   /// Replays a segment, without the commits that the engine has. Blocks.
   ///
   /// @param source the history of the segments in `directory`
-  void add(FileSystemDirectory directory, ArchivedSegment segment, CommitHistory source) {
+  /// @param writtenMillis a time at which the segment existed; 0: unknown
+  void add(
+      FileSystemDirectory directory,
+      ArchivedSegment segment,
+      CommitHistory source,
+      long writtenMillis) {
+    if (timeCheck != null && !history.upTo(engine.mark()).divergesFrom(source)) {
+      timeCheck.add(directory, segment, store, source, writtenMillis);
+    }
     if (ended || segment.lastCommit() <= engine.mark()) {
       return;
     }
@@ -79,23 +91,12 @@ final class LogReplay {
   }
 
   private void add(FileSystemDirectory directory, CommitRecord.Group group) {
-    if (target instanceof RestoreTarget.Time(var instant)
-        && group.time() > instant.toEpochMilli()) {
-      if (group.time() > nowMillis + SKEW_MILLIS
-          && time <= nowMillis
-          && instant.toEpochMilli() > time) {
-        throw refused(
-            "commit %d has the future time %s, so a clock is or was wrong, and the commit may precede %s: restore up to a commit, or up to %s"
-                .formatted(
-                    group.firstCommit(),
-                    Instant.ofEpochMilli(group.time()),
-                    instant,
-                    Instant.ofEpochMilli(time)));
-      }
-      ended = true;
+    if (group.lastCommit() <= engine.mark()) {
       return;
     }
-    if (group.lastCommit() <= engine.mark()) {
+    if (target instanceof RestoreTarget.Time(var instant)
+        && group.time() > instant.toEpochMilli()) {
+      ended = true;
       return;
     }
     if (group.firstCommit() > engine.mark() + 1) {
@@ -123,8 +124,11 @@ final class LogReplay {
     return new RestoreResult(name, engine.mark(), Instant.ofEpochMilli(time), !ended);
   }
 
-  /// Throws if the log ended before the target.
+  /// Throws if the log ended before the target, or if its time is doubtful.
   void end() {
+    if (timeCheck != null) {
+      timeCheck.end(engine.mark());
+    }
     if (target instanceof RestoreTarget.Commit(var number) && engine.mark() < number) {
       throw refused(
           "the last available commit is %d: commit %d is in none of the given backups and archives"

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /// Builds a store from a backup, the backups that it is based on, and optionally the log archive.
@@ -48,6 +49,7 @@ public final class RestoreJob {
   private final RestoreTarget target;
   private final ProgressMeter meter;
   private final FileCopier copier;
+  private ToLongFunction<String> archivedMillis = _ -> 0;
 
   /// @param parent the directory of the backup and its bases
   public RestoreJob(
@@ -71,6 +73,13 @@ public final class RestoreJob {
               + " does not belong to the store of the backup "
               + backup);
     }
+  }
+
+  /// Lets a restore to a time compare the timestamps of commits with those of the archive's files.
+  ///
+  /// @param modifiedMillis returns the modification time for a file name; 0: unknown
+  public void compareFileTimes(ToLongFunction<String> modifiedMillis) {
+    archivedMillis = modifiedMillis;
   }
 
   private Named newest() {
@@ -201,10 +210,11 @@ public final class RestoreJob {
     replay.begin(chain.get(content).name(), Instant.ofEpochMilli(manifest.time()));
     for (int i = content + 1; i < chain.size(); i++) {
       var files = parent.child(chain.get(i).name()).child(BackupManifest.FILES);
-      add(replay, files, ArchivedSegment.list(files), histories.get(i));
+      long savedMillis = chain.get(i).manifest().time();
+      add(replay, files, ArchivedSegment.list(files), histories.get(i), _ -> savedMillis);
     }
     if (archive != null) {
-      add(replay, archive.directory(), archive.segments(), archive.history());
+      add(replay, archive.directory(), archive.segments(), archive.history(), archivedMillis);
     }
     replay.end();
     return replay.restored(current.directory.engine());
@@ -214,9 +224,10 @@ public final class RestoreJob {
       LogReplay replay,
       FileSystemDirectory files,
       List<ArchivedSegment> segments,
-      CommitHistory history) {
+      CommitHistory history,
+      ToLongFunction<String> writtenMillis) {
     for (var segment : segments) {
-      replay.add(files, segment, history);
+      replay.add(files, segment, history, writtenMillis.applyAsLong(segment.name()));
       meter.add(files.size(segment.name()));
     }
   }

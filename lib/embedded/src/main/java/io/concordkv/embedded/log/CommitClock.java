@@ -1,23 +1,53 @@
 package io.concordkv.embedded.log;
 
 import io.concordkv.base.env.Clock;
+import io.concordkv.storage.engine.WriteBatch;
 
-/// The time of commits: the time of day, but never decreasing. If the clock of the machine goes
-/// back, commits get the latest time so far until it has caught up.
+/// Dates commits by the wall clock, and detects its steps with the monotonic clock.
 public final class CommitClock {
+  /// Smaller errors of a clock are ignored.
+  public static final long SKEW_MILLIS = 5000;
+
   private final Clock clock;
+  private long lastMillis;
+  private long lastNanos;
   private long newest;
 
   public CommitClock(Clock clock) {
     this.clock = clock;
+    lastMillis = clock.wall().toEpochMilli();
+    lastNanos = clock.nanos();
   }
 
-  /// Takes the time of a commit that was replayed.
+  /// Adds a commit to `record`, with the current time and any step since the previous commit.
+  public void stamp(WriteBatch batch, CommitRecord record) {
+    long now = clock.wall().toEpochMilli();
+    long step = 0;
+    if (now != lastMillis) {
+      long nanos = clock.nanos();
+      step = now - lastMillis - (nanos - lastNanos) / 1_000_000;
+      lastMillis = now;
+      lastNanos = nanos;
+    }
+    if (Math.abs(step) > SKEW_MILLIS) {
+      record.addAfterStep(batch, now, step);
+    } else {
+      record.add(batch, now);
+    }
+  }
+
+  /// Sets a lower bound for [#next].
+  ///
+  /// @deprecated use [#stamp]
+  @Deprecated
   public void observe(long time) {
     newest = Math.max(newest, time);
   }
 
-  /// The time of the next commit, in milliseconds since 1970.
+  /// The latest time so far, in milliseconds since 1970.
+  ///
+  /// @deprecated it hides steps of the clock; use [#stamp]
+  @Deprecated
   public long next() {
     observe(clock.wall().toEpochMilli());
     return newest;

@@ -61,7 +61,13 @@ public final class CommitRecord {
   ///
   /// @param now its time, in milliseconds since 1970
   public void add(WriteBatch batch, long now) {
-    if (isEmpty() || batch.mark() != lastCommit + 1 || now != time) {
+    addAfterStep(batch, now, 0);
+  }
+
+  /// As [#add], after a step of the wall clock; 0: none. The step is stored as the deletion of an
+  /// empty range, which all releases ignore and no batch contains.
+  void addAfterStep(WriteBatch batch, long now, long stepMillis) {
+    if (isEmpty() || batch.mark() != lastCommit + 1 || now != time || stepMillis != 0) {
       endGroup();
       start = body.size();
       time = now;
@@ -70,7 +76,12 @@ public final class CommitRecord {
     count++;
     lastCommit = batch.mark();
     var changes = batch.changes();
-    body.varint(changes.size());
+    if (stepMillis == 0) {
+      body.varint(changes.size());
+    } else {
+      body.varint(changes.size() + 1L).u8(DELETE_RANGE);
+      body.bytes(new ByteWriter().u64(stepMillis).finish()).bytes(Bytes.EMPTY);
+    }
     for (int i = 0; i < changes.size(); i++) {
       switch (changes.get(i)) {
         case WriteBatch.Change.Put(var key, var value) -> body.u8(PUT).bytes(key).bytes(value);
@@ -126,6 +137,18 @@ public final class CommitRecord {
     /// The number of the last batch.
     public long lastCommit() {
       return firstCommit + count - 1;
+    }
+
+    /// Reads the step of the wall clock before this group, in place of [#read]; 0: none is
+    /// recorded.
+    public long readStepMillis() {
+      if (commits.length() == 0 || commits.u8() != DELETE_RANGE) {
+        return 0;
+      }
+      var from = commits.bytes();
+      return from.length() == Long.BYTES && commits.bytes().isEmpty()
+          ? new ByteReader(from).u64()
+          : 0;
     }
 
     /// Passes the commits to `each` in order. Their marks are their numbers.

@@ -53,7 +53,7 @@ final class CommitLog {
   /// Adds a commit. Its mark is its number.
   void add(WriteBatch batch) {
     int before = current.bytes();
-    current.add(batch, clock.next());
+    clock.stamp(batch, current);
     retention.adding(current.bytes() - before);
   }
 

@@ -104,7 +104,6 @@ public final class Store {
             (record, at) -> {
               var groups = CommitRecord.readGroups(record);
               groups.forEach(current::replay);
-              clock.observe(groups.getLast().time());
               positions.add(groups.getLast().lastCommit(), at);
             });
     space = new DiskSpace(env, config.segmentBytes(), this::republish);
