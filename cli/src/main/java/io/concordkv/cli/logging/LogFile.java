@@ -34,7 +34,8 @@ final class LogFile implements LogOutput.Target {
     file = new FileOutputStream(path.toFile(), true);
     sizeBytes = Files.size(path);
     maxBytes = rotation == null ? Long.MAX_VALUE : (long) rotation.megabytes() << 20;
-    rotated = rotation == null ? null : new RotatedLogs(this.path, rotation, clock);
+    rotated =
+        rotation == null ? null : new RotatedLogs(this.path, rotation, clock, System::nanoTime);
     if (rotated != null) {
       background.execute(rotated::prune);
     }

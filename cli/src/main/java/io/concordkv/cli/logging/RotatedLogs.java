@@ -1,11 +1,13 @@
 package io.concordkv.cli.logging;
 
+import io.concordkv.base.env.SteadyClock;
 import io.concordkv.cli.options.LogRotation;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
@@ -17,6 +19,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.LongBinaryOperator;
+import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 import java.util.zip.GZIPOutputStream;
 import org.slf4j.Logger;
@@ -24,9 +28,13 @@ import org.slf4j.LoggerFactory;
 
 /// The rotated files of a log. Those of `a.log` are called `a.log.2026-05-04.0`, with `.gz` if they
 /// are compressed. Files that etcd has left, such as `a-2026-05-04T12-00-00.000.log`, count too.
+///
+/// Dates order the files until a date goes back. From then on, the numbers continue across days,
+/// from [#FIRST_SERIAL]. Files expire by a [SteadyClock] that continues from the last logged line.
 final class RotatedLogs {
   private static final Logger LOG = LoggerFactory.getLogger(RotatedLogs.class);
   private static final String GZIP = ".gz";
+  private static final long FIRST_SERIAL = 1_000_000;
   private static final DateTimeFormatter ETCD_TIME =
       DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH-mm-ss.SSS", Locale.ROOT);
 
@@ -36,12 +44,35 @@ final class RotatedLogs {
   private final Pattern ownName;
   private final Pattern etcdName;
 
+  /// It is its own lock, so that a rotation does not wait for a compression.
+  private final SteadyClock steady;
+
   /// @param plain its path without `.gz`
   /// @param time of its rotation, or the end of that day
-  private record Rotated(Path plain, LocalDateTime time, long number) {}
+  private record Rotated(Path plain, LocalDateTime time, long number) {
+    long serial() {
+      return number < FIRST_SERIAL ? 0 : number;
+    }
+  }
+
+  private record LogClocks(Clock clock, LongSupplier monotonic)
+      implements io.concordkv.base.env.Clock {
+    @Override
+    public long nanos() {
+      return monotonic.getAsLong();
+    }
+
+    @Override
+    public Instant wall() {
+      return clock.instant();
+    }
+  }
 
   /// @param log an absolute path
-  RotatedLogs(Path log, LogRotation rules, Clock local) {
+  RotatedLogs(Path log, LogRotation rules, Clock local, LongSupplier nanos) throws IOException {
+    long lastMillis =
+        Files.size(log) == 0 ? local.millis() : Files.getLastModifiedTime(log).toMillis();
+    steady = new SteadyClock(new LogClocks(local, nanos), new SteadyClock.State(lastMillis, 0, 0));
     this.log = log;
     this.rules = rules;
     clock = rules.localTime() ? local : local.withZone(ZoneOffset.UTC);
@@ -57,21 +88,35 @@ final class RotatedLogs {
 
   /// The path for a file that is rotated now.
   Path nextName() throws IOException {
-    var today = LocalDate.now(clock);
-    long highest =
-        newestFirst().stream()
-            .filter(each -> each.time.toLocalDate().equals(today))
-            .mapToLong(Rotated::number)
-            .max()
-            .orElse(-1);
-    return Path.of(log + "." + today + "." + (highest + 1));
+    // A date that is too early would shorten the life of the file.
+    var today = now(Math::max).toLocalDate();
+    long number = 0;
+    for (var each : newestFirst()) {
+      int order = each.time.toLocalDate().compareTo(today);
+      if (order == 0 || each.serial() > 0) {
+        number = Math.max(number, each.number + 1);
+      } else if (order > 0) {
+        number = Math.max(number, FIRST_SERIAL);
+      }
+    }
+    return Path.of(log + "." + today + "." + number);
+  }
+
+  /// @param choice selects between the wall clock and the steady time
+  private LocalDateTime now(LongBinaryOperator choice) {
+    synchronized (steady) {
+      long step = steady.stepMillis();
+      return LocalDateTime.ofInstant(
+          Instant.ofEpochMilli(steady.state().millis() + choice.applyAsLong(0, step)),
+          clock.getZone());
+    }
   }
 
   /// Deletes the files that exceed the number or the age, and compresses the others.
   synchronized void prune() {
     try {
       var all = newestFirst();
-      var oldest = LocalDateTime.now(clock).minusDays(rules.days());
+      var oldest = now(Math::min).minusDays(rules.days());
       for (int i = 0; i < all.size(); i++) {
         var plain = all.get(i).plain;
         var compressed = Path.of(plain + GZIP);
@@ -104,7 +149,11 @@ final class RotatedLogs {
           .map(file -> file.getFileName().toString().replaceFirst("\\.gz$", ""))
           .distinct()
           .flatMap(name -> parse(name).stream())
-          .sorted(Comparator.comparing(Rotated::time).thenComparingLong(Rotated::number).reversed())
+          .sorted(
+              Comparator.comparingLong(Rotated::serial)
+                  .thenComparing(Rotated::time)
+                  .thenComparingLong(Rotated::number)
+                  .reversed())
           .toList();
     } catch (UncheckedIOException e) {
       throw new IOException(e);

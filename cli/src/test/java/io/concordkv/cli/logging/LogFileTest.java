@@ -6,14 +6,20 @@ import io.concordkv.cli.options.LogRotation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Clock;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class LogFileTest {
   /// In its zone, the next day has begun.
@@ -70,5 +76,36 @@ final class LogFileTest {
     try (var content = new GZIPInputStream(Files.newInputStream(last))) {
       assertThat(content.readAllBytes().length).isEqualTo(LINE_BYTES);
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {30, -30})
+  void a_run_with_a_wrong_clock_neither_expires_nor_misorders_files(int days) throws IOException {
+    var log = directory.resolve("a.log");
+    for (int run = 0; run < 5; run++) {
+      Files.setLastModifiedTime(Files.writeString(log, "" + run), FileTime.from(CLOCK.instant()));
+      var clock = Clock.offset(CLOCK, Duration.ofDays(run == 1 ? days : 0));
+      var rotated = new RotatedLogs(log, new LogRotation(1, 7, 3, false, false), clock, () -> 0);
+      Files.move(log, rotated.nextName());
+      rotated.prune();
+      assertThat(directory.toFile().listFiles())
+          .extracting(file -> Integer.valueOf(Files.readString(file.toPath())))
+          .containsExactlyInAnyOrderElementsOf(
+              IntStream.rangeClosed(Math.max(0, run - 2), run).boxed().toList());
+    }
+  }
+
+  @Test
+  void a_long_downtime_counts_after_a_day() throws IOException {
+    create("a.log.2026-04-01.0");
+    var log = Files.writeString(directory.resolve("a.log"), "line");
+    Files.setLastModifiedTime(log, FileTime.from(Instant.parse("2026-04-02T00:00:00Z")));
+    var nanos = new AtomicLong();
+    var rotated = new RotatedLogs(log, new LogRotation(1, 7, 0, false, false), CLOCK, nanos::get);
+    rotated.prune();
+    assertThat(directory.toFile().list()).hasSize(2);
+    nanos.set(Duration.ofDays(1).toNanos());
+    rotated.prune();
+    assertThat(directory.toFile().list()).containsExactly("a.log");
   }
 }
