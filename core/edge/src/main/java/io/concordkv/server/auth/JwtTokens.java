@@ -13,6 +13,7 @@ import com.nimbusds.jose.crypto.factories.DefaultJWSVerifierFactory;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import io.concordkv.backup.journal.HistoryIds;
+import io.concordkv.base.env.RealEnv;
 import io.concordkv.node.access.TokenScope;
 import io.concordkv.node.access.TokenVerifier;
 import io.concordkv.node.access.UserAccounts;
@@ -35,6 +36,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +48,10 @@ import org.jspecify.annotations.Nullable;
 /// user of the same name in another keyspace.
 ///
 /// The claims `founding` and `history` bind a token to its [TokenScope].
+///
+/// A step of the wall clock must not prolong a token. So the claim `deadline` has the expiry of a
+/// login on the monotonic clock of the process in the claim `process`. Other tokens get such a
+/// deadline at their first use.
 ///
 /// Verified tokens are remembered, so that a signature is checked once. [#verify] belongs to the
 /// loop of the node.
@@ -64,16 +70,24 @@ public final class JwtTokens implements TokenVerifier {
   private static final String KEYSPACE_ID = "keyspace_id";
   private static final String FOUNDING = "founding";
   private static final String HISTORY = "history";
+  private static final String PROCESS = "process";
+  private static final String DEADLINE = "deadline";
 
   private final JWSAlgorithm algorithm;
   private final @Nullable JWSSigner signer;
   private final JWSVerifier verifier;
   private final Duration ttl;
   private final InstantSource clock;
+  private final LongSupplier uptimeMillis;
+  private final String process;
   private final TokenKeyspace keyspace;
 
   private record Verified(
-      Principal user, Instant start, Instant expiry, Predicate<TokenScope> belongs) {}
+      Principal user,
+      Instant start,
+      Instant expiry,
+      long deadlineMillis,
+      Predicate<TokenScope> belongs) {}
 
   private final LinkedHashMap<String, Verified> remembered =
       new LinkedHashMap<>() {
@@ -89,6 +103,19 @@ public final class JwtTokens implements TokenVerifier {
   /// @throws IllegalArgumentException if the keys do not fit
   public JwtTokens(
       String method, String privateFile, String publicFile, Duration ttl, InstantSource clock) {
+    this(method, privateFile, publicFile, ttl, clock, System::nanoTime);
+  }
+
+  JwtTokens(
+      String method,
+      String privateFile,
+      String publicFile,
+      Duration ttl,
+      InstantSource clock,
+      LongSupplier nanos) {
+    long startNanos = nanos.getAsLong();
+    uptimeMillis = () -> (nanos.getAsLong() - startNanos) / 1_000_000;
+    process = HexFormat.of().formatHex(RealEnv.randomBytes(Long.BYTES));
     this.ttl = ttl;
     this.clock = clock;
     keyspace = TokenKeyspace.named("");
@@ -145,6 +172,8 @@ public final class JwtTokens implements TokenVerifier {
     verifier = others.verifier;
     ttl = others.ttl;
     clock = others.clock;
+    uptimeMillis = others.uptimeMillis;
+    process = others.process;
     this.keyspace = keyspace;
   }
 
@@ -202,15 +231,15 @@ public final class JwtTokens implements TokenVerifier {
     if (signer == null) {
       return null;
     }
+    var now = clock.instant();
+    var lifetime = limit.compareTo(ttl) < 0 ? limit : ttl;
     claims
         .claim("username", user)
         .claim("revision", revision)
-        .expirationTime(Date.from(clock.instant().plus(ttl)));
-    if (limit.compareTo(ttl) < 0) {
-      claims
-          .issueTime(Date.from(clock.instant()))
-          .expirationTime(Date.from(clock.instant().plus(limit)));
-    }
+        .issueTime(Date.from(now))
+        .expirationTime(Date.from(now.plus(lifetime)))
+        .claim(PROCESS, process)
+        .claim(DEADLINE, uptimeMillis.getAsLong() + lifetime.toMillis());
     if (!keyspace.name().isEmpty()) {
       claims.claim(KEYSPACE, keyspace.name());
     }
@@ -239,22 +268,19 @@ public final class JwtTokens implements TokenVerifier {
   }
 
   private @Nullable Verified find(String token) {
-    var known = remembered.get(token);
-    if (known == null) {
-      known = parse(token);
-      if (known == null) {
-        return null;
-      }
-      if (token.length() <= MAX_REMEMBERED_CHARS) {
-        remembered.put(token, known);
-      }
-    }
+    var cached = remembered.get(token);
+    var known = cached == null ? parse(token) : cached;
     var now = clock.instant();
-    if (!now.isBefore(known.start) && now.isBefore(known.expiry)) {
-      return known;
+    // An expired token stays remembered, so that it gets no second deadline.
+    if (known == null
+        || now.isBefore(known.start)
+        || !now.isBefore(known.expiry)
+        || uptimeMillis.getAsLong() >= known.deadlineMillis) {
+      return null;
+    } else if (cached == null && token.length() <= MAX_REMEMBERED_CHARS) {
+      remembered.put(token, known);
     }
-    remembered.remove(token);
-    return null;
+    return known;
   }
 
   private @Nullable Verified parse(String text) {
@@ -271,11 +297,25 @@ public final class JwtTokens implements TokenVerifier {
       if (user == null || user.isEmpty() || revision == null || revision <= 0 || expiry == null) {
         return null;
       }
+      var from = start == null ? Instant.MIN : start.toInstant();
+      long deadline = uptimeMillis.getAsLong() + expiry.toInstant().toEpochMilli() - clock.millis();
+      if (process.equals(claims.getClaim(PROCESS))) {
+        deadline = claims.getLongClaim(DEADLINE);
+      } else if (start == null
+          && claims.getClaim(DEADLINE) != null
+          && claims.getIssueTime() != null) {
+        // Another member's clock may be ahead by one lifetime, as it may be behind.
+        var issued = claims.getIssueTime().toInstant();
+        var lifetime = Duration.between(issued, expiry.toInstant());
+        from = issued.minus(lifetime);
+        deadline = Math.min(deadline, uptimeMillis.getAsLong() + lifetime.toMillis());
+      }
       return isForKeyspace(claims, expiry.toInstant())
           ? new Verified(
               new Principal(user, revision),
-              start == null ? Instant.MIN : start.toInstant(),
+              from,
               expiry.toInstant(),
+              deadline,
               scopeOf(claims, revision))
           : null;
     } catch (ParseException | JOSEException | RuntimeException malformed) {

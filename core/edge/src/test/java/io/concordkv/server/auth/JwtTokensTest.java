@@ -39,6 +39,7 @@ final class JwtTokensTest {
   private static final Duration TTL = Duration.ofMinutes(5);
 
   @TempDir Path directory;
+  private long nanos;
   private Instant now = Instant.parse("2026-01-01T00:00:00Z");
 
   private String file(String name, String type, Key key) throws IOException {
@@ -52,7 +53,7 @@ final class JwtTokensTest {
   }
 
   private JwtTokens tokens(String method, String signing, String verifying) {
-    return new JwtTokens(method, signing, verifying, TTL, () -> now);
+    return new JwtTokens(method, signing, verifying, TTL, () -> now, () -> nanos);
   }
 
   @ParameterizedTest
@@ -203,5 +204,36 @@ final class JwtTokensTest {
     var withoutIds = Objects.requireNonNull(tokens.issue("ann", 9));
     assertThat(tokens.verify(withoutIds, new TokenScope(1, 1, 9, Instant.MIN))).isNotNull();
     assertThat(tokens.verify(withoutIds, new TokenScope(1, 2, 9, now.plusSeconds(1)))).isNull();
+  }
+
+  @Test
+  void a_step_back_revives_no_token() throws IOException {
+    var issuer = tokens("HS256", secret(), "");
+    var other = tokens("HS256", secret(), "");
+    var token = Objects.requireNonNull(issuer.issue("ann", 7));
+    assertThat(other.verify(token)).isNotNull();
+    nanos += TTL.toNanos();
+    now = now.plus(TTL);
+    assertThat(other.verify(token)).isNull();
+    now = now.minus(TTL);
+    assertThat(issuer.verify(token)).isNull();
+    assertThat(other.verify(token)).isNull();
+    assertThat(other.verify(Objects.requireNonNull(issuer.issue("ann", 7)))).isNotNull();
+  }
+
+  @Test
+  void a_clock_that_is_ahead_neither_prolongs_nor_ends_a_token() throws IOException {
+    var issuer = tokens("HS256", secret(), "");
+    var other = tokens("HS256", secret(), "");
+    var earlier = Objects.requireNonNull(issuer.issue("ann", 7));
+    now = now.plus(Duration.ofDays(30));
+    var token = Objects.requireNonNull(issuer.issue("ann", 7));
+    assertThat(other.verify(earlier)).isNull();
+    now = now.minus(Duration.ofDays(30));
+    assertThat(other.verify(earlier)).isNotNull();
+    assertThat(other.verify(token)).isNull();
+    assertThat(issuer.verify(token)).isNotNull();
+    nanos += TTL.toNanos();
+    assertThat(issuer.verify(token)).isNull();
   }
 }
