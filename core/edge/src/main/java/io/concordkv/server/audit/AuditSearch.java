@@ -29,7 +29,10 @@ final class AuditSearch {
 
   private static final int BLOCK_BYTES = 64 << 10;
 
-  /// The clock may step back, so the search continues this far behind the first time of the filter.
+  /// The clock may have been behind, so the search ends only after this many consecutive bytes of
+  /// entries that are dated [#CLOCK_SLACK_MILLIS] before the first time of the filter.
+  private static final long CLOCK_SLACK_BYTES = 1 << 20;
+
   private static final long CLOCK_SLACK_MILLIS = 60_000;
 
   private final ReadAuditRequest request;
@@ -39,6 +42,10 @@ final class AuditSearch {
   private final long begunNanos = System.nanoTime();
   private long pageBytes;
   private long searchedBytes;
+
+  /// The value of [#searchedBytes] at the last entry that was not too old.
+  private long recentBytes;
+
   private long searchedMillis = Long.MAX_VALUE;
 
   /// @param page gets the entries, and the position of the next page
@@ -148,8 +155,9 @@ final class AuditSearch {
     if (entry.getTimeMillis() != 0) {
       searchedMillis = entry.getTimeMillis();
       if (searchedMillis + CLOCK_SLACK_MILLIS < request.getSinceMillis()) {
-        return false;
+        return searchedBytes - recentBytes < CLOCK_SLACK_BYTES;
       }
+      recentBytes = searchedBytes;
     } else {
       // An unreadable line stays beside its neighbour when logs are merged.
       entry.setTimeMillis(Math.min(searchedMillis, System.currentTimeMillis()));

@@ -113,4 +113,14 @@ final class AuditSearchTest {
         .containsExactly("", "{\"keys\":[{\"key\":");
     assertThat(revisions(request())).hasSize(60);
   }
+
+  @Test
+  void an_entry_of_a_clock_that_was_behind_does_not_end_the_search() throws IOException {
+    try (var files = new AuditFiles(rules(1))) {
+      var time = NOON.minusSeconds(7200);
+      files.open(time);
+      files.write(time, new AuditJson().text("time", time.toString()).toString());
+    }
+    assertThat(revisions(request().setSinceMillis(NOON.toEpochMilli()))).hasSize(60);
+  }
 }
