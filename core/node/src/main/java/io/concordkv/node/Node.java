@@ -164,7 +164,9 @@ public final class Node {
             hosted.stateMachine()::shardMap,
             keyspaces(),
             shards::replica);
-    var copies = new CopyContext(env, id(), cluster(), access, keyspaces());
+    clocks = new ClockWatch(env, transport, this::peerIds, this::hasRetention);
+    hosted.access().revokeBy(clocks::latestMillis);
+    var copies = new CopyContext(env, id(), cluster(), access, keyspaces(), clocks::latestMillis);
     journals = new ClusterJournals(copies, transport, shards::journal);
     ids = new IdAssignment(copies, isNew && identity.founder());
     hosted.whenReady(ids::sweep);
@@ -185,7 +187,6 @@ public final class Node {
             cluster(),
             access,
             reader -> new ClusterSource(journals, reader, BackupSchedules.READER_EXPIRY));
-    clocks = new ClockWatch(env, transport, this::peerIds, this::hasRetention);
     backups.pruneBy(clocks::retentionMillis);
     lossHorizon = new LogLossHorizon(host, hosted.replica(), hosted.stateMachine());
     introductions = new MemberIntroductions(env, id(), hosted.stateMachine()::members, transport);

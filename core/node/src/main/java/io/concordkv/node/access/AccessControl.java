@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -52,6 +53,7 @@ public final class AccessControl {
   private Instant historySince = Instant.MIN;
 
   private InstantSource wall = InstantSource.fixed(Instant.EPOCH);
+  private LongSupplier revocationMillis = () -> wall.millis();
 
   public AccessControl(
       RequestDispatcher requests, ShardStateMachine shard, LinearizableReads reads) {
@@ -99,8 +101,14 @@ public final class AccessControl {
     return auth.hasExternalRows() || cluster.shard.tables().uses(ClusterFeature.HISTORIES);
   }
 
-  long wallMillis() {
-    return wall.millis();
+  /// Sets the time up to which the deletion of an external user revokes tokens, in all keyspaces.
+  /// Call it for the default shard.
+  public void revokeBy(LongSupplier millis) {
+    revocationMillis = millis;
+  }
+
+  long revocationMillis() {
+    return cluster.revocationMillis.getAsLong();
   }
 
   /// Verifies tokens by their signature instead of sessions. Call it before the first request.

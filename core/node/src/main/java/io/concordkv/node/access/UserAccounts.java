@@ -107,7 +107,7 @@ public final class UserAccounts {
     return change instanceof AuthChange.DeleteUser(var name)
             && name.contains("/")
             && access.isUpgraded()
-        ? new AuthChange.DeleteExternal(name, access.wallMillis())
+        ? new AuthChange.DeleteExternal(name, access.revocationMillis())
         : change;
   }
 

@@ -19,16 +19,31 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /// The default shard of a member, as copies use it. On the loop.
 ///
 /// @param self the id of the member
+/// @param latestMillis the latest time that any trusted clock shows
 public record CopyContext(
-    Env env, long self, long clusterId, ControlledShards shards, KeyspaceChanges keyspaces) {
+    Env env,
+    long self,
+    long clusterId,
+    ControlledShards shards,
+    KeyspaceChanges keyspaces,
+    LongSupplier latestMillis) {
   private static final int INDEX_BITS = 40;
   private static final int MAX_ATTEMPTS = 20;
   private static final Duration POLL = Duration.ofMillis(20);
+
+  /// @deprecated use the canonical constructor
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
+  public CopyContext(
+      Env env, long self, long clusterId, ControlledShards shards, KeyspaceChanges keyspaces) {
+    this(env, self, clusterId, shards, keyspaces, () -> env.clock().wall().toEpochMilli());
+  }
 
   public ClusterCopies copies() {
     return shards.cluster().copies();
@@ -127,7 +142,7 @@ public record CopyContext(
 
   /// The least position and revision after a promotion that begins now: the time in microseconds.
   public long floor() {
-    return Math.max(1, env.clock().wall().toEpochMilli() * 1000);
+    return Math.max(1, latestMillis.getAsLong() * 1000);
   }
 
   /// Whether the cluster has no key, no lease and no other keyspace than the default one.

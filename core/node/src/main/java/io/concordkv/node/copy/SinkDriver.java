@@ -1,6 +1,7 @@
 package io.concordkv.node.copy;
 
 import io.concordkv.backup.journal.Completion;
+import io.concordkv.backup.journal.RestoreRequest;
 import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
@@ -252,9 +253,9 @@ public final class SinkDriver {
                     + name
                     + " differs from its source. Nothing was replaced. Restore an earlier --time or another --backup"));
       } else if (hidden.size() == live.size() && IntentEnding.isDue(hidden)) {
-        endIntents(hidden, context.floor());
+        endIntents(hidden, restoreFloor());
       } else if (!ids.contains(ShardMap.DEFAULT_SHARD)) {
-        decide(context.floor());
+        decide(restoreFloor());
       } else if (context.keyspaces().awaitsBackups(copyingNanos)) {
         done(false);
       } else {
@@ -263,7 +264,7 @@ public final class SinkDriver {
             role(ShardRole.DRAINING),
             after(status -> {
               if (status.isDrained()) {
-                decide(above(status, context.floor()));
+                decide(above(status, restoreFloor()));
               } else {
                 done(false);
               }
@@ -345,6 +346,13 @@ public final class SinkDriver {
                     .findFirst()
                     .orElse("")));
       }
+    }
+
+    /// An earlier restore may have bumped the revisions beyond the current time.
+    private long restoreFloor() {
+      var plan = sink.plan();
+      var request = plan == null ? null : RestoreRequest.ofPlanId(plan.id());
+      return Math.max(context.floor(), request == null ? 0 : request.floor());
     }
 
     private boolean bumpsRevisions() {

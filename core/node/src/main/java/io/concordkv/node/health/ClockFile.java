@@ -14,7 +14,7 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /// The file in which a member keeps its [SteadyClock] across restarts (docs/formats/identity.md). A
-/// missing, old or damaged file only delays retention, so failures are ignored. All methods block.
+/// missing, old or damaged file only delays retention, so no failure is fatal. All methods block.
 final class ClockFile {
   private static final String NAME = MemberIdentity.CLOCK;
   private static final int CONTENT_BYTES = 3 * Long.BYTES;
@@ -36,8 +36,8 @@ final class ClockFile {
     }
   }
 
-  /// Returns false after a failure.
-  static boolean write(FileSystem files, SteadyClock.State state) {
+  /// Returns the reason of a failure.
+  static Optional<String> write(FileSystem files, SteadyClock.State state) {
     var out =
         new ByteWriter().u64(state.millis()).u64(state.pendingMillis()).u64(state.waitedMillis());
     var fresh = NAME + ".new";
@@ -51,9 +51,9 @@ final class ClockFile {
       }
       files.rename(fresh, NAME);
       files.syncDirectory("");
-      return true;
-    } catch (FileException _) {
-      return false;
+      return Optional.empty();
+    } catch (FileException failed) {
+      return Optional.of(String.valueOf(failed.getMessage()));
     }
   }
 }

@@ -44,6 +44,7 @@ public final class ClockWatch {
   private long storeNanos;
   private boolean started;
   private boolean storing;
+  private boolean storeFailed;
 
   /// @param hasRetention whether the cluster has backup schedules or series
   public ClockWatch(
@@ -107,8 +108,18 @@ public final class ClockWatch {
               Workers.Lane.BACKGROUND,
               () -> ClockFile.write(env.files(), state),
               env.loop(),
-              _ -> storing = false);
+              this::stored);
     }
+  }
+
+  private void stored(Optional<String> failure) {
+    if (failure.isPresent() && !storeFailed) {
+      warnings.accept(
+          "this member cannot record its clock, so a restart may delay the retention of backups and series: "
+              + failure.get());
+    }
+    storeFailed = failure.isPresent();
+    storing = false;
   }
 
   /// Accepts a step at once if this member and the steady clocks of others form a majority for it.
@@ -139,6 +150,14 @@ public final class ClockWatch {
     long own = steady.retentionMillis();
     long common = Math.min(own, medianMillis(own));
     return own - common > SteadyClock.MAX_LAG_MILLIS ? 0 : common;
+  }
+
+  /// The latest of the wall clock, the steady time and the members' median, for decisions that a
+  /// clock that is behind would make unsafe. Differences within the usual skew are ignored.
+  public long latestMillis() {
+    long wall = wallMillis();
+    long latest = Math.max(steady.state().millis(), medianMillis(wall));
+    return latest - wall > SKEW_MILLIS ? latest : wall;
   }
 
   /// The lower median of `ownMillis` and the wall clocks of the other members.

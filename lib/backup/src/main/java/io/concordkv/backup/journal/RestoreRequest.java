@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 /// @param millis the time of the restored state
 /// @param original the saved name of a single keyspace; empty: all keyspaces are restored
 /// @param options a digest of the options that have selected the state
-/// @param shards a digest of the restored shards and of their new names
+/// @param shards a digest of the restored shards and of their new names, with any [#floor] as a
+///   suffix
 public record RestoreRequest(
     String backup, long millis, String original, Users users, String options, String shards) {
   private static final Pattern ID =
@@ -18,6 +19,8 @@ public record RestoreRequest(
           "([^ ]+) (\\d{1,18}) ([^ ]*) (PRESENT|TARGET|SAVED) (\\w*) (\\w*)(?:"
               + RestoreSink.Plan.SHORT_TRIAL
               + ")?");
+
+  private static final Pattern FLOOR = Pattern.compile("_(\\d{1,18})$");
 
   /// The users, roles and state of authentication that a restored keyspace gets.
   public enum Users {
@@ -42,6 +45,19 @@ public record RestoreRequest(
             parts.group(5),
             parts.group(6))
         : null;
+  }
+
+  /// The least position and bumped revision after the restore; 0: none.
+  public long floor() {
+    var found = FLOOR.matcher(shards);
+    return found.find() ? Long.parseLong(found.group(1)) : 0;
+  }
+
+  /// This request with a [#floor]. Older releases ignore it as a part of the digest.
+  public RestoreRequest withFloor(long floor) {
+    return floor == 0
+        ? this
+        : new RestoreRequest(backup, millis, original, users, options, shards + "_" + floor);
   }
 
   public String planId() {

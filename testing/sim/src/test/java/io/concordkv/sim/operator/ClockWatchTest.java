@@ -112,4 +112,16 @@ class ClockWatchTest {
     step("n0", MONTH.negated());
     assertThat(nodes).allMatch(node -> node.conditions().isEmpty() && lag(node).isZero());
   }
+
+  @Test
+  void the_time_for_bumps_and_revocations_ignores_a_clock_that_is_behind() {
+    step("n0", MONTH.negated());
+    var nodes = start(3, true).site.nodes();
+    long now = nodes.getLast().backups().nowMillis();
+    assertThat(nodes.getFirst().clocks().latestMillis())
+        .as("by the median")
+        .isGreaterThan(now - 1000);
+    step("n2", MONTH.multipliedBy(-2));
+    assertThat(nodes.getLast().clocks().latestMillis()).as("by the steady time").isGreaterThan(now);
+  }
 }
