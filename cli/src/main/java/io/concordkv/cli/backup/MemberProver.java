@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import org.slf4j.LoggerFactory;
 
 /// Runs the proofs of a member's schedules, one at a time. The temporary node lies in the data
 /// directory, and has half of the memory that is free for keys.
@@ -42,8 +43,12 @@ public final class MemberProver implements RestoreProof.Prover, AutoCloseable {
     directory = dataDirectory.resolve("trial-restore");
     try {
       deleteRemains();
-    } catch (IOException _) {
-      // The next proof tries again, and reports the failure.
+    } catch (IOException failed) {
+      LoggerFactory.getLogger(MemberProver.class)
+          .warn(
+              "cannot delete the files of an interrupted proof in {}: {}",
+              directory,
+              failed.toString());
     }
   }
 

@@ -61,9 +61,10 @@ abstract class OfRepository extends OfBackups {
     }
   }
 
-  private void showRead() {
-    if (readProgress != null) {
-      readProgress.show("reading the repository: " + counted(++reads, "object"));
+  private synchronized void showRead() {
+    var line = readProgress;
+    if (line != null) {
+      line.show("reading the repository: " + counted(++reads, "object"));
     }
   }
 

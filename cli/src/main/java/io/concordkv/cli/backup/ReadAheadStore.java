@@ -4,12 +4,13 @@ import io.concordkv.backup.store.BackupException;
 import io.concordkv.backup.store.BlockSeal;
 import io.concordkv.backup.store.ObjectStore;
 import io.concordkv.base.Bytes;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
@@ -17,7 +18,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Reads the announced objects of a store in parallel. A restore passes over its objects several
-/// times, so the first small ones also stay in memory. Used by one thread at a time.
+/// times, so the first small ones also stay in memory. Used by one thread at a time, and by the
+/// tasks of [#readAll].
 ///
 /// Each read runs on a virtual thread, so an interrupt ends the wait for a silent target.
 final class ReadAheadStore implements ObjectStore {
@@ -29,11 +31,14 @@ final class ReadAheadStore implements ObjectStore {
   /// Limit of running reads, with those that are no longer announced.
   private static final int MAX_READS = 64;
 
+  /// The heap for each parallel task, which may hold the listing of a backup.
+  private static final long TASK_BYTES = 64 << 20;
+
   private final ObjectStore store;
   private final Runnable onRead;
   private final Semaphore permits = new Semaphore(MAX_READS);
-  private final Map<String, Future<Optional<Bytes>>> announced = new HashMap<>();
-  private final Map<String, Bytes> cache = new HashMap<>();
+  private final Map<String, Future<Optional<Bytes>>> announced = new ConcurrentHashMap<>();
+  private final Map<String, Bytes> cache = new ConcurrentHashMap<>();
   private long freeBytes;
 
   /// @param store it must allow concurrent reads, and stays open
@@ -74,12 +79,30 @@ final class ReadAheadStore implements ObjectStore {
       return await(start(() -> Optional.ofNullable(store.get(name, offset, length)))).orElse(null);
     }
     var content = await(started).orElse(null);
-    if (content != null
-        && content.length() <= Math.min(MAX_CACHED_OBJECT_BYTES, freeBytes - ENTRY_BYTES)) {
+    if (content != null) {
+      remember(name, content);
+    }
+    return content;
+  }
+
+  private synchronized void remember(String name, Bytes content) {
+    if (content.length() <= Math.min(MAX_CACHED_OBJECT_BYTES, freeBytes - ENTRY_BYTES)) {
       freeBytes -= content.length() + ENTRY_BYTES;
       cache.put(name, content);
     }
-    return content;
+  }
+
+  @Override
+  public <T> List<T> readAll(List<Supplier<T>> tasks) {
+    int threads = Math.clamp(Runtime.getRuntime().maxMemory() / TASK_BYTES, 1, MAX_READS);
+    var pool =
+        Executors.newFixedThreadPool(threads, Thread.ofVirtual().name("backup-scan").factory());
+    try {
+      var started = tasks.stream().map(task -> pool.submit(task::get)).toList();
+      return started.stream().map(ReadAheadStore::await).toList();
+    } finally {
+      pool.shutdownNow();
+    }
   }
 
   @Override

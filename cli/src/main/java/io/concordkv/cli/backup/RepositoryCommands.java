@@ -21,6 +21,7 @@ import io.concordkv.cli.print.TextTable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -67,8 +68,10 @@ final class RepositoryCommands {
       var objects = new ArrayList<String>();
       var between = repository.gaps();
       BackupForks.of(repository).problem().ifPresent(this::warn);
+      var order = BackupOrder.of(repository);
+      order.doubt(System.currentTimeMillis()).ifPresent(this::warn);
       forEach(
-          BackupOrder.of(repository).ids(),
+          order.ids(),
           id -> {
             var each = repository.summary(id);
             ClockDoubts.ofEnd(id, each.endMillis(), System.currentTimeMillis())
@@ -183,6 +186,7 @@ final class RepositoryCommands {
           session().err().println("Note: --time cannot select the moment from " + period);
         }
       }
+      BackupOrder.of(repository).doubt(System.currentTimeMillis()).ifPresent(this::warn);
       forks.history().ifPresent(text -> session().err().println("Note: " + ShownText.of(text)));
       if (replay) {
         replay(repository);
@@ -262,22 +266,45 @@ final class RepositoryCommands {
     @Option(names = "--dry-run", description = "only print the backups that would be deleted")
     private boolean dryRun;
 
+    @Option(
+        names = "--trust-clock",
+        description =
+            "count --keep back from this machine's time, even if the next backup is long overdue")
+    private boolean trustClock;
+
+    /// The repository is the only evidence that the time on this machine has really passed.
+    private BackupPruner choose(Repository repository, Duration period) {
+      long now = System.currentTimeMillis();
+      var order = BackupOrder.of(repository);
+      order.doubt(now).ifPresent(text -> warn(text + ". Save a new backup before you prune"));
+      var byClock = new BackupPruner(repository, period, now);
+      long saved = trustClock || byClock.expired().isEmpty() ? now : order.endMillis();
+      if (now - saved <= SteadyClock.MAX_LAG_MILLIS) {
+        return byClock;
+      }
+      var bySaved = new BackupPruner(repository, period, saved);
+      int more = byClock.expired().size() - bySaved.expired().size();
+      if (more <= 0) {
+        return byClock;
+      } else if (now - saved
+          <= Math.max(Duration.ofDays(1).toMillis(), 2 * order.usualIntervalMillis())) {
+        session()
+            .err()
+            .printf(
+                "Note: the expiry of %s depends on this machine's time, %s. The newest saved state is from %s%n",
+                counted(more, "backup"), BackupTimes.shown(now), BackupTimes.shown(saved));
+        return byClock;
+      }
+      warn(
+          "--keep counts back from the newest saved state, %s, since the clock of this machine may be ahead. If it is %s now, --trust-clock deletes %s more"
+              .formatted(
+                  BackupTimes.shown(saved), BackupTimes.shown(now), counted(more, "backup")));
+      return bySaved;
+    }
+
     @Override
     void runOn(Repository repository) {
-      var period = BackupTimes.period("--keep", keep);
-      long now = System.currentTimeMillis();
-      var pruner = new BackupPruner(repository, period, now);
-      int due = pruner.expired().size();
-      // The repository is the only evidence that the time on this machine has really passed.
-      long saved = due == 0 ? now : BackupOrder.of(repository).endMillis();
-      if (now - saved > SteadyClock.MAX_LAG_MILLIS) {
-        pruner = new BackupPruner(repository, period, saved);
-        if (pruner.expired().size() < due) {
-          warn(
-              "--keep counts back from the newest saved state, %s, since the clock of this machine may be ahead. To delete more, save a backup or shorten --keep"
-                  .formatted(BackupTimes.shown(saved)));
-        }
-      }
+      var pruner = choose(repository, BackupTimes.period("--keep", keep));
       try (var progress = new ProgressLine(session().err())) {
         for (int done = 1; !dryRun && pruner.step(); done++) {
           progress.show("pruning: " + counted(done, "object"));

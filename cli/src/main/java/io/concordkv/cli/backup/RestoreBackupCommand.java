@@ -7,6 +7,7 @@ import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.RestoreRequest;
 import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.backup.repository.BackupIndex;
+import io.concordkv.backup.repository.BackupOrder;
 import io.concordkv.backup.repository.ClockDoubts;
 import io.concordkv.backup.repository.Repository;
 import io.concordkv.backup.repository.RestorePoint;
@@ -139,6 +140,7 @@ final class RestoreBackupCommand extends OfRepository {
       continues = true;
       time = revision == null ? BackupTimes.shown(interrupted.millis()) : null;
     }
+    session().err().println("Reading the repository " + ShownText.of(repository.location()));
     var point = point(repository, keyspace, name);
     var scope =
         keyspace.isEmpty()
@@ -158,8 +160,10 @@ final class RestoreBackupCommand extends OfRepository {
     var notes = new ArrayList<String>();
     try (progress) {
       if (!dryRun) {
+        long highest = reading(() -> BackupOrder.of(repository).highestPosition());
         var plan =
-            reading(() -> plans.plan(point, point.plan(scope, bump), keyspace, users, revision));
+            reading(() ->
+                plans.plan(point, point.plan(scope, bump), keyspace, users, revision, highest));
         session()
             .err()
             .println(
@@ -264,10 +268,16 @@ final class RestoreBackupCommand extends OfRepository {
             revision == null
                 ? RestorePoint.at(repository, backup.strip(), millis)
                 : RestorePoint.atRevision(repository, backup.strip(), keyspace, revision));
+    if (backup.isBlank()) {
+      var doubt = reading(() -> BackupOrder.of(repository).doubt(System.currentTimeMillis()));
+      if (doubt.isPresent()) {
+        throw failure(doubt.get() + ". Nothing was restored; choose a backup with --backup");
+      }
+    }
     var gap =
         time == null || continues
             ? Optional.<String>empty()
-            : TimeGaps.find(repository, whole, keyspace, millis);
+            : reading(() -> TimeGaps.find(repository, whole, keyspace, millis));
     if (gap.isPresent() && !allowGap) {
       throw failure(
           gap.get()

@@ -7,6 +7,7 @@ import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.backup.store.BlockSeal;
 import io.concordkv.base.Bytes;
 import io.concordkv.node.journal.CopyErrors;
+import io.concordkv.node.journal.ShardJournal;
 import io.concordkv.node.journal.SinkState;
 import io.concordkv.node.journal.TrialItems;
 import io.concordkv.proto.v1.BackupStatusResponse;
@@ -44,12 +45,14 @@ record RestorePlans(RestoreSink.@Nullable Plan stored, List<String> options) {
   ///
   /// @param plain the plan without a request
   /// @param revision null: the time selects the state
+  /// @param highestPosition the highest position in the repository, whose history clients may know
   RestoreSink.Plan plan(
       RestorePoint point,
       RestoreSink.Plan plain,
       String original,
       RestoreRequest.Users users,
-      @Nullable Long revision) {
+      @Nullable Long revision,
+      long highestPosition) {
     var names = point.catalog().keyspaces().stream().map(ClusterCatalog.Keyspace::name).toList();
     var shards =
         digest(
@@ -63,11 +66,16 @@ record RestorePlans(RestoreSink.@Nullable Plan stored, List<String> options) {
     Function<String, RestoreRequest> wanted =
         typed -> new RestoreRequest(point.backup(), point.millis(), original, users, typed, shards);
     var earlier = request();
-    return stored != null && earlier != null && earlier.equals(wanted.apply(earlier.options()))
+    // Without an earlier bump, the least bump exceeds all positions.
+    long floor =
+        highestPosition < ShardJournal.LEAST_BUMP ? 0 : ShardJournal.bumped(highestPosition, 0);
+    return stored != null
+            && earlier != null
+            && earlier.equals(wanted.apply(earlier.options()).withFloor(earlier.floor()))
         ? stored
         : TrialItems.shorten(
             new RestoreSink.Plan(
-                wanted.apply(digest(options)).planId(),
+                wanted.apply(digest(options)).withFloor(floor).planId(),
                 plain.scope(),
                 plain.bump(),
                 plain.sizeBytes()),

@@ -1,5 +1,6 @@
 package io.concordkv.cli.backup;
 
+import io.concordkv.backup.repository.BackupOrder;
 import io.concordkv.backup.repository.ClockDoubts;
 import io.concordkv.backup.repository.Repository;
 import io.concordkv.backup.repository.RestorePoint;
@@ -18,6 +19,9 @@ final class TimeGaps {
   static Optional<String> find(
       Repository repository, RestorePoint point, String keyspace, long millis) {
     var gap = keyspace.isEmpty() ? point.gap() : point.gap(keyspace);
+    // A gap names no shard if a clock was wrong, or if it concerns many shards.
+    var misdated =
+        gap.filter(each -> each.shards().isEmpty() && each.toMillis() != RestorePoint.LATEST);
     if (point.savedMillis() < millis) {
       if (ClockDoubts.isFuture(millis, System.currentTimeMillis())) {
         return Optional.of(
@@ -37,8 +41,15 @@ final class TimeGaps {
                     && ClockDoubts.isFuture(each.toMillis(), System.currentTimeMillis()))
         .isPresent()) {
       return Optional.of(
-          "the times after %s are unreliable, because a clock was ahead. Without --time, the newest state is restored"
-              .formatted(BackupTimes.shown(gap.orElseThrow().fromMillis())));
+          "the times after %s in the backup %s are unreliable, because a clock was ahead%s. Without --time, the newest state is restored"
+              .formatted(
+                  BackupTimes.shown(gap.orElseThrow().fromMillis()),
+                  point.backup(),
+                  nextStart(repository, millis)));
+    } else if (misdated.isPresent()) {
+      return misdated.map(each ->
+          "changes from %s to %s are missing or misdated, as after a step of a clock. The state by their timestamps may lack earlier writes or have later ones"
+              .formatted(BackupTimes.shown(each.fromMillis()), BackupTimes.shown(each.toMillis())));
     }
     return gap.map(each ->
             each.toMillis() == RestorePoint.LATEST
@@ -48,5 +59,14 @@ final class TimeGaps {
                     .formatted(
                         BackupTimes.shown(each.fromMillis()), BackupTimes.shown(each.toMillis())))
         .or(() -> ClockDoubts.of(point, System.currentTimeMillis()));
+  }
+
+  /// Names the first backup that starts between `millis` and the current time; empty: none.
+  private static String nextStart(Repository repository, long millis) {
+    return BackupOrder.of(repository)
+        .startAfter(millis)
+        .filter(start -> !ClockDoubts.isFuture(start, System.currentTimeMillis()))
+        .map(start -> ". The next backup starts at " + BackupTimes.shown(start))
+        .orElse("");
   }
 }

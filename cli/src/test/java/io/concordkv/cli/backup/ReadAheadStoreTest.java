@@ -11,7 +11,9 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -71,5 +73,14 @@ final class ReadAheadStoreTest {
           .isInstanceOf(BackupException.class);
     }
     assertThat(reads).hasValue(expected);
+  }
+
+  @Test
+  void tasks_read_in_parallel_and_pass_their_failure_on() {
+    var store = new ReadAheadStore(new GatedStore(), 0, () -> {});
+    var tasks =
+        NAMES.stream().<Supplier<Boolean>>map(name -> () -> store.get(name, 0, 1) != null).toList();
+    assertThatThrownBy(() -> store.readAll(tasks)).isInstanceOf(BackupException.class);
+    assertThat(store.readAll(tasks.subList(0, 3))).containsExactly(true, true, false);
   }
 }

@@ -239,4 +239,20 @@ final class BackupForksTest {
     owner.store.put(name, requireNonNull(clone.store.get(name, 0, 1 << 20)));
     assertThatThrownBy(() -> newestOf(id)).hasMessageContaining("its predecessor has another");
   }
+
+  @ParameterizedTest
+  @CsvSource({"0, -2", "2, -2"})
+  void an_adoption_ends_a_fork_in_spite_of_a_wrong_clock(int hoursBefore, int hoursAfter) {
+    for (var world : List.of(owner, clone)) {
+      world.simulation.clock("leader").jumpWall(Duration.ofHours(hoursBefore));
+      world.schedule = new BackupSchedule("test", 100_000_000, 100_000_000, 300, 1);
+    }
+    fork(20, 20);
+    assertRestoreAsks();
+    owner.simulation.clock("leader").jumpWall(Duration.ofHours(hoursAfter));
+    owner.schedule = schedule(2, true);
+    owner.run(4000, () -> {});
+    assertThat(problem()).isEmpty();
+    assertThat(newestOf("")).isEqualTo(owner.cluster.at(Long.MAX_VALUE));
+  }
 }

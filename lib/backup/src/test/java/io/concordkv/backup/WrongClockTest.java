@@ -170,4 +170,18 @@ final class WrongClockTest {
     return new BackupPruner(world.repository, Duration.ofDays(7), world.cluster.now() + days * DAY)
         .expired();
   }
+
+  @Test
+  void overlapping_gaps_are_reported_as_one() {
+    write();
+    long written = world.cluster.now();
+    for (int hours : List.of(2, -2)) {
+      step(hours, false);
+      world.cluster.put(1);
+      step(-hours, false);
+      write();
+    }
+    var gap = world.at(written).gap().orElseThrow();
+    assertThat(List.of(gap.fromMillis(), gap.toMillis())).noneMatch(this::isDoubted);
+  }
 }

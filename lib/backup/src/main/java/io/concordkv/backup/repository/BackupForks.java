@@ -41,6 +41,9 @@ public final class BackupForks {
   /// The backups that `--adopt` has started.
   private final List<BackupBranch> adoptions = new ArrayList<>();
 
+  /// The adoptions, each with a branch whose last state it contains, although the times disagree.
+  private final List<List<BackupBranch>> continuations = new ArrayList<>();
+
   /// @param commonMillis the last time for which both branches have the same state
   private record Fork(BackupBranch one, BackupBranch other, long commonMillis) {
     Stream<BackupBranch> branches() {
@@ -56,7 +59,7 @@ public final class BackupForks {
 
   /// Compares all backups. Damaged objects prove no fork; a [ChainVerifier] reports them.
   public static BackupForks of(Repository repository) {
-    return new ForkScan(repository).finish();
+    return ForkScan.inParts(repository).finish();
   }
 
   /// Adds the next backup.
@@ -74,6 +77,11 @@ public final class BackupForks {
   ///
   /// @param near whether to compare them even without a common time
   void compareBackups(BackupBranch earlier, BackupBranch later, boolean near) {
+    if (later.adopts
+        && later.fromMillis() < earlier.endMillis()
+        && ifReadable(() -> BranchComparison.takesOver(later, earlier), false)) {
+      continuations.add(List.of(later, earlier));
+    }
     if (!earlier.backup.equals(later.backup)
         && ifReadable(() -> diverge(earlier, later, near), false)) {
       forks.add(new Fork(earlier, later, later.fromMillis() - 1));
@@ -154,15 +162,23 @@ public final class BackupForks {
     }
   }
 
-  /// The first time of the backup that has ended a fork, or [#OPEN].
+  /// The time from which an adoption has ended a fork, or [#OPEN].
   private long endMillis(Fork fork) {
     return adoptions.stream()
         .filter(each -> !fork.concerns(each.backup))
-        .filter(each -> fork.branches().anyMatch(branch -> rank(branch.backup) < rank(each.backup)))
-        .mapToLong(BackupBranch::fromMillis)
-        .filter(millis -> millis >= Math.min(fork.one.endMillis(), fork.other.endMillis()))
+        .filter(each -> fork.branches().anyMatch(branch -> endsBefore(branch, each)))
+        .mapToLong(each ->
+            Math.max(each.fromMillis(), Math.min(fork.one.endMillis(), fork.other.endMillis())))
         .min()
         .orElse(OPEN);
+  }
+
+  private boolean endsBefore(BackupBranch branch, BackupBranch adoption) {
+    return rank(branch.backup) < rank(adoption.backup)
+        && (branch.endMillis() <= adoption.fromMillis()
+            // The order has overruled their ids, so their times are not comparable.
+            || branch.backup.compareTo(adoption.backup) > 0
+            || continuations.contains(List.of(adoption, branch)));
   }
 
   private boolean isOpen(Fork fork) {

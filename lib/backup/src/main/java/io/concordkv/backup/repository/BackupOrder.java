@@ -1,6 +1,9 @@
 package io.concordkv.backup.repository;
 
+import static java.util.Objects.requireNonNull;
+
 import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.base.env.SteadyClock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -8,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -15,8 +19,14 @@ import org.jspecify.annotations.Nullable;
 ///
 /// An id is a reading of a wall clock, so it only decides if there is no other evidence. A first
 /// index lists the earlier backups that have higher ids. For the backups of older releases, the
-/// positions of the shards decide within one history.
+/// histories and the positions of the shards decide. [#doubt] reports an order that rests on
+/// contradicted times.
 public final class BackupOrder {
+  private static final int AHEAD_INDEXES = 32;
+
+  /// A new lineage raises the position of shard 1 by a billion or more. Lost writes are far fewer.
+  private static final long BUMP_EVIDENCE = 500_000_000;
+
   private final Repository repository;
   private final ArrayDeque<String> unread;
   private final List<String> ids = new ArrayList<>();
@@ -29,20 +39,29 @@ public final class BackupOrder {
   /// The newest backup of the last schedule; empty: unknown.
   private final String scheduled;
 
+  /// The time of its last lease renewal.
+  private final long renewedMillis;
+
+  private long highestStart;
+
   /// @param follows as in [StoredIndex]
-  record Start(long millis, boolean continuous, long founding, @Nullable List<String> follows) {}
+  record Start(
+      long millis,
+      boolean continuous,
+      long founding,
+      long lineage,
+      @Nullable List<String> follows) {}
 
   /// Lists the backups. The order is complete after the last [#step].
   public BackupOrder(Repository repository) {
     this.repository = repository;
     unread = new ArrayDeque<>(repository.backups());
-    scheduled =
+    var holder =
         BackupForks.ifReadable(
-            () ->
-                Optional.ofNullable(WriterLease.read(repository))
-                    .map(WriterLease.Holder::backup)
-                    .orElse(""),
-            "");
+            () -> Optional.ofNullable(WriterLease.read(repository)),
+            Optional.<WriterLease.Holder>empty());
+    scheduled = holder.map(WriterLease.Holder::backup).orElse("");
+    renewedMillis = holder.map(WriterLease.Holder::millis).orElse(0L);
   }
 
   public static BackupOrder of(Repository repository) {
@@ -55,19 +74,23 @@ public final class BackupOrder {
 
   /// Places one backup. Returns false when none is left.
   public boolean step() {
-    var id = unread.poll();
-    if (id == null) {
+    if (unread.isEmpty()) {
       return false;
     }
+    repository.store.readAhead(
+        unread.stream().limit(AHEAD_INDEXES).map(IndexChain.Link.FIRST::name).toList());
+    var id = unread.remove();
     var first = read(id);
     first.ifPresent(stored -> {
       var evidence = stored.index().evidence();
+      highestStart = Math.max(highestStart, highest(stored.index()));
       starts.put(
           id,
           new Start(
               stored.index().millis(),
               evidence.continuous(),
               evidence.source().ids().founding(),
+              evidence.source().ids().lineage(),
               stored.follows()));
       if (stored.adopts()) {
         adoptions.add(id);
@@ -106,6 +129,9 @@ public final class BackupOrder {
       String lowerId, BackupIndex lower, String higherId, BackupIndex higher) {
     var source = lower.evidence().source();
     var higherIds = higher.evidence().source().ids();
+    if (source.backups().contains(higherId)) {
+      return true;
+    }
     // Positions also go back if a cluster loses writes. An adoption or its schedule then follows.
     if (!adoptions.subSet(lowerId, false, higherId, true).isEmpty()
         || (lower.evidence().continuous()
@@ -113,18 +139,93 @@ public final class BackupOrder {
             && scheduled.compareTo(higherId) <= 0)) {
       return false;
     } else if (source.ids().founding() != higherIds.founding()) {
-      // A restored cluster names a backup of its predecessor.
-      return source.backups().stream()
-          .map(starts::get)
-          .anyMatch(origin -> origin != null && origin.founding == higherIds.founding());
+      return isRestoredFrom(lower, higher)
+          || (hasTakenOver(lowerId, lower)
+              && higherIds.isKnown()
+              && !isRestoredFrom(higher, lower));
     } else if (!shareHistory(lower, higher)) {
-      return false;
+      return higherIds.isKnown() && lower.cut().of(1) - higher.cut().of(1) >= BUMP_EVIDENCE;
     }
     long lead = lead(lower, higher);
     if (lead == 0) {
       lead = lower.catalogs().getLast().version() - higher.catalogs().getLast().version();
     }
     return lead > 0 || (lead == 0 && lowerId.equals(scheduled) && higher.evidence().continuous());
+  }
+
+  /// A restored cluster names a backup of its predecessor.
+  private boolean isRestoredFrom(BackupIndex successor, BackupIndex predecessor) {
+    return successor.evidence().source().backups().stream()
+        .flatMap(id -> read(id).stream())
+        .anyMatch(origin -> founding(origin.index()) == founding(predecessor));
+  }
+
+  /// Whether the backup's cluster has adopted the repository, and still owns it.
+  private boolean hasTakenOver(String id, BackupIndex first) {
+    var adoption = adoptions.floor(id);
+    return adoption != null
+        && requireNonNull(starts.get(adoption)).founding == founding(first)
+        && RepositoryClaim.founding(repository) == founding(first);
+  }
+
+  private static long founding(BackupIndex index) {
+    return index.evidence().source().ids().founding();
+  }
+
+  /// Describes why another backup may be newer than the last one. Empty unless only their ids order
+  /// them, and the repository or the current time contradicts those.
+  public Optional<String> doubt(long nowMillis) {
+    var last = ids.isEmpty() ? null : starts.get(ids.getLast());
+    if (last == null || last.follows != null || last.founding == 0) {
+      return Optional.empty();
+    }
+    var lastId = ids.getLast();
+    long owner = RepositoryClaim.founding(repository);
+    // The repository names its latest backup of each kind.
+    var named =
+        last.continuous || lastId.equals(scheduled)
+            ? scheduled
+            : SingleSaveCheck.recorded(repository);
+    // A schedule holds the lease when a backup starts, but names the backup only later.
+    boolean displaced =
+        last.continuous
+            ? Repository.idAt(renewedMillis + SteadyClock.MAX_LAG_MILLIS).compareTo(lastId) < 0
+            : BackupForks.ifReadable(
+                () -> SaveRecords.after(repository, lastId).isPresent(), false);
+    for (var entry : starts.headMap(lastId, false).descendingMap().entrySet()) {
+      var other = entry.getValue();
+      boolean comparable =
+          adoptions.isEmpty() && other.founding == last.founding && other.lineage == last.lineage;
+      boolean contradicted =
+          (displaced && entry.getKey().equals(named))
+              || (owner != 0 && owner != last.founding && owner == other.founding)
+              || (ClockDoubts.isFuture(last.millis, nowMillis)
+                  && !ClockDoubts.isFuture(other.millis, nowMillis)
+                  && (!lastId.equals(named) || entry.getKey().equals(scheduled)));
+      if (!comparable && contradicted) {
+        return Optional.of(entry.getKey())
+            .filter(id -> !id.equals(newest()))
+            .map(id ->
+                "the backup %s may be newer than %s: only their times order them, and a clock is or was wrong"
+                    .formatted(id, lastId));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /// The highest position in the first state of any backup and in the newest state.
+  public long highestPosition() {
+    return ids.isEmpty()
+        ? 0
+        : BackupForks.ifReadable(
+            () -> Math.max(highestStart, highest(repository.summary(newest()).last())),
+            highestStart);
+  }
+
+  private static long highest(BackupIndex index) {
+    return index.cut().byShard().values().stream()
+        .filter(each -> each != ShardPositions.DROPPED)
+        .reduce(0L, Math::max);
   }
 
   /// Oldest first.
@@ -143,6 +244,22 @@ public final class BackupOrder {
                 .map(Start::millis)
                 .findFirst())
         .orElse(0L);
+  }
+
+  /// The earliest first state of a backup after a time.
+  public Optional<Long> startAfter(long millis) {
+    return starts.values().stream()
+        .map(Start::millis)
+        .filter(each -> each > millis)
+        .min(Long::compare);
+  }
+
+  /// The median time between the starts of two backups; 0: there are fewer than two.
+  public long usualIntervalMillis() {
+    var times = starts.values().stream().mapToLong(Start::millis).sorted().toArray();
+    var intervals =
+        IntStream.range(1, times.length).mapToLong(i -> times[i] - times[i - 1]).sorted().toArray();
+    return intervals.length == 0 ? 0 : intervals[(intervals.length - 1) / 2];
   }
 
   /// Null if the first index is unreadable.

@@ -60,6 +60,13 @@ final class BranchComparison {
                 || (timesCount(earlier, later) && lacksWrites(later, earlier))));
   }
 
+  /// Whether the schedule of `later` has replaced the writer of `earlier`, after its last position.
+  static boolean takesOver(BackupBranch later, BackupBranch earlier) {
+    return !timesCount(earlier, later)
+        && haveSameHistory(earlier, later)
+        && !BackupOrder.isAhead(earlier.last().cut(), later.index(0).cut());
+  }
+
   /// Whether a cluster has recorded `branch` without knowing `other`.
   private static boolean lacksRecord(BackupBranch branch, BackupBranch other) {
     return branch.records.filter(records -> records.lack(other.backup)).isPresent();

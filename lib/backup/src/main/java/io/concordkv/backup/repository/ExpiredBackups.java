@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 /// Chooses the complete backups that no time of the retained period needs, in short steps.
 ///
 /// A backup expires only if both its times and the [BackupOrder] put it before the last backup that
-/// precedes the period. One with future times expires with a later backup.
+/// precedes the period. One with future times expires with a later backup. None expires while the
+/// order is [in doubt][BackupOrder#doubt].
 final class ExpiredBackups {
   /// Uploads continue during the choice, so only times this far ahead count as future.
   private static final long FUTURE_MILLIS = Duration.ofHours(1).toMillis();
@@ -54,6 +55,8 @@ final class ExpiredBackups {
       judge(candidates.removeLast());
     } else if (ids.isEmpty()) {
       return false;
+    } else if (forks == null && order.doubt(futureMillis).isPresent()) {
+      ids.clear();
     } else if (forks == null) {
       ids.remove(order.newest());
       forks = new ForkScan(repository, order);

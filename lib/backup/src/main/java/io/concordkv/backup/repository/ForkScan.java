@@ -3,6 +3,7 @@ package io.concordkv.backup.repository;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
@@ -25,6 +26,12 @@ public final class ForkScan {
   /// The branches that an earlier scan has compared with each other, by backup.
   private final TreeMap<String, BackupBranch> reused = new TreeMap<>();
 
+  /// The part in which each reused backup was compared. Empty if one scan has compared them all.
+  private final TreeMap<String, String> parts = new TreeMap<>();
+
+  /// The backups to scan. The list may grow until the order is complete.
+  private final List<String> ids;
+
   private final List<BackupBranch> byTime = new ArrayList<>();
   private int round;
   private int listed;
@@ -35,8 +42,31 @@ public final class ForkScan {
   }
 
   ForkScan(Repository repository, BackupOrder order) {
+    this(repository, order, order.ids());
+  }
+
+  private ForkScan(Repository repository, BackupOrder order, List<String> ids) {
     this.repository = repository;
     this.order = order;
+    this.ids = ids;
+  }
+
+  /// Scans [parts][Repository#inParts] of the repository. Returns the scan that joins them.
+  static ForkScan inParts(Repository repository) {
+    var whole = new ForkScan(repository, BackupOrder.of(repository));
+    for (var part :
+        repository.inParts(
+            whole.ids, (reader, ids) -> new ForkScan(reader, whole.order, ids).finish())) {
+      whole.reuse(part);
+      part.ordered.forEach(each -> whole.parts.put(each.backup, part.ordered.getFirst().backup));
+    }
+    return whole;
+  }
+
+  private void reuse(BackupForks earlier) {
+    earlier.ordered.stream()
+        .filter(each -> !earlier.concerns(each.backup))
+        .forEach(each -> reused.put(each.backup, each));
   }
 
   /// The scan after this complete one. A second writer may extend any backup, so it also lists one
@@ -44,13 +74,10 @@ public final class ForkScan {
   ///
   /// @param current the backup that receives uploads
   public ForkScan again(String current) {
-    var ids = order.ids();
     boolean same = new TreeSet<>(ids).equals(new TreeSet<>(repository.backups()));
     var next = same ? new ForkScan(repository, order) : new ForkScan(repository);
     next.round = (round + 1) % Math.max(1, ids.size());
-    byTime.stream()
-        .filter(each -> !found.concerns(each.backup))
-        .forEach(each -> next.reused.put(each.backup, each));
+    next.reuse(found);
     ids.reversed().stream().limit(GROWING_BACKUPS).forEach(next.reused::remove);
     ids.stream().skip(round).limit(1).forEach(next.reused::remove);
     next.reused.remove(current);
@@ -62,8 +89,8 @@ public final class ForkScan {
     if (order.step()) {
       return true;
     }
-    while (listed < order.ids().size()) {
-      var id = order.ids().get(listed++);
+    while (listed < ids.size()) {
+      var id = ids.get(listed++);
       var known = reused.get(id);
       var branches =
           known != null
@@ -91,13 +118,15 @@ public final class ForkScan {
 
   private void compare(int number) {
     var later = byTime.get(number);
-    boolean known = reused.containsKey(later.backup);
+    boolean known = !later.adopts && reused.containsKey(later.backup);
     // Only a single backup needs the indexes of all near predecessors.
     boolean singles = byTime.stream().anyMatch(BackupBranch::isSingle);
     for (int i = 0; i < number; i++) {
       var earlier = byTime.get(i);
       boolean near = number - i <= COMPARED_PREDECESSORS;
-      if (!known || !reused.containsKey(earlier.backup)) {
+      if (!known
+          || !reused.containsKey(earlier.backup)
+          || !Objects.equals(parts.get(earlier.backup), parts.get(later.backup))) {
         found.compareBackups(earlier, later, near);
       }
       if (!near || !singles) {

@@ -19,10 +19,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
+import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 
 /// The backups of one cluster.
@@ -34,6 +37,8 @@ public final class Repository {
   static final String STARTED = "started";
 
   static final String HEADER = "REPOSITORY";
+
+  private static final int MAX_PARTS = 16;
   private static final Pattern ID = Pattern.compile("\\d{8}-\\d{6}-\\d{3}-[0-9a-f]{8}");
   private static final DateTimeFormatter ID_TIME =
       DateTimeFormatter.ofPattern("uuuuMMdd-HHmmss-SSS", Locale.ROOT).withZone(ZoneOffset.UTC);
@@ -191,9 +196,25 @@ public final class Repository {
   /// As [BackupCoverage#gapsInOrder], for all intact backups.
   public List<BackupIndex.Gap> gaps() {
     return BackupCoverage.gapsInOrder(
-        BackupOrder.of(this).ids().stream()
-            .flatMap(id -> summaryIfIntact(id).stream())
-            .map(Summary::coverage)
+        inParts(
+                BackupOrder.of(this).ids(),
+                (reader, ids) ->
+                    ids.stream()
+                        .flatMap(id -> reader.summaryIfIntact(id).stream())
+                        .map(Summary::coverage)
+                        .toList())
+            .stream()
+            .flatMap(List::stream)
+            .toList());
+  }
+
+  /// Divides backups into consecutive parts, which the store may read in parallel. Each part gets
+  /// its own copy of this repository.
+  <T> List<T> inParts(List<String> ids, BiFunction<Repository, List<String>, T> read) {
+    return store.readAll(
+        ids.stream()
+            .gather(Gatherers.windowFixed(Math.max(1, Math.ceilDiv(ids.size(), MAX_PARTS))))
+            .<Supplier<T>>map(part -> () -> read.apply(through(same -> same), part))
             .toList());
   }
 

@@ -7,6 +7,7 @@ import io.concordkv.backup.store.BlockSeal;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.env.Clock;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// Decides whether a cluster may write and prune a repository. Only the thread of the repository
@@ -187,6 +188,14 @@ public final class RepositoryClaim {
     var first = repository.first(backup);
     return new Owner(
         first.catalogs().getLast().clusterId(), first.evidence().source().ids().founding(), id);
+  }
+
+  /// The founding id of the owner; 0: unknown.
+  static long founding(Repository repository) {
+    return BackupForks.ifReadable(
+        () ->
+            Optional.ofNullable(first(repository, false).header()).map(Owner::founding).orElse(0L),
+        0L);
   }
 
   private @Nullable Owner header() {

@@ -43,8 +43,11 @@ public record RestorePoint(
   ///
   /// @param backup an id or a branch; empty: any backup
   public static RestorePoint at(Repository repository, String backup, long millis) {
-    var chosen = choose(repository, backup, millis);
+    if (!backup.isEmpty()) {
+      var _ = repository.select(backup);
+    }
     var forks = BackupForks.choices(repository, backup);
+    var chosen = choose(repository, backup, millis, forks);
     forks.requireOneState(millis);
     var history = new BackupHistory(repository, chosen, millis);
 
@@ -95,7 +98,10 @@ public record RestorePoint(
   }
 
   /// The backup that reaches closest to the time. A continuous one may reach beyond a newer one.
-  private static String choose(Repository repository, String backup, long millis) {
+  private static String choose(
+      Repository repository, String backup, long millis, BackupForks forks) {
+    var saved = new TreeMap<String, Long>();
+    forks.ordered.forEach(each -> saved.merge(each.backup, each.savedMillis(), Math::max));
     String best = null;
     long bestMillis = -1;
     long earliest = LATEST;
@@ -107,7 +113,7 @@ public record RestorePoint(
       try {
         var first = repository.first(id);
         earliest = Math.min(earliest, first.millis());
-        if (first.millis() <= millis) {
+        if (first.millis() <= millis && saved.getOrDefault(id, LATEST) > bestMillis) {
           long reach = reach(repository, id, millis, best == null);
           if (reach > bestMillis) {
             best = id;
@@ -255,12 +261,36 @@ public record RestorePoint(
   /// The period around the requested time in which changes of any keyspace may be missing. Behind
   /// the end of a continuous backup, it reaches to [#LATEST]. The newest state has none.
   public Optional<BackupIndex.Gap> gap() {
-    return gaps().findFirst();
+    return widestGap(_ -> true);
   }
 
   /// As [#gap()], for the keyspace that had this name in the source.
   public Optional<BackupIndex.Gap> gap(String keyspace) {
-    return gaps().filter(gap -> history.concerns(gap, keyspace)).findFirst();
+    return widestGap(gap -> history.concerns(gap, keyspace));
+  }
+
+  /// Joins overlapping gaps, so that neither end of the result lies in another one.
+  private Optional<BackupIndex.Gap> widestGap(Predicate<BackupIndex.Gap> wanted) {
+    var gaps = gaps().filter(wanted).toList();
+    return gaps.stream()
+        .filter(gap -> gap.contains(history.askedMillis))
+        .findFirst()
+        .map(gap -> widen(gap, gaps));
+  }
+
+  private static BackupIndex.Gap widen(BackupIndex.Gap gap, List<BackupIndex.Gap> others) {
+    return others.stream()
+        .filter(each ->
+            each.toMillis() != LATEST
+                && (each.contains(gap.fromMillis()) || each.contains(gap.toMillis())))
+        .findFirst()
+        .map(each ->
+            new BackupIndex.Gap(
+                Math.min(gap.fromMillis(), each.fromMillis()),
+                Math.max(gap.toMillis(), each.toMillis()),
+                each.shards().isEmpty() ? List.of() : gap.shards()))
+        .map(wider -> widen(wider, others))
+        .orElse(gap);
   }
 
   private Stream<BackupIndex.Gap> gaps() {
@@ -269,7 +299,7 @@ public record RestorePoint(
     if (history.newest.evidence().continuous()) {
       gaps.add(new BackupIndex.Gap(history.savedMillis, LATEST));
     }
-    return gaps.stream().filter(gap -> gap.contains(history.askedMillis));
+    return gaps.stream();
   }
 
   /// Without a gap, the state has each write that was acknowledged before this time.

@@ -90,7 +90,7 @@ public final class SingleSaveCheck {
   }
 
   private void requireRecord(Repository repository, String newest) {
-    if (isRecorded(repository, newest)
+    if (recorded(repository).equals(newest)
         && recorded.get().filter(ids -> new SaveRecords(ids).lack(newest)).isPresent()) {
       throw BackupException.refused(
           "another copy of this cluster has saved the backup %s in %s%s"
@@ -98,15 +98,16 @@ public final class SingleSaveCheck {
     }
   }
 
-  private static boolean isRecorded(Repository repository, String id) {
+  /// The last single backup that a cluster has recorded; empty: unknown.
+  static String recorded(Repository repository) {
     try {
       var stored = repository.store.get(RECORDED, 0, BlockSeal.MAX_BYTES);
-      return stored != null && repository.decode(RECORDED, stored, ByteReader::text).equals(id);
+      return stored == null ? "" : repository.decode(RECORDED, stored, ByteReader::text);
     } catch (BackupException failed) {
       if (failed.kind() != BackupException.Kind.DAMAGED) {
         throw failed;
       }
-      return false;
+      return "";
     }
   }
 

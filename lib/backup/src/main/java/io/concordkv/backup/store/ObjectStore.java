@@ -3,6 +3,7 @@ package io.concordkv.backup.store;
 import io.concordkv.base.Bytes;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Named objects, of which only a few small ones ever change. A name is `NAME` or `FOLDER/NAME`.
@@ -33,6 +34,12 @@ public interface ObjectStore extends AutoCloseable {
   /// Announces the next reads of whole objects that never change, in place of earlier
   /// announcements. A store may start these reads. It neither blocks nor fails.
   default void readAhead(List<String> names) {}
+
+  /// Runs tasks that only read this store, and returns their results in order. A store may run them
+  /// on several threads.
+  default <T> List<T> readAll(List<Supplier<T>> tasks) {
+    return tasks.stream().map(Supplier::get).toList();
+  }
 
   /// The names of the objects in a folder, with the folder, in ascending order. The remains of an
   /// interrupted `put` may appear under its name with a suffix.

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A repository in memory with one shard, in the format of releases whose indexes have no order.
@@ -94,6 +95,7 @@ final class OldRepository implements ObjectStore {
 
   /// Names a backup in the lease, as its schedule does.
   void schedule(String id) {
+    objects.remove("WRITER");
     assertThat(new WriterLease(repository, 1, WriterLease.Takeover.ALWAYS).renew(2, 2, 0, 0, id))
         .isTrue();
   }
@@ -133,5 +135,14 @@ final class OldRepository implements ObjectStore {
   @Override
   public String location() {
     return "memory";
+  }
+
+  /// Leaves the listings of the tasks out of [#listings].
+  @Override
+  public <T> List<T> readAll(List<Supplier<T>> tasks) {
+    int before = listings.size();
+    var results = ObjectStore.super.readAll(tasks);
+    listings.subList(before, listings.size()).clear();
+    return results;
   }
 }

@@ -6,11 +6,13 @@ import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.backup.journal.SourceIdentity;
 import io.concordkv.base.Bytes;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Repositories that an older release has written under a wrong clock, and the cost of large ones.
@@ -133,5 +135,75 @@ final class OldRepositoryTest {
     var point = at(200);
     assertThat(point.hasRecord(1, _ -> false)).isFalse();
     assertThat(old.unannounced).hasSizeLessThan(20);
+  }
+
+  private void become(long founding, long lineage, boolean adopts, String... known) {
+    old.source =
+        new SourceIdentity(new HistoryIds(founding, lineage, lineage, false), List.of(known), 0);
+    old.adopts = adopts;
+    RepositoryClaim.first(old.repository, true).take(1, old.source);
+  }
+
+  private String doubt(long hour) {
+    return BackupOrder.of(old.repository).doubt(hour * HOUR).orElse("");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"failover", "recovery", "restore", "single"})
+  void a_new_history_follows_the_future_backups_of_its_predecessor(String event) {
+    var ids = new ArrayList<>(List.of(backup(40, 5), backup(50, 98), backup(60, 99)));
+    switch (event) {
+      case "failover" -> become(4, 4, true);
+      case "recovery" -> become(2, 4, false);
+      case "restore" -> become(4, 4, false, ids.getLast());
+      default -> become(2, 4, false, ids.get(1), ids.get(2));
+    }
+    long position = event.equals("recovery") ? 1_000_000_030 : 1;
+    ids.add(backup(position, 10));
+    old.adopts = false;
+    ids.add(backup(position + 1, 11));
+    assertThat(old.repository.select("")).isEqualTo(ids);
+    assertThat(newest()).isEqualTo(ids.getLast());
+    assertThat(doubt(12)).isEmpty();
+    assertThat(expired(0, 200)).doesNotContain(ids.getLast());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"lease, 200", "owner, 200", "record, 200", "future, 20"})
+  void an_order_by_contradicted_times_is_doubted_and_stops_pruning(String evidence, long hour) {
+    old.continuous = !evidence.equals("record");
+    var _ = backup(1, 5);
+    become(2, 2, true);
+    var future = backup(50, 99);
+    become(evidence.equals("owner") ? 4 : 2, 2, true);
+    var actual = backup(2, 10);
+    if (evidence.equals("lease")) {
+      old.schedule(actual);
+    } else if (evidence.equals("record")) {
+      SingleSaveCheck.noteRecorded(old.repository, future, List.of(future));
+      SingleSaveCheck.noteRecorded(old.repository, actual, List.of(actual));
+    }
+    assertThat(doubt(hour)).contains(actual + " may be newer than " + future);
+    assertThat(expired(0, hour)).isEmpty();
+  }
+
+  @Test
+  void failovers_under_a_right_clock_raise_no_doubt() {
+    var ids = new ArrayList<String>();
+    for (int founding : List.of(2, 4, 2)) {
+      become(founding, founding, true);
+      ids.add(backup(9 - ids.size(), 10 + ids.size()));
+      old.schedule(ids.getLast());
+      assertThat(doubt(20)).isEmpty();
+    }
+    assertThat(expired(0, 20)).isEqualTo(ids.subList(0, 2));
+  }
+
+  @Test
+  void a_restore_lists_nearly_all_backups_in_parallel_tasks() {
+    LongStream.range(1, 100).forEach(day -> backup(2 * day, 24 * day, 24 * day + 1));
+    assertThat(at(24 * 99 + 5).gap()).isPresent();
+    assertThat(old.repository.gaps()).hasSize(98);
+    assertThat(old.listings).hasSizeLessThan(10);
   }
 }

@@ -37,7 +37,7 @@ final class WrongClockIT {
         IntStream.of(days).mapToLong(day -> now + Duration.ofDays(day).toMillis()).toArray();
     var writer =
         ChainWriter.create(
-            RepositoryClaim.first(repository, false), 1000, true, List.of(), times[0]);
+            RepositoryClaim.first(repository, true), 1000, true, List.of(), times[0]);
     writer.catalog(new ClusterCatalog(1, 1, 1, List.of()));
     writer.append(
         new ShardItems(
@@ -65,10 +65,38 @@ final class WrongClockIT {
   }
 
   @Test
-  void pruning_counts_back_from_the_newest_backup(@TempDir Path directory) {
+  void pruning_counts_back_from_the_newest_backup_if_the_next_is_overdue(@TempDir Path directory) {
     List.of(-50, -40, -32, -31, -30).forEach(day -> save(directory, 100L + day, day));
     var pruned = MEMBER.run("backup prune --keep=7d", directory);
     assertThat(pruned.out()).startsWith("Deleted 1 backup");
     assertThat(pruned.err()).contains("counts back");
+    assertThat(MEMBER.ok("backup prune --keep=7d --trust-clock", directory))
+        .startsWith("Deleted 3 backups");
+  }
+
+  @Test
+  void pruning_between_two_regular_backups_follows_the_clock(@TempDir Path directory) {
+    List.of(-27, -20, -13, -6).forEach(day -> save(directory, 100L + day, day));
+    var pruned = MEMBER.run("backup prune --keep=10d", directory);
+    assertThat(pruned.out()).startsWith("Deleted 2 backups");
+    assertThat(pruned.err()).contains("1 backup depends on this machine's time");
+  }
+
+  @Test
+  void a_restore_bumps_the_revision_beyond_an_earlier_bump_by_a_clock_that_was_ahead(
+      @TempDir Path directory) {
+    try (var member = TestCluster.inProcess("bumped", 1)) {
+      member.ok("put a 1");
+      member.ok("backup save --yes", directory);
+      var repository =
+          new Repository(
+              new DirectoryStore(RealEnv.filesIn(directory)), null, RealEnv::randomBytes);
+      var id = repository.backups().getFirst();
+      long seen = (now + Duration.ofDays(30).toMillis()) * 1000;
+      save(directory, seen, 30);
+      member.ok("backup restore --keyspace=default --replace --backup=" + id, directory);
+      var revision = member.ok("get a -w json").replaceAll("(?s).*\"revision\":(\\d+).*", "$1");
+      assertThat(Long.parseLong(revision)).isGreaterThan(seen);
+    }
   }
 }
