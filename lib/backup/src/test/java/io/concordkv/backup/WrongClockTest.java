@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.backup.repository.BackupCoverage;
+import io.concordkv.backup.repository.BackupIndex;
 import io.concordkv.backup.repository.BackupPruner;
 import io.concordkv.backup.repository.ClockDoubts;
 import io.concordkv.backup.repository.RestorePoint;
@@ -183,5 +185,12 @@ final class WrongClockTest {
     }
     var gap = world.at(written).gap().orElseThrow();
     assertThat(List.of(gap.fromMillis(), gap.toMillis())).noneMatch(this::isDoubted);
+  }
+
+  @Test
+  void a_future_backup_does_not_end_an_open_gap() {
+    var future = new BackupCoverage(900, 910, true, List.of());
+    var running = new BackupCoverage(10, 21, true, List.of(new BackupIndex.Gap(20, 22)));
+    assertThat(BackupCoverage.gapsInOrder(List.of(future, running))).isEmpty();
   }
 }

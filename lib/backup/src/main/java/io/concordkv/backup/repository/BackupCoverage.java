@@ -48,8 +48,8 @@ public record BackupCoverage(
   /// come from a wrong clock, and end no gap.
   public static List<BackupIndex.Gap> gapsInOrder(List<BackupCoverage> backups) {
     return gapsOf(backups).stream()
-        .filter(gap ->
-            !backups.getLast().continuous || gap.fromMillis() < backups.getLast().savedMillis)
+        .filter(
+            gap -> !backups.getLast().continuous || gap.toMillis() <= backups.getLast().savedMillis)
         .toList();
   }
 

@@ -39,7 +39,7 @@ final class RestoreTimeCheck {
   /// Whether the last restored commit is dated by a clock that may still be behind.
   private boolean endsBehind;
 
-  /// The last commit that is dated at or before the target.
+  /// The last commit that is dated or archived at or before the target.
   private long lastEarlyCommit;
 
   private String doubt = "";
@@ -78,6 +78,9 @@ final class RestoreTimeCheck {
         && writtenMillis >= includedMillis - SKEW_MILLIS
         && writtenMillis < excludedMillis - SKEW_MILLIS) {
       doubtExcluded("but was archived by " + Instant.ofEpochMilli(writtenMillis));
+      if (writtenMillis <= targetMillis) {
+        lastEarlyCommit = Math.max(lastEarlyCommit, segment.lastCommit());
+      }
     }
   }
 

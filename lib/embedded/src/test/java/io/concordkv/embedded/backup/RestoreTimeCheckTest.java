@@ -108,7 +108,9 @@ final class RestoreTimeCheckTest {
     BackupTest.write(world, 1);
     assertThat(restore("base", time)).isEqualTo(1);
     archivedMillis = time.toEpochMilli();
-    assertThatThrownBy(() -> restore("base", time)).hasMessageContaining("was archived by");
+    assertThatThrownBy(() -> restore("base", time))
+        .hasMessageContaining("was archived by")
+        .hasMessageEndingWith("commit 1 or 2");
   }
 
   @Test

@@ -56,7 +56,7 @@ final class BackupChecks {
                                     Instant.ofEpochMilli(gap.fromMillis()),
                                     Instant.ofEpochMilli(gap.toMillis())))
                         .setRemedy(
-                            "Earlier and later times are restorable. The log of the leader names the cause. This finding ends after a day.")
+                            "Earlier and later times are restorable. The leader's log shows the cause, such as a failed upload or a clock step. This finding ends after a day.")
                         .setCommand("concord backup status")));
   }
 
