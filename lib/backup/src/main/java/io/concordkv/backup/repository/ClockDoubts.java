@@ -38,7 +38,7 @@ public final class ClockDoubts {
       return Optional.empty();
     } else if (!history.rival.isEmpty()) {
       return Optional.of(
-          "the backups %s and %s have different states for this time, because a clock was wrong. Choose one with --backup"
+          "the backups %s and %s disagree about this time, because a clock was wrong. Choose one with --backup"
               .formatted(point.backup(), history.rival));
     }
     // The changes of a future index were made at any time since its predecessor.
@@ -77,7 +77,17 @@ public final class ClockDoubts {
         return other.backup;
       }
     }
-    return "";
+    return isBackdated(branches, own, millis) ? branches.get(own - 1).backup : "";
+  }
+
+  /// Whether a backup claims a time before all its predecessors, and its successor returns to their
+  /// times.
+  private static boolean isBackdated(List<BackupBranch> branches, int own, long millis) {
+    return own > 0
+        && own + 1 < branches.size()
+        && branches.subList(0, own).stream().allMatch(each -> isFuture(each.fromMillis(), millis))
+        && isFuture(branches.get(own + 1).fromMillis(), branches.get(own).endMillis())
+        && branches.get(own + 1).fromMillis() >= branches.getFirst().fromMillis();
   }
 
   /// Whether `earlier` had not yet reached the first state of `later` at a time after that state.

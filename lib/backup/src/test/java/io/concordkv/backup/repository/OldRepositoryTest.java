@@ -206,4 +206,13 @@ final class OldRepositoryTest {
     assertThat(old.repository.gaps()).hasSize(98);
     assertThat(old.listings).hasSizeLessThan(10);
   }
+
+  @Test
+  void a_backup_from_before_all_its_predecessors_is_doubted_once_the_clock_returns() {
+    var first = backup(1, 50, 51);
+    var _ = backup(3, 10, 12);
+    assertThat(ClockDoubts.of(at(11), 99 * HOUR)).isEmpty();
+    var _ = backup(5, 53);
+    assertThat(ClockDoubts.of(at(11), 99 * HOUR).orElseThrow()).contains(first);
+  }
 }
