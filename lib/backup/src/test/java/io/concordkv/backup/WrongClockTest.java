@@ -193,4 +193,14 @@ final class WrongClockTest {
     var running = new BackupCoverage(10, 21, true, List.of(new BackupIndex.Gap(20, 22)));
     assertThat(BackupCoverage.gapsInOrder(List.of(future, running))).isEmpty();
   }
+
+  @Test
+  void a_time_that_only_a_clock_far_behind_has_shown_is_doubted() {
+    step(-720, false);
+    write();
+    long past = world.state.backups().getLast().fromMillis();
+    step(720, false);
+    write();
+    assertThat(ClockDoubts.of(world.at(past), world.cluster.now())).isPresent();
+  }
 }

@@ -80,14 +80,25 @@ public final class ClockDoubts {
     return isBackdated(branches, own, millis) ? branches.get(own - 1).backup : "";
   }
 
-  /// Whether a backup claims a time before all its predecessors, and its successor returns to their
+  /// Whether a backup claims a time before all its predecessors, and the clock later jumps to their
   /// times.
   private static boolean isBackdated(List<BackupBranch> branches, int own, long millis) {
+    var chosen = branches.get(own);
+    long firstMillis = branches.getFirst().fromMillis();
+    long nextMillis = own + 1 < branches.size() ? branches.get(own + 1).fromMillis() : 0;
     return own > 0
-        && own + 1 < branches.size()
         && branches.subList(0, own).stream().allMatch(each -> isFuture(each.fromMillis(), millis))
-        && isFuture(branches.get(own + 1).fromMillis(), branches.get(own).endMillis())
-        && branches.get(own + 1).fromMillis() >= branches.getFirst().fromMillis();
+        && (hasGap(chosen, firstMillis)
+            || (nextMillis >= firstMillis && isFuture(nextMillis, chosen.endMillis())));
+  }
+
+  /// Whether the clock of `earlier` has jumped over `millis` and over the first state of a later
+  /// backup, whose changes it lacks.
+  static boolean hasJumpedOver(BackupBranch earlier, BackupIndex later, long millis) {
+    return earlier.ids().isKnown()
+        && earlier.ids().equals(later.evidence().source().ids())
+        && BackupOrder.isAhead(later.cut(), earlier.last().cut())
+        && earlier.indexMillisAt(millis) < later.millis();
   }
 
   /// Whether `earlier` had not yet reached the first state of `later` at a time after that state.

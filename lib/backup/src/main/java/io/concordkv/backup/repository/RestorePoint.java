@@ -100,8 +100,8 @@ public record RestorePoint(
   /// The backup that reaches closest to the time. A continuous one may reach beyond a newer one.
   private static String choose(
       Repository repository, String backup, long millis, BackupForks forks) {
-    var saved = new TreeMap<String, Long>();
-    forks.ordered.forEach(each -> saved.merge(each.backup, each.savedMillis(), Math::max));
+    var branches = new TreeMap<String, BackupBranch>();
+    forks.ordered.forEach(each -> branches.putIfAbsent(each.backup, each));
     String best = null;
     long bestMillis = -1;
     long earliest = LATEST;
@@ -113,7 +113,12 @@ public record RestorePoint(
       try {
         var first = repository.first(id);
         earliest = Math.min(earliest, first.millis());
-        if (first.millis() <= millis && saved.getOrDefault(id, LATEST) > bestMillis) {
+        var branch = branches.get(id);
+        if (first.millis() <= millis
+            && (best == null
+                || branch == null
+                || (branch.savedMillis() > bestMillis
+                    && !ClockDoubts.hasJumpedOver(branch, repository.first(best), millis)))) {
           long reach = reach(repository, id, millis, best == null);
           if (reach > bestMillis) {
             best = id;

@@ -215,4 +215,12 @@ final class OldRepositoryTest {
     var _ = backup(5, 53);
     assertThat(ClockDoubts.of(at(11), 99 * HOUR).orElseThrow()).contains(first);
   }
+
+  @Test
+  void an_abandoned_future_backup_does_not_fill_a_later_gap() {
+    var _ = backup(1, 10, 99);
+    var later = backup(5, 11, 12);
+    assertThat(at(13).backup()).isEqualTo(later);
+    assertThat(at(13).gap()).isPresent();
+  }
 }
