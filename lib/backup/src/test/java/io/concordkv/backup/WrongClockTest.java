@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.backup.repository.BackupCoverage;
+import io.concordkv.backup.repository.BackupIndex;
 import io.concordkv.backup.repository.BackupPruner;
 import io.concordkv.backup.repository.ClockDoubts;
 import io.concordkv.backup.repository.RestorePoint;
@@ -169,5 +171,36 @@ final class WrongClockTest {
   private List<String> expiredIn(int days) {
     return new BackupPruner(world.repository, Duration.ofDays(7), world.cluster.now() + days * DAY)
         .expired();
+  }
+
+  @Test
+  void overlapping_gaps_are_reported_as_one() {
+    write();
+    long written = world.cluster.now();
+    for (int hours : List.of(2, -2)) {
+      step(hours, false);
+      world.cluster.put(1);
+      step(-hours, false);
+      write();
+    }
+    var gap = world.at(written).gap().orElseThrow();
+    assertThat(List.of(gap.fromMillis(), gap.toMillis())).noneMatch(this::isDoubted);
+  }
+
+  @Test
+  void a_future_backup_does_not_end_an_open_gap() {
+    var future = new BackupCoverage(900, 910, true, List.of());
+    var running = new BackupCoverage(10, 21, true, List.of(new BackupIndex.Gap(20, 22)));
+    assertThat(BackupCoverage.gapsInOrder(List.of(future, running))).isEmpty();
+  }
+
+  @Test
+  void a_time_that_only_a_clock_far_behind_has_shown_is_doubted() {
+    step(-720, false);
+    write();
+    long past = world.state.backups().getLast().fromMillis();
+    step(720, false);
+    write();
+    assertThat(ClockDoubts.of(world.at(past), world.cluster.now())).isPresent();
   }
 }

@@ -38,7 +38,7 @@ public final class ClockDoubts {
       return Optional.empty();
     } else if (!history.rival.isEmpty()) {
       return Optional.of(
-          "the backups %s and %s have different states for this time, because a clock was wrong. Choose one with --backup"
+          "the backups %s and %s disagree about this time, because a clock was wrong. Choose one with --backup"
               .formatted(point.backup(), history.rival));
     }
     // The changes of a future index were made at any time since its predecessor.
@@ -77,7 +77,28 @@ public final class ClockDoubts {
         return other.backup;
       }
     }
-    return "";
+    return isBackdated(branches, own, millis) ? branches.get(own - 1).backup : "";
+  }
+
+  /// Whether a backup claims a time before all its predecessors, and the clock later jumps to their
+  /// times.
+  private static boolean isBackdated(List<BackupBranch> branches, int own, long millis) {
+    var chosen = branches.get(own);
+    long firstMillis = branches.getFirst().fromMillis();
+    long nextMillis = own + 1 < branches.size() ? branches.get(own + 1).fromMillis() : 0;
+    return own > 0
+        && branches.subList(0, own).stream().allMatch(each -> isFuture(each.fromMillis(), millis))
+        && (hasGap(chosen, firstMillis)
+            || (nextMillis >= firstMillis && isFuture(nextMillis, chosen.endMillis())));
+  }
+
+  /// Whether the clock of `earlier` has jumped over `millis` and over the first state of a later
+  /// backup, whose changes it lacks.
+  static boolean hasJumpedOver(BackupBranch earlier, BackupIndex later, long millis) {
+    return earlier.ids().isKnown()
+        && earlier.ids().equals(later.evidence().source().ids())
+        && BackupOrder.isAhead(later.cut(), earlier.last().cut())
+        && earlier.indexMillisAt(millis) < later.millis();
   }
 
   /// Whether `earlier` had not yet reached the first state of `later` at a time after that state.
