@@ -51,6 +51,7 @@ final class HostedShards {
   private final ShardLimits limits;
   private final ShardedLeases leases;
   private final ShardMapFollower follower;
+  private final DroppedShardPurge purge;
   private final SoleVoterCheck soleVoters;
   private final TreeMap<Long, HostedShard> shards = new TreeMap<>();
   private final SweepRounds<HostedShard> rounds = new SweepRounds<>(DefaultShardPace::isIdle);
@@ -123,7 +124,7 @@ final class HostedShards {
     defaultShard.stateMachine().tables().histories().observe(this::followIds);
     // This map is durable, so no restart can bring the dropped shards back.
     var durable = defaultShard.stateMachine().shardMap();
-    host.forgetRemoved(durable::wasDropped);
+    purge = new DroppedShardPurge(host, defaultShard);
     host.onWake(this::wake);
     soleVoters = new SoleVoterCheck(env, identity.member(), transport, defaultShard, this::delete);
     follower = new ShardMapFollower(node, config, this, limits);
@@ -334,6 +335,7 @@ final class HostedShards {
     due.forEach(HostedShard::sweep);
     soleVoters.sweep(due);
     follower.sweep();
+    purge.sweep();
     levels.sweep();
     leases.sweep();
     limits().sweep();

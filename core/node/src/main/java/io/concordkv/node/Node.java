@@ -78,7 +78,7 @@ public final class Node {
   private final MemberIdentity identity;
   private final HistoryRetention retention;
   private final Transport transport;
-  private final ReplicaHost host;
+  final ReplicaHost host;
   private final DiskWatch disk;
   private final ConditionLog conditionLog;
   private final HostedShards shards;
@@ -341,7 +341,10 @@ public final class Node {
     env.loop()
         .post(() -> {
           clocks.start(warnings);
-          hosted.whenReady(clocks::ready);
+          hosted.whenReady(() -> {
+            clocks.continueFrom(backups.table().uploadedMillis());
+            clocks.ready();
+          });
         });
   }
 

@@ -188,6 +188,17 @@ final class WrongClockTest {
   }
 
   @Test
+  void the_future_end_of_an_abandoned_backup_hides_no_later_gap() {
+    var jumped = new BackupCoverage(1, 2 * DAY, true, List.of());
+    var future = new BackupCoverage(2 * DAY, 2 * DAY + 5, true, List.of());
+    var gaps = List.of(new BackupIndex.Gap(20, 30));
+    for (long now : List.of(DAY, 3 * DAY)) {
+      var running = new BackupCoverage(10, now, true, gaps);
+      assertThat(BackupCoverage.gapsInOrder(List.of(jumped, future, running))).isEqualTo(gaps);
+    }
+  }
+
+  @Test
   void a_future_backup_does_not_end_an_open_gap() {
     var future = new BackupCoverage(900, 910, true, List.of());
     var running = new BackupCoverage(10, 21, true, List.of(new BackupIndex.Gap(20, 22)));

@@ -55,6 +55,7 @@ public final class BackupSchedules {
   private final TreeMap<String, ScheduleRunner> runners = new TreeMap<>();
   private final TreeMap<String, Long> reportedNanos = new TreeMap<>();
   private final TreeSet<String> reporting = new TreeSet<>();
+  private final ScheduleEvents events = new ScheduleEvents();
   private boolean connected;
   private LongSupplier retentionMillis;
   private RestoreProof.@Nullable Prover prover;
@@ -295,7 +296,7 @@ public final class BackupSchedules {
           new ScheduleChange.Report(name, state),
           () -> {
             reporting.remove(name);
-            ScheduleEvents.tell(name, known, state, warnings, notes);
+            events.tell(name, known, state, warnings, notes);
           },
           _ -> reporting.remove(name));
     }

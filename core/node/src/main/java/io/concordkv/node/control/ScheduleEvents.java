@@ -1,14 +1,20 @@
 package io.concordkv.node.control;
 
+import io.concordkv.backup.repository.BackupIndex;
 import io.concordkv.backup.schedule.TargetState;
 import java.time.Instant;
+import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.function.Consumer;
 
 /// Describes the changes in the results of a schedule, for the log.
 final class ScheduleEvents {
-  private ScheduleEvents() {}
+  private static final int REMEMBERED_GAPS = 100;
 
-  static void tell(
+  /// The latest logged gaps. A state omits gaps while the clock is behind them.
+  private final LinkedHashSet<Map.Entry<String, BackupIndex.Gap>> logged = new LinkedHashSet<>();
+
+  void tell(
       String name,
       TargetState old,
       TargetState next,
@@ -24,7 +30,10 @@ final class ScheduleEvents {
       notes.accept(schedule + " has completed the full backup " + next.current());
     }
     for (var gap : next.evidence().gaps()) {
-      if (!old.evidence().gaps().contains(gap)) {
+      if (!old.evidence().gaps().contains(gap) && logged.add(Map.entry(name, gap))) {
+        if (logged.size() > REMEMBERED_GAPS) {
+          logged.removeFirst();
+        }
         (gap.isLong() ? warnings : notes)
             .accept(
                 "%s has a gap: changes from %s to %s may be missing in a restore to such a time"

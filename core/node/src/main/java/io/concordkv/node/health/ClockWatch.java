@@ -69,6 +69,17 @@ public final class ClockWatch {
     downtimeMillis = Math.max(0, steady.stepMillis());
   }
 
+  /// Replaces a missing record of the last run by a time that the cluster has stored; 0: none.
+  public void continueFrom(long storedMillis) {
+    // A recent time confirms nothing, since the current clock may have written it.
+    if (!steady.isKnown()
+        && storedMillis > 0
+        && wallMillis() - storedMillis > USUAL_DOWNTIME.toMillis()) {
+      steady = new SteadyClock(env.clock(), new SteadyClock.State(storedMillis, 0, 0));
+      downtimeMillis = steady.stepMillis();
+    }
+  }
+
   /// Call it once after [#start], when the member has the current state of the cluster.
   public void ready() {
     if (!hasRetention.getAsBoolean()) {

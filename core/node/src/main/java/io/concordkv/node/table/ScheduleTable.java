@@ -40,6 +40,15 @@ public final class ScheduleTable implements ReplicatedTable<ScheduleChange> {
     return states.getOrDefault(name, TargetState.NONE);
   }
 
+  /// The latest time that a continuous schedule has saved, or 0 if there is none.
+  public long uploadedMillis() {
+    return schedules().values().stream()
+        .filter(each -> each.uploadMillis() > 0)
+        .mapToLong(each -> state(each.name()).savedMillis())
+        .max()
+        .orElse(0);
+  }
+
   @Override
   public Class<ScheduleChange> commands() {
     return ScheduleChange.class;

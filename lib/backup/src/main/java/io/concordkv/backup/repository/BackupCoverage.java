@@ -1,8 +1,10 @@
 package io.concordkv.backup.repository;
 
+import io.concordkv.base.env.SteadyClock;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /// The times to which a backup restores each acknowledged write: from its first index up to
 /// `savedMillis`, without the gaps.
@@ -47,10 +49,27 @@ public record BackupCoverage(
   /// As [#gapsOf], for backups in [order][BackupOrder]. If the last one is continuous, later times
   /// come from a wrong clock, and end no gap.
   public static List<BackupIndex.Gap> gapsInOrder(List<BackupCoverage> backups) {
-    return gapsOf(backups).stream()
+    var ended =
+        IntStream.range(0, backups.size())
+            .mapToObj(i -> backups.get(i).endedBy(backups.subList(i + 1, backups.size())))
+            .toList();
+    return gapsOf(ended).stream()
         .filter(
             gap -> !backups.getLast().continuous || gap.toMillis() <= backups.getLast().savedMillis)
         .toList();
+  }
+
+  /// Uploads end when a later backup takes over. Times far beyond that come from a wrong clock, and
+  /// must not hide the gaps of the later backups.
+  private BackupCoverage endedBy(List<BackupCoverage> later) {
+    long end =
+        later.stream()
+            .filter(each -> each.continuous && each.fromMillis >= fromMillis)
+            .mapToLong(BackupCoverage::fromMillis)
+            .reduce(savedMillis, Math::min);
+    return savedMillis - end > SteadyClock.MAX_LAG_MILLIS
+        ? new BackupCoverage(fromMillis, end, continuous, gaps)
+        : this;
   }
 
   /// The latest time that it mentions.

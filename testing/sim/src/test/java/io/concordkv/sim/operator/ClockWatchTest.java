@@ -93,11 +93,25 @@ class ClockWatchTest {
     var cluster = start(1, false);
     cluster.watchClocks();
     cluster.site.crash("n0");
+    settle();
     step("n0", MONTH);
     assertThat(cluster.node().clocks().retentionMillis()).isZero();
     step("n0", MONTH.negated());
     skip(Duration.ofHours(1));
     assertThat(lag(cluster.node())).isZero();
+    assertThat(cluster.node().conditions()).isEmpty();
+  }
+
+  @Test
+  void a_member_without_a_record_compares_its_clock_with_the_last_upload() {
+    var cluster = start(1, false);
+    cluster.watchClocks();
+    cluster.site.crash("n0");
+    step("n0", MONTH);
+    skip(Duration.ofHours(2));
+    assertThat(cluster.node().conditions().toString()).contains("ahead of the last run");
+    assertThat(lag(cluster.node())).isEqualTo(MONTH);
+    step("n0", MONTH.negated());
     assertThat(cluster.node().conditions()).isEmpty();
   }
 

@@ -4,6 +4,7 @@ import static io.concordkv.proto.v1.Finding.Severity.NOTICE;
 import static io.concordkv.proto.v1.Finding.Severity.WARNING;
 import static io.concordkv.server.inspection.cluster.ClusterFacts.finding;
 
+import io.concordkv.backup.repository.ClockDoubts;
 import io.concordkv.proto.v1.Finding;
 import io.concordkv.server.wire.BackupMessages;
 import java.time.Duration;
@@ -57,6 +58,26 @@ final class BackupChecks {
                                     Instant.ofEpochMilli(gap.toMillis())))
                         .setRemedy(
                             "Earlier and later times are restorable. The leader's log shows the cause, such as a failed upload or a clock step. This finding ends after a day.")
+                        .setCommand("concord backup status")));
+  }
+
+  static Stream<Finding.Builder> futureBackup(ClusterFacts facts) {
+    var status = facts.description().getBackups();
+    return status.getSchedulesList().stream()
+        .flatMap(schedule ->
+            schedule.getBackupsList().stream()
+                .filter(each -> ClockDoubts.isFuture(each.getToMillis(), status.getTimeMillis()))
+                .limit(1)
+                .map(each ->
+                    finding(
+                            "backup-future",
+                            NOTICE,
+                            "A backup of the schedule " + schedule.getName() + " has future times")
+                        .setCause(
+                            "A clock is or was wrong: the backup %s ends at %s."
+                                .formatted(each.getId(), Instant.ofEpochMilli(each.getToMillis())))
+                        .setRemedy(
+                            "Check the clocks of all members. A restore of the latest state is not affected.")
                         .setCommand("concord backup status")));
   }
 

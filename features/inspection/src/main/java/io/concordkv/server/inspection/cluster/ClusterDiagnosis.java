@@ -53,6 +53,7 @@ final class ClusterDiagnosis {
           BackupChecks::failingSchedule,
           BackupChecks::unfinishedRestore,
           BackupChecks::recentGap,
+          BackupChecks::futureBackup,
           MemberChecks::certificateExpiry,
           MemberChecks::openToWebPages,
           DataChecks::noCompaction,

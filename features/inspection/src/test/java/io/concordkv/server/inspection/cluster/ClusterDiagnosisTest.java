@@ -72,6 +72,18 @@ class ClusterDiagnosisTest {
   }
 
   @Test
+  void a_backup_with_future_times_is_reported() {
+    var cluster = three.describe().toBuilder();
+    var backup =
+        cluster.getBackupsBuilder().setTimeMillis(1000).addSchedulesBuilder().addBackupsBuilder();
+    backup.setId("b").setToMillis(6000);
+    assertThat(ClusterDiagnosis.of(cluster.build()).getFindingsList()).isEmpty();
+    backup.setToMillis(6001);
+    assertThat(ClusterDiagnosis.of(cluster.build()).getFindings(0).getCause())
+        .contains("the backup b ends at");
+  }
+
+  @Test
   void one_dead_member_is_a_warning() {
     assertThat(only(three.kill(3), "member-down", WARNING).getCommand())
         .startsWith("concord member replace 3 ");

@@ -1,0 +1,33 @@
+package io.concordkv.node;
+
+import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.replica.ReplicaHost;
+
+/// Deletes the tombstones of dropped shards, once no restart can bring those shards back. On the
+/// loop.
+final class DroppedShardPurge {
+  private final ReplicaHost host;
+  private final HostedShard defaultShard;
+
+  /// A shard map that is durable once the default shard has flushed beyond [#index].
+  private ShardMap pending;
+
+  private long index;
+
+  /// @param defaultShard it must not have applied its log yet, so that its map is durable
+  DroppedShardPurge(ReplicaHost host, HostedShard defaultShard) {
+    this.host = host;
+    this.defaultShard = defaultShard;
+    pending = defaultShard.stateMachine().shardMap();
+    host.forgetRemoved(pending::wasDropped);
+  }
+
+  void sweep() {
+    var state = defaultShard.stateMachine();
+    if (state.durableIndex() > index) {
+      host.forgetRemoved(pending::wasDropped);
+      pending = state.shardMap();
+      index = defaultShard.replica().status().last().index();
+    }
+  }
+}
