@@ -38,11 +38,14 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -451,5 +454,33 @@ final class StoreServiceIT {
     var request = LockRequest.newBuilder().addRanges(range("default", "", "")).build();
     assertThatThrownBy(() -> StoreGrpc.newBlockingStub(channel).lock(request))
         .hasMessage("INVALID_ARGUMENT: etcdserver: key is not provided");
+  }
+
+  /// Each transaction renames a key beyond the limit, usually into another shard.
+  @Test
+  void the_count_beyond_the_limit_is_true_at_one_point_in_time() {
+    int keys = 60;
+    var _ =
+        KeyspacesGrpc.newBlockingStub(channel)
+            .create(CreateKeyspaceRequest.newBuilder().setName("renamed").setShards(8).build());
+    put("renamed", "a", "");
+    IntStream.range(0, keys).forEach(i -> put("renamed", "old/" + i, ""));
+    var request = ReadRequest.newBuilder().addRanges(range("renamed", "a", "z")).setLimit(1);
+
+    var renames = CompletableFuture.runAsync(() -> IntStream.range(0, keys).forEach(this::rename));
+    var counts = new HashSet<Long>();
+    do {
+      counts.add(read(channel, request).getResults(0).getCount());
+    } while (!renames.isDone());
+
+    renames.join();
+    assertThat(counts).containsExactly(keys + 1L);
+  }
+
+  private void rename(int key) {
+    var request = CommitRequest.newBuilder().setIdempotencyKey(bytes("%016d".formatted(key)));
+    request.addWritesBuilder().getDeleteRangeBuilder().setKey(bytes("old/" + key));
+    request.addWritesBuilder().getPutBuilder().setKey(bytes("new/" + key));
+    var _ = StoreGrpc.newBlockingStub(in("renamed")).commit(request.build());
   }
 }

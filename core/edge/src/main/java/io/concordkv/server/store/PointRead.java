@@ -4,6 +4,7 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardRouter;
+import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
 import io.concordkv.proto.v1.KeyRange;
 import io.concordkv.proto.v1.ReadRequest;
@@ -20,13 +21,15 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /// Reads ranges of several keyspaces as of one point in time.
 ///
 /// 1. One call to each shard reads its ranges at one revision.
 /// 2. If there was more than one call, a second one checks that the results are still true. Then
-///    all of them were true at the end of step 1. Otherwise the read starts again.
+///    all of them were true at the end of step 1. Otherwise the read starts again. Beyond the
+///    limit, only created and deleted keys matter, because the result has just their count.
 /// 3. The second call also checks the earlier reads of the client.
 ///
 /// Step 2 also notices an outdated result of step 1. So the first step reads single keys from the
@@ -233,21 +236,30 @@ public final class PointRead {
             keyspace(earlier.getRange()), new ConcordException(ErrorCode.READ_WITHOUT_SHARDS));
         return;
       }
-      ask(earlier, queries, versions);
+      ask(earlier, ReadVersions::check, queries, versions);
     }
     int earlier = versions.size();
     if (callCount > 1 && revisions.isEmpty()) {
-      readings.forEach(reading -> ask(reading.version(), queries, versions));
+      for (var reading : readings) {
+        ask(reading.version(), ReadVersions::check, queries, versions);
+        if (reading.isCut()) {
+          ask(reading.countedVersion(), ReadVersions::checkKeys, queries, versions);
+        }
+      }
     }
     queries.send(calls, memory, now -> checked(versions, now, earlier));
   }
 
   /// Adds a request to each shard of the version, and the part of the version in that shard.
-  private void ask(ReadVersion version, ShardQueries queries, List<ReadVersion> versions) {
+  private void ask(
+      ReadVersion version,
+      Function<ReadVersion, RangeRequest> check,
+      ShardQueries queries,
+      List<ReadVersion> versions) {
     for (long shard : shards(version.getRange())) {
       var part = ReadVersions.in(version, shard);
       versions.add(part);
-      queries.add(keyspace(version.getRange()), shard, ReadVersions.check(part));
+      queries.add(keyspace(version.getRange()), shard, check.apply(part));
     }
   }
 

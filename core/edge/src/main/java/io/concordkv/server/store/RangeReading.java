@@ -149,13 +149,29 @@ final class RangeReading {
         .build();
   }
 
+  /// Whether the range has more keys than the limit.
+  boolean isCut() {
+    return merged.size() < count();
+  }
+
+  /// The version of the whole range, on which the count depends.
+  ReadVersion countedVersion() {
+    var result = result();
+    return ReadVersion.newBuilder()
+        .setRange(range)
+        .setRevision(result.getRevision())
+        .setCount(result.getCount())
+        .addAllShards(result.getShardsList())
+        .build();
+  }
+
   /// The version of the result. If the limit has cut the result, it covers the returned keys only.
   ReadVersion version() {
     var version = ReadVersion.newBuilder().setRange(range).setCount(merged.size());
     if (range.getRangeEnd().isEmpty()) {
       return version.setRevision(merged.isEmpty() ? 0 : merged.getFirst().getModRevision()).build();
     }
-    boolean cut = merged.size() < count();
+    boolean cut = isCut();
     if (cut) {
       var last = merged.isEmpty() ? range.getKey() : merged.getLast().getKey().concat(ZERO);
       version.setRange(range.toBuilder().setRangeEnd(last));

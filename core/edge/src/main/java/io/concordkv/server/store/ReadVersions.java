@@ -39,7 +39,15 @@ final class ReadVersions {
             .build();
   }
 
-  /// Whether `answer` to [#check] says that nothing has changed.
+  /// As [#check], for the set of keys in a range: their values may have changed.
+  static RangeRequest checkKeys(ReadVersion version) {
+    return check(version).toBuilder()
+        .clearMinModRevision()
+        .setMinCreateRevision(version.getRevision() + 1)
+        .build();
+  }
+
+  /// Whether `answer` to [#check] or [#checkKeys] says that nothing has changed.
   static boolean isUnchanged(ReadVersion version, RangeResponse answer) {
     return version.getRange().getRangeEnd().isEmpty()
         ? version.getRevision()
