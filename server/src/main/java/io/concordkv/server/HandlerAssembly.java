@@ -9,6 +9,7 @@ import io.concordkv.server.call.RefusedCalls;
 import io.concordkv.server.call.RequestMessages;
 import io.concordkv.server.clients.ClientConnections;
 import io.concordkv.server.feature.ServerContext;
+import io.concordkv.server.forward.ReplicaChoice;
 import io.concordkv.server.gateway.JsonGateway;
 import io.concordkv.server.health.KeyspaceHealth;
 import io.concordkv.server.health.PassedHealth;
@@ -124,9 +125,10 @@ final class HandlerAssembly {
       }
       case KeyspaceLocation.Elsewhere(var nodes) -> {
         var definitions = services.definitions();
-        var parsed = proxy.methods(definitions, name, nodes, false);
+        Supplier<ReplicaChoice> choice = () -> keyspaces.choice(name, nodes);
+        var parsed = proxy.methodsOfShard(definitions, name, choice, false);
         yield new KeyspaceHandlers(
-            proxy.methods(definitions, name, nodes, true),
+            proxy.methodsOfShard(definitions, name, choice, true),
             front(name, parsed, new PassedHealth(parsed)),
             parsed,
             null);

@@ -6,6 +6,7 @@ import io.concordkv.mvcc.Span;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.server.call.LateCalls;
 import io.concordkv.server.call.RequestMessages;
+import io.concordkv.server.forward.LeaderHint;
 import io.concordkv.server.http.HttpExchange;
 import io.concordkv.server.http.HttpFront;
 import io.concordkv.server.http.HttpMessage;
@@ -148,6 +149,8 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
             : LateCalls.of(found, late -> search(name, method, late));
     served = older ? OlderScans.lead(served) : served;
     served = history.addTo(served, name);
+    var leader = keyspaces.localLeader(name);
+    served = leader == null ? served : LeaderHint.addTo(served, leader);
     return refused == null ? served : ExclusivePort.guard(served, refused, listen, messages);
   }
 

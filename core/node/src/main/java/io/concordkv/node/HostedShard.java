@@ -48,6 +48,7 @@ import io.concordkv.replica.Replica;
 import io.concordkv.transport.Frame;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 
 /// One shard on this node: the entrance for its requests. [ShardAssembly] builds the parts that
 /// serve them: the replica in the Raft group, the state machine, and a list of components.
@@ -370,6 +371,11 @@ public final class HostedShard implements EtcdStore {
   @Override
   public void observeLeader(Consumer<Boolean> observer) {
     loop.post(() -> parts.leadershipTransfer.observe(observer));
+  }
+
+  /// Reports the id of the leader on the loop, now and after each change; 0: none is known.
+  public void observeLeaderId(LongConsumer observer) {
+    loop.post(() -> parts.readiness.observeLeaderId(observer));
   }
 
   @Override

@@ -8,14 +8,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 
-/// Listeners for the readiness and the type of this member. On the loop.
+/// Listeners for the readiness and the type of this member, and for its leader. On the loop.
 final class ReadinessListeners implements ShardComponent {
   private final List<Runnable> whenReady = new ArrayList<>();
   private final List<Consumer<MemberType>> memberTypeObservers = new ArrayList<>();
   private final BooleanSupplier published;
   private MemberType memberType;
-  private boolean leaderKnown;
+  private final List<LongConsumer> leaderObservers = new ArrayList<>();
+  private long leader;
 
   /// @param published whether this member has published itself, if it has to
   ReadinessListeners(MemberType first, BooleanSupplier published) {
@@ -31,6 +33,11 @@ final class ReadinessListeners implements ShardComponent {
   void observeMemberType(Consumer<MemberType> observer) {
     memberTypeObservers.add(observer);
     observer.accept(memberType);
+  }
+
+  void observeLeaderId(LongConsumer observer) {
+    leaderObservers.add(observer);
+    observer.accept(leader);
   }
 
   MemberType memberType() {
@@ -60,7 +67,8 @@ final class ReadinessListeners implements ShardComponent {
 
   @Override
   public void lead(KnownLeader now) {
-    leaderKnown = now.leader() != 0;
+    leader = now.leader();
+    leaderObservers.forEach(observer -> observer.accept(leader));
     tellReady();
   }
 
@@ -71,7 +79,7 @@ final class ReadinessListeners implements ShardComponent {
 
   /// Runs the waiting tasks if a leader is known and this member is published.
   void tellReady() {
-    if (leaderKnown && published.getAsBoolean() && !whenReady.isEmpty()) {
+    if (leader != 0 && published.getAsBoolean() && !whenReady.isEmpty()) {
       var ready = List.copyOf(whenReady);
       whenReady.clear();
       ready.forEach(Runnable::run);

@@ -16,6 +16,7 @@ import io.concordkv.node.cluster.ShardRouter;
 import io.concordkv.node.cluster.SplitPlans;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.server.auth.TokenKeyspace;
+import io.concordkv.server.forward.ReplicaChoice;
 import io.concordkv.server.metrics.MetricSamples;
 import io.concordkv.server.metrics.MetricSource;
 import java.time.Instant;
@@ -27,8 +28,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// The keyspaces in the shard map of a node, and the shards of the sharded ones by their
@@ -45,6 +48,9 @@ public final class HostedKeyspaces implements MetricSource {
 
   /// The replicas on this node, with the knowledge whether they have a leader.
   private volatile Map<String, Replica> replicas = Map.of();
+
+  /// The targets of forwarded calls, for each shard in the map.
+  private volatile Map<String, ReplicaChoice> choices = Map.of();
 
   // Only the loop uses these fields.
   private final List<Waiting> waiting = new ArrayList<>();
@@ -70,7 +76,15 @@ public final class HostedKeyspaces implements MetricSource {
   private final class Replica {
     private final HostedShard shard;
     private final TokenKeyspace tokens;
-    private volatile boolean hasLeader;
+
+    /// 0: none is known. Open calls refer to it, and must not keep a removed replica reachable.
+    private final AtomicLong leader = new AtomicLong();
+
+    /// Whether the last known leader is another member. Only the loop uses it.
+    private boolean ledByOther;
+
+    /// Whether the placement has this member. Only the loop uses it.
+    private boolean placed;
 
     /// False also while a follower is stalled.
     private volatile boolean follows;
@@ -81,12 +95,19 @@ public final class HostedKeyspaces implements MetricSource {
     /// Whether it is a half that has not applied all rows of its parent yet.
     private boolean filling;
 
-    Replica(HostedShard shard, TokenKeyspace tokens) {
+    Replica(HostedShard shard, TokenKeyspace tokens, ReplicaChoice choice) {
       this.tokens = tokens;
       this.shard = shard;
       votes = shard.memberType() == MemberType.VOTER;
-      shard.observeLeader(known -> {
-        hasLeader = known;
+      shard.observeLeaderId(id -> {
+        leader.set(id);
+        choice.follow(id);
+        if (id != 0 && ledByOther != (id != node.id())) {
+          ledByOther = !ledByOther;
+          if (!placed) {
+            follow(map);
+          }
+        }
         changed.run();
       });
       shard.observeFollowing(now -> {
@@ -157,6 +178,7 @@ public final class HostedKeyspaces implements MetricSource {
     split.forEach(shard -> parents.put(shard.id(), shard));
     parents.values().removeIf(shard -> map.keyspace(shard.keyspace()) == null);
     replicas = next.replicas;
+    choices = next.choices;
     places = next.places;
     opening = next.opening;
     this.map = map;
@@ -173,6 +195,7 @@ public final class HostedKeyspaces implements MetricSource {
   private final class Survey {
     private final Map<String, KeyspaceLocation> places = new HashMap<>();
     private final Map<String, Replica> replicas = new HashMap<>();
+    private final Map<String, ReplicaChoice> choices = new HashMap<>();
     private final Set<String> opening = new HashSet<>();
 
     /// Whether a keyspace with a lower id than the current one has been dropped. It may have had
@@ -206,8 +229,25 @@ public final class HostedKeyspaces implements MetricSource {
       }
     }
 
+    private ReplicaChoice place(String name, ShardDescriptor shard) {
+      var known = HostedKeyspaces.this.choices.get(name);
+      var choice =
+          known != null && known.shard() == shard.id()
+              ? known
+              : new ReplicaChoice(shard.id(), node.id());
+      var site = sites.of(node.id());
+      choice.place(
+          shard.placement(),
+          site.isEmpty()
+              ? List.of()
+              : shard.placement().stream().filter(id -> sites.of(id).equals(site)).toList());
+      choices.put(name, choice);
+      return choice;
+    }
+
     private void add(
         String name, ShardDescriptor shard, Function<HostedShard, KeyspaceLocation> here) {
+      var choice = place(name, shard);
       var hosted = node.hosted(shard.id());
       if (hosted != null) {
         var known = HostedKeyspaces.this.replicas.get(name);
@@ -217,14 +257,17 @@ public final class HostedKeyspaces implements MetricSource {
                 : new Replica(
                     hosted,
                     new TokenKeyspace(
-                        name, shard.keyspace(), afterDrop ? Instant.now() : Instant.MIN));
+                        name, shard.keyspace(), afterDrop ? Instant.now() : Instant.MIN),
+                    choice);
         replicas.put(name, replica);
-        // A replica without a vote may lack all data, so the other nodes serve the calls.
+        replica.placed = shard.placement().contains(node.id());
         replica.filling = shard.parent() != 0 && !hosted.stateMachine().tables().split().isFilled();
-        var others =
-            replica.votes && !replica.filling
-                ? List.<Long>of()
-                : shard.placement().stream().filter(id -> id != node.id()).toList();
+        // A replica without a vote may lack all data. A follower outside the placement may be
+        // removed
+        // at any time, which would fail its open calls. A leader first transfers its leadership.
+        boolean serves =
+            replica.votes && !replica.filling && (replica.placed || !replica.ledByOther);
+        var others = serves ? List.<Long>of() : choice.members().stream().sorted().toList();
         if (replica.filling && others.isEmpty()) {
           opening.add(name);
           return;
@@ -341,6 +384,20 @@ public final class HostedKeyspaces implements MetricSource {
     return places.get(name);
   }
 
+  /// Returns the targets of the forwarded calls to a keyspace or shard. Internal.
+  ///
+  /// @param nodes the targets if it has just been dropped or split
+  public ReplicaChoice choice(String name, List<Long> nodes) {
+    var choice = choices.get(name);
+    return choice == null ? ReplicaChoice.among(nodes) : choice;
+  }
+
+  /// Returns the source of the leader's id as the replica here knows it; null: there is no replica.
+  public @Nullable LongSupplier localLeader(String name) {
+    var replica = replicas.get(name);
+    return replica == null ? null : replica.leader::get;
+  }
+
   /// Returns null if this node knows no keyspace of this name, or if it is being dropped.
   public @Nullable KeyspaceShards shards(String name) {
     var current = map;
@@ -419,12 +476,12 @@ public final class HostedKeyspaces implements MetricSource {
       return router.all().stream().anyMatch(shard -> isLeaderless(ShardName.of(name, shard.id())));
     }
     var replica = replicas.get(name);
-    return replica != null && !replica.hasLeader;
+    return replica != null && replica.leader.get() == 0;
   }
 
   /// The number of replicas on this node that know no leader.
   public int leaderless() {
-    return (int) replicas.values().stream().filter(replica -> !replica.hasLeader).count();
+    return (int) replicas.values().stream().filter(replica -> replica.leader.get() == 0).count();
   }
 
   /// Whether each replica on this node leads, or follows a leader without a stall.
@@ -436,7 +493,7 @@ public final class HostedKeyspaces implements MetricSource {
   public String remark() {
     var names =
         replicas.entrySet().stream()
-            .filter(each -> !each.getValue().hasLeader)
+            .filter(each -> each.getValue().leader.get() == 0)
             .map(Map.Entry::getKey)
             .sorted()
             .limit(MAX_NAMES)

@@ -1,6 +1,7 @@
 package io.concordkv.server.keyspace;
 
 import io.concordkv.base.NetworkUrl;
+import io.concordkv.server.forward.MemberLiveness;
 import io.grpc.Channel;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
@@ -20,6 +21,7 @@ public final class NodeChannels implements AutoCloseable {
   private final LongFunction<@Nullable NetworkUrl> addresses;
   private final Function<NetworkUrl, ManagedChannel> dial;
   private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
+  private final MemberLiveness liveness = new MemberLiveness();
 
   /// @param dial creates a channel to an address
   public NodeChannels(KnownMembers members, Function<NetworkUrl, ManagedChannel> dial) {
@@ -73,6 +75,10 @@ public final class NodeChannels implements AutoCloseable {
     return known;
   }
 
+  MemberLiveness liveness() {
+    return liveness;
+  }
+
   /// Lets further calls use new channels. Open calls go on.
   public void renew() {
     retain(List.of());
@@ -80,6 +86,7 @@ public final class NodeChannels implements AutoCloseable {
 
   /// Closes the channels to all but the current addresses of `nodes`. Open calls go on.
   public void retain(List<Long> nodes) {
+    liveness.retain(nodes);
     var unused = new HashSet<>(channels.keySet());
     for (long node : nodes) {
       var url = addresses.apply(node);

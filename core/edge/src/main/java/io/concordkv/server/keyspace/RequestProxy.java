@@ -2,6 +2,8 @@ package io.concordkv.server.keyspace;
 
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryBudget;
+import io.concordkv.server.forward.ReplicaCalls;
+import io.concordkv.server.forward.ReplicaChoice;
 import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.memory.PassedMemory;
@@ -19,9 +21,11 @@ import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Passes the calls to a keyspace on to a node that has a replica, streams included.
+/// [ReplicaChoice] names that node.
 ///
 /// A call is passed on at most twice, since the replica of the second node may not have arrived
 /// yet. The headers [#PASSED] and [#PASSED_TWICE] mark it, so two nodes with different shard maps
@@ -33,7 +37,7 @@ public final class RequestProxy implements MetricSource {
   static final Metadata.Key<String> PASSED_TWICE =
       Metadata.Key.of("concord-passed-on-twice", Metadata.ASCII_STRING_MARSHALLER);
 
-  private final NodeChannels channels;
+  private final ReplicaCalls replicas;
   private final MemoryBudget budget;
   private final BiConsumer<ServerCall<?, ?>, Metadata> describe;
   private final BiFunction<ServerServiceDefinition, String, ServerServiceDefinition> audited;
@@ -62,7 +66,7 @@ public final class RequestProxy implements MetricSource {
     this.describe = describe;
     this.audited = audited;
     this.budget = budget;
-    this.channels = channels;
+    replicas = new ReplicaCalls(channels.liveness(), member -> channels.to(List.of(member)));
   }
 
   /// The number of calls that this node has passed on.
@@ -79,12 +83,25 @@ public final class RequestProxy implements MetricSource {
       String keyspace,
       List<Long> nodes,
       boolean raw) {
+    var choice = ReplicaChoice.among(nodes);
+    return methodsOfShard(services, keyspace, () -> choice, raw);
+  }
+
+  /// As [#methods], with the current choice of a shard. Internal.
+  public LocalMethods methodsOfShard(
+      Collection<ServerServiceDefinition> services,
+      String keyspace,
+      Supplier<ReplicaChoice> choice,
+      boolean raw) {
     return new LocalMethods(
-        services.stream().map(service -> passedOn(service, keyspace, nodes, raw)).toList());
+        services.stream().map(service -> passedOn(service, keyspace, choice, raw)).toList());
   }
 
   private ServerServiceDefinition passedOn(
-      ServerServiceDefinition service, String keyspace, List<Long> nodes, boolean raw) {
+      ServerServiceDefinition service,
+      String keyspace,
+      Supplier<ReplicaChoice> choice,
+      boolean raw) {
     var definition = ServerServiceDefinition.builder(service.getServiceDescriptor().getName());
     for (var method : service.getMethods()) {
       if (raw) {
@@ -93,32 +110,42 @@ public final class RequestProxy implements MetricSource {
             passedOn(
                 descriptor.toBuilder(PassedMessages.INSTANCE, PassedMessages.INSTANCE).build(),
                 keyspace,
-                nodes));
+                choice));
       } else {
-        definition.addMethod(withMessages(method, keyspace, nodes));
+        definition.addMethod(withMessages(method, keyspace, choice));
       }
     }
     return audited.apply(definition.build(), keyspace);
   }
 
-  /// As [#passedOn(MethodDescriptor, String, List)], with answers as messages.
+  /// As [#passedOn(MethodDescriptor, String, Supplier)], with answers as messages.
   private <A> ServerMethodDefinition<byte[], A> withMessages(
-      ServerMethodDefinition<?, A> method, String keyspace, List<Long> nodes) {
+      ServerMethodDefinition<?, A> method, String keyspace, Supplier<ReplicaChoice> choice) {
     var descriptor = method.getMethodDescriptor();
     return passedOn(
         descriptor.toBuilder(PassedMessages.INSTANCE, descriptor.getResponseMarshaller()).build(),
         keyspace,
-        nodes);
+        choice);
   }
 
   private <A> ServerMethodDefinition<byte[], A> passedOn(
-      MethodDescriptor<byte[], A> method, String keyspace, List<Long> nodes) {
+      MethodDescriptor<byte[], A> method, String keyspace, Supplier<ReplicaChoice> choice) {
     return ServerMethodDefinition.create(
         method,
         (call, headers) -> {
-          var channel = headers.containsKey(PASSED_TWICE) ? null : channels.to(nodes);
-          return channel == null ? refuse(call) : pass(method, call, headers, keyspace, channel);
+          if (headers.containsKey(PASSED_TWICE)) {
+            return refuse(call);
+          }
+          var channel = replicas.to(choice.get(), () -> probeHeaders(keyspace));
+          return pass(method, call, headers, keyspace, channel);
         });
+  }
+
+  private static Metadata probeHeaders(String keyspace) {
+    var headers = selecting(new Metadata(), keyspace);
+    headers.put(PASSED, "");
+    headers.put(PASSED_TWICE, "");
+    return headers;
   }
 
   /// Returns the address with which a client selected the keyspace; null if it sent the header.
@@ -166,10 +193,7 @@ public final class RequestProxy implements MetricSource {
     boolean raw = method.getResponseMarshaller() instanceof PassedMessages;
     return new PassedMemory<>(
             new KeyspaceMemory(budget, ShardName.parse(keyspace).keyspace()), method, call, raw)
-        .start(
-            UnsentCalls.explained(channel),
-            headers,
-            onward -> new PassedCall<>(call, onward).start(headers));
+        .start(channel, headers, onward -> new PassedCall<>(call, onward).start(headers));
   }
 
   /// Whether another member has passed on the call with these headers.

@@ -1,6 +1,5 @@
 package io.concordkv.server.memory;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryAccount;
@@ -165,22 +164,12 @@ public final class PassedMemory<A> {
     var lack = answerAccount.refusal(more);
     if (spec.has(MethodTrait.WAITS) && !method.getType().serverSendsOneMessage()) {
       refuse(Status.UNAVAILABLE.withDescription(lack.getMessage()));
-    } else if (!onlyReads()) {
+    } else if (!spec.onlyReads(deciding)) {
       refuse(ErrorStatuses.of(ErrorCode.ANSWER_LEFT_OUT).withCause(lack));
     } else if (arrivingBytes > answerAccount.limitBytes()) {
       refuse(ErrorStatuses.of(AnswerMemory.tooLarge(arrivingBytes, answerAccount.limitBytes())));
     } else {
       refuse(ErrorStatuses.of(lack));
-    }
-  }
-
-  private boolean onlyReads() {
-    try {
-      return deciding == null
-          ? spec.effect() == MethodSpec.Effect.READS
-          : !spec.isWrite(spec.parser().parseFrom(deciding));
-    } catch (InvalidProtocolBufferException e) {
-      return false;
     }
   }
 

@@ -1,6 +1,7 @@
 package io.concordkv.server.spec;
 
 import com.google.protobuf.Descriptors;
+import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import io.concordkv.server.auth.CallPermission;
@@ -174,6 +175,19 @@ public final class MethodSpec<Q extends Message, A> implements ProtoMethodDescri
   @SuppressWarnings("unchecked") // Interceptors do not know the type of their messages.
   public boolean isWrite(Message request) {
     return effect != Effect.READS && writesIf.test((Q) request);
+  }
+
+  /// Whether a call with this encoded request is known to change nothing.
+  ///
+  /// @param request null: it has not arrived
+  public boolean onlyReads(byte @Nullable [] request) {
+    try {
+      return (effect == Effect.BY_REQUEST && request != null)
+          ? !isWrite(parser().parseFrom(request))
+          : effect == Effect.READS;
+    } catch (InvalidProtocolBufferException e) {
+      return false;
+    }
   }
 
   public MethodScope scope() {

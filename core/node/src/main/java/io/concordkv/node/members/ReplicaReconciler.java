@@ -46,6 +46,10 @@ public final class ReplicaReconciler {
   /// Time for which a node must have been connected before a step needs it.
   private static final Duration STEADY = Duration.ofSeconds(5);
 
+  /// Time for the open calls of a leaving replica. It forwards new calls as soon as it is outside
+  /// the placement and does not lead.
+  private static final Duration GRACE = Duration.ofSeconds(2);
+
   private final Env env;
   private final Clock clock;
   private final long group;
@@ -76,6 +80,9 @@ public final class ReplicaReconciler {
   private boolean settled;
   private long nextNanos;
 
+  /// The time of the last change of the placement or the leader.
+  private long changedNanos;
+
   /// The number of attempts to transfer the leadership in this term.
   private int transfers;
 
@@ -103,7 +110,10 @@ public final class ReplicaReconciler {
   /// @param departed whether a node was removed from the cluster, or is being replaced
   public void place(List<Long> nodes, LongPredicate departed) {
     this.departed = departed;
-    settled &= placement.equals(nodes);
+    if (!placement.equals(nodes)) {
+      settled = false;
+      changedNanos = clock.nanos();
+    }
     placement = nodes;
     replica.leaving(!nodes.isEmpty() && !nodes.contains(self));
   }
@@ -136,6 +146,7 @@ public final class ReplicaReconciler {
     }
     rollCall.end();
     leadership = now;
+    changedNanos = clock.nanos();
     settled = false;
   }
 
@@ -213,11 +224,22 @@ public final class ReplicaReconciler {
       transfer();
       return;
     }
+    if (clock.nanos() - changedNanos < GRACE.toNanos() && removesServingMember(step)) {
+      return;
+    }
     rollCall.end();
     count(kind(step));
     changing = true;
     // The next period tries again after a refusal.
     writes.submitAsLeader(step, () -> changing = false, _ -> changing = false);
+  }
+
+  private boolean removesServingMember(Command.Membership step) {
+    return shard.members().stream()
+        .anyMatch(member ->
+            member.type() == MemberType.VOTER
+                && removes(step, member.id())
+                && isConnected(member.id()));
   }
 
   private void count(String step) {
