@@ -161,6 +161,20 @@ final class ShardedKeyspaceIT {
   }
 
   @Test
+  void a_request_for_routes_gets_the_shards_and_leaders_without_a_survey() {
+    create("routes", 4, Partitioning.Input.TAG);
+    var keyspaces = KeyspacesGrpc.newBlockingStub(channel);
+    var request = ListKeyspacesRequest.newBuilder().setName("routes");
+
+    var surveyed = keyspaces.list(request.build()).getKeyspaces(0);
+    var routes = keyspaces.list(request.setRoutesOnly(true).build()).getKeyspaces(0);
+
+    assertThat(routes.getShardsList()).isEqualTo(surveyed.getShardsList());
+    assertThat(routes.getPartitioning()).isEqualTo(surveyed.getPartitioning());
+    assertThat(List.of(surveyed.getCopies(), routes.getCopies())).containsExactly(1, 0);
+  }
+
+  @Test
   void a_shard_serves_its_own_keys_only() {
     var keyspace = create("direct", 3, Partitioning.Input.KEY);
     var _ = kv(in("direct")).put(put("k", "v"));

@@ -155,7 +155,10 @@ final class CallAttempt<Q, A> {
     if (result instanceof MemberSearch.Result.Found found) {
       var member = found.member();
       if (members.size() > 1) {
-        order.prefer(member);
+        // A search that ends where it began must not undo a newer preference.
+        if (!member.equals(members.get(0)) || hasFailed(member)) {
+          order.prefer(member);
+        }
         if (metStandby) {
           // Tokens and the ids of shards must come from the same cluster.
           calls.prefer(member);

@@ -372,8 +372,12 @@ final class CallRouter implements MemberOrder, AutoCloseable {
   }
 
   /// As [#write], for several keyspaces. The call has the tokens for all of them.
-  <Q, A> CompletableFuture<A> writeKeyspaces(MethodDescriptor<Q, A> method, Q request) {
-    return logins.with(headers -> call(method, request, CallKind.WRITE, this, headers));
+  ///
+  /// @param member the id of the member that knows the locks of the transaction; 0: none
+  <Q, A> CompletableFuture<A> writeKeyspaces(
+      MethodDescriptor<Q, A> method, Q request, long member) {
+    return logins.with(
+        headers -> call(method, request, CallKind.WRITE, shards.startingAt(member), headers));
   }
 
   /// Sends a read to one member only.

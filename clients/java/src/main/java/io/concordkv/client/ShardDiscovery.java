@@ -22,13 +22,20 @@ import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -38,12 +45,19 @@ import org.jspecify.annotations.Nullable;
 ///    If the keyspace is sharded, the answers have the header [#MEMBER].
 /// 2. Then the client reads the shards once. From then on, a call about the keys of one shard goes
 ///    to the leader of this shard ([ShardRoute]).
-/// 3. When answers show that a leader has changed, or a member refuses a call because of its shard,
-///    the client reads the shards again, and any member serves the call meanwhile.
+/// 3. Each response of a shard names its leader in the header [#LEADER], and the route follows it.
+/// 4. When responses show that a replica has moved, or a member refuses a call because of its
+///    shard, the client reads the shards again, and any member serves the call meanwhile.
+///
+/// All other calls, such as commits, move to a random member after step 1.
 final class ShardDiscovery {
   /// The id of the member that answers. Only sharded keyspaces send it.
   static final Metadata.Key<String> MEMBER =
       Metadata.Key.of("concord-member", Metadata.ASCII_STRING_MARSHALLER);
+
+  /// The id of the shard's leader; 0: the member knows none. Older releases do not send it.
+  private static final Metadata.Key<String> LEADER =
+      Metadata.Key.of("concord-leader", Metadata.ASCII_STRING_MARSHALLER);
 
   /// The keyspace that describes the others.
   private static final String DEFAULT = "default";
@@ -51,13 +65,20 @@ final class ShardDiscovery {
   /// The time between two requests for the shards. It doubles while they do not change.
   private static final long MIN_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private static final long MAX_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final CallRouter calls;
 
   /// The ids of the members behind the endpoints, as far as they are known.
   private final Map<Endpoint, Long> ids = new ConcurrentHashMap<>();
 
+  /// The last leader that a response of each shard has named, by the id of the shard.
+  private final Map<Long, Long> hints = new ConcurrentHashMap<>();
+
+  /// The shards whose latest response had no hint. The next list of the shards names their leaders.
+  private final Set<Long> hintless = ConcurrentHashMap.newKeySet();
+
+  private final AtomicBoolean spread = new AtomicBoolean();
   private volatile @Nullable Known known;
 
   /// The latest request for the shards. Guarded by this.
@@ -93,11 +114,15 @@ final class ShardDiscovery {
         return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
           @Override
           public void start(Listener<A> listener, Metadata headers) {
+            var shard = headers.get(ShardRoute.SHARD);
             super.start(
                 new SimpleForwardingClientCallListener<>(listener) {
                   @Override
                   public void onHeaders(Metadata received) {
                     answered(endpoint, received.get(MEMBER));
+                    if (shard != null) {
+                      hinted(Long.parseUnsignedLong(shard), received.get(LEADER));
+                    }
                     super.onHeaders(received);
                   }
 
@@ -121,7 +146,78 @@ final class ShardDiscovery {
     var id = (Long) Long.parseUnsignedLong(member);
     if (!id.equals(ids.put(endpoint, id))) {
       forgetRoutes();
+      if (!spread.getAndSet(true) && calls.members().size() > 1) {
+        var shuffled = new ArrayList<>(calls.members());
+        Collections.shuffle(shuffled);
+        // The check shows the datacenter of the preferred member.
+        var unused = calls.members().get(0).check().thenRun(() -> preferFirst(shuffled.iterator()));
+      }
     }
+  }
+
+  /// Prefers the first of `members` that serves the keyspace in the current datacenter.
+  private void preferFirst(Iterator<MemberConnection> members) {
+    if (!members.hasNext()) {
+      return;
+    }
+    var member = members.next();
+    var unused =
+        member
+            .check()
+            .thenAccept(health -> {
+              var datacenter = calls.members().get(0).distance().datacenter();
+              if (health instanceof MemberConnection.Health.Serving
+                  && id(member) != 0
+                  && member.distance().datacenter().equals(datacenter)) {
+                calls.prefer(member);
+              } else {
+                preferFirst(members);
+              }
+            });
+  }
+
+  private void hinted(long shard, @Nullable String leader) {
+    if (leader == null) {
+      hintless.add(shard);
+    } else if (!leader.equals("0")) {
+      hintless.remove(shard);
+      hints.put(shard, Long.parseUnsignedLong(leader));
+    }
+  }
+
+  /// Whether the responses of a shard name its leader.
+  boolean isHinted(Shard shard) {
+    return !hintless.contains(shard.getId());
+  }
+
+  /// The last leader that a response of a shard has named; 0: none.
+  long hint(Shard shard) {
+    return hints.getOrDefault(shard.getId(), 0L);
+  }
+
+  /// Returns the order of all members that begins with the one with this id, if it is known.
+  MemberOrder startingAt(long member) {
+    return new MemberOrder() {
+      @Override
+      public List<MemberConnection> members() {
+        var all = calls.members();
+        return member == 0
+            ? all
+            : all.stream().sorted(Comparator.comparing(each -> id(each) != member)).toList();
+      }
+
+      @Override
+      public void prefer(MemberConnection found) {
+        if (member == 0 || id(found) != member) {
+          calls.prefer(found);
+        }
+      }
+
+      @Override
+      public void moveOnFrom(MemberConnection failed) {
+        calls.moveOnFrom(failed);
+      }
+    };
   }
 
   /// Call it when the known members have changed: the routes choose from them.
@@ -258,7 +354,10 @@ final class ShardDiscovery {
         calls
             .call(
                 KeyspacesGrpc.getListMethod(),
-                ListKeyspacesRequest.newBuilder().setName(calls.options().keyspace()).build(),
+                ListKeyspacesRequest.newBuilder()
+                    .setName(calls.options().keyspace())
+                    .setRoutesOnly(true)
+                    .build(),
                 CallKind.READ,
                 calls,
                 KeyspaceClient.header(DEFAULT))
@@ -277,6 +376,11 @@ final class ShardDiscovery {
     var before = known;
     boolean same = before != null && before.keyspace().equals(keyspace);
     pauseNanos = same ? Math.min(2 * pauseNanos, MAX_PAUSE_NANOS) : MIN_PAUSE_NANOS;
+    hints
+        .keySet()
+        .retainAll(keyspace.getShardsList().stream().map(Shard::getId).collect(Collectors.toSet()));
+    hints.keySet().removeAll(hintless);
+    hintless.clear();
     // New routes begin with the leaders again, even if calls had moved on from them.
     var next = new Known(keyspace);
     known = next;

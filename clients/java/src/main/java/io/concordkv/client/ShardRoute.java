@@ -11,15 +11,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 
 /// The way to one shard. A call goes to the leader, and a serializable read to one of the members
 /// with a replica, always the same. If this member fails, the call goes to another one, which
-/// passes it on if it has no replica.
+/// passes it on if it has no replica. Calls return as soon as the member passes a health check.
 final class ShardRoute {
   /// The header that selects a shard.
-  private static final Metadata.Key<String> SHARD =
+  static final Metadata.Key<String> SHARD =
       Metadata.Key.of("concord-shard", Metadata.ASCII_STRING_MARSHALLER);
 
   /// Tells servers that scans of this client continue in the halves of a split shard.
@@ -29,6 +30,9 @@ final class ShardRoute {
   private static final List<String> OTHER_SHARD =
       List.of("SHARD_OF_OTHER_KEYSPACE", "KEY_OF_OTHER_SHARD", "SHARD_IS_SPLIT");
 
+  /// The time between two checks of a member that the calls have left.
+  private static final long RETURN_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private final CallRouter calls;
   private final ShardDiscovery routes;
   private final Shard shard;
@@ -36,6 +40,9 @@ final class ShardRoute {
   private final Metadata header = new Metadata();
   private final Order leaderFirst;
   private final Order replicaFirst;
+
+  /// The member for serializable reads.
+  private final long replica;
 
   /// The term of the latest answer. A later one has another leader.
   private volatile long term;
@@ -48,16 +55,24 @@ final class ShardRoute {
     this.position = position;
     header.put(SHARD, Long.toUnsignedString(shard.getId()));
     header.put(SPLITS, "true");
-    leaderFirst = new Order(shard.getLeader());
+    leaderFirst = new Order(leader());
     int replicas = shard.getPlacementCount();
-    replicaFirst =
-        new Order(
-            replicas == 0 ? 0 : shard.getPlacement(ThreadLocalRandom.current().nextInt(replicas)));
+    replica = replicas == 0 ? 0 : shard.getPlacement(ThreadLocalRandom.current().nextInt(replicas));
+    replicaFirst = new Order(replica);
+  }
+
+  private long leader() {
+    long hint = routes.hint(shard);
+    return hint == 0 ? shard.getLeader() : hint;
   }
 
   /// The members, beginning with one of them.
   private final class Order implements MemberOrder {
     private volatile List<MemberConnection> members;
+
+    // The member and the time of the last check. Guarded by this.
+    private long checked;
+    private long checkedNanos;
 
     /// @param first the id of the first member. Other replicas follow, then all others
     Order(long first) {
@@ -78,12 +93,48 @@ final class ShardRoute {
     @Override
     public void prefer(MemberConnection member) {
       if (!members.get(0).equals(member)) {
-        var order = new ArrayList<>(members);
-        order.remove(member);
-        order.add(0, member);
-        members = List.copyOf(order);
+        moveToFront(member);
         routes.renew();
       }
+    }
+
+    private void moveToFront(MemberConnection member) {
+      var order = new ArrayList<>(members);
+      order.remove(member);
+      order.add(0, member);
+      members = List.copyOf(order);
+    }
+
+    /// Lets calls start at the member with this id once it passes a check. No call waits for that,
+    /// because the member may be unreachable for this client.
+    void steerTo(long id) {
+      if (id == 0 || routes.id(members.get(0)) == id || !startCheck(id)) {
+        return;
+      }
+      // An endpoint that has never responded may be that member.
+      for (var member : members) {
+        if (routes.id(member) == id || routes.id(member) == 0) {
+          var unused =
+              member
+                  .check()
+                  .thenAccept(health -> {
+                    if (health instanceof MemberConnection.Health.Serving
+                        && routes.id(member) == id) {
+                      moveToFront(member);
+                    }
+                  });
+        }
+      }
+    }
+
+    private synchronized boolean startCheck(long id) {
+      long now = System.nanoTime();
+      if (id == checked && now - checkedNanos < RETURN_PAUSE_NANOS) {
+        return false;
+      }
+      checked = id;
+      checkedNanos = now;
+      return true;
     }
 
     @Override
@@ -161,26 +212,34 @@ final class ShardRoute {
         && OTHER_SHARD.contains(rejected.errorName());
   }
 
-  /// Reads the shards again if the calls miss the leader: it was unknown, has changed with the
-  /// term, or the client has moved on from it although it is among the endpoints.
+  /// Corrects the route after a response, and reads the shards again if a replica has moved.
   private void check(ResponseHeader answer, CallKind kind) {
-    long before = term;
-    boolean later = answer.getRaftTerm() > before;
-    boolean missed =
-        kind != CallKind.LOCAL_READ
-            && (shard.getLeader() == 0
-                || !isLeader(answer.getMemberId())
-                || !isLeader(routes.id(leaderFirst.members().get(0))))
-            && calls.members().stream()
-                .anyMatch(each -> shard.getLeader() == 0 || isLeader(routes.id(each)));
-    boolean renewed = ((later && before != 0) || missed) && routes.renew();
-    if (later && (before == 0 || renewed)) {
+    boolean local = kind == CallKind.LOCAL_READ;
+    var order = local ? nearestReplica() : leaderFirst;
+    long first = routes.id(order.members().get(0));
+    if (order instanceof Order own) {
+      own.steerTo(local ? replica : leader());
+    }
+    var placement = shard.getPlacementList();
+    boolean forwarded = placement.contains(first) && answer.getMemberId() != first;
+    if (forwarded || !placement.contains(answer.getMemberId())) {
+      routes.renew();
+    }
+    if (routes.isHinted(shard)) {
       term = answer.getRaftTerm();
+    } else {
+      checkTerm(answer.getRaftTerm());
     }
   }
 
-  private boolean isLeader(long member) {
-    return member != 0 && member == shard.getLeader();
+  /// Without hints, only a new list of the shards names an unknown or a new leader.
+  private void checkTerm(long latest) {
+    long before = term;
+    boolean later = latest > before;
+    boolean renewed = ((later && before != 0) || leader() == 0) && routes.renew();
+    if (later && (before == 0 || renewed)) {
+      term = latest;
+    }
   }
 
   /// The shard for a scan. No other member serves a refused read: it would return all shards.
@@ -197,6 +256,7 @@ final class ShardRoute {
                   if (!cluster.compareAndSet(0, id) && cluster.get() != id) {
                     throw calls.aborted("another cluster has become the primary: restart the scan");
                   }
+                  leaderFirst.steerTo(leader());
                   return page;
                 }));
   }

@@ -61,7 +61,8 @@ public final class StoreClient implements StoreCalls {
     ClientException.OutcomeUnknown unknown = null;
     while (true) {
       try {
-        return CallRouter.await(calls.writeKeyspaces(StoreGrpc.getCommitMethod(), next));
+        return CallRouter.await(
+            calls.writeKeyspaces(StoreGrpc.getCommitMethod(), next, next.getRank().getNode()));
       } catch (ClientException.OutcomeUnknown failure) {
         unknown = failure;
         next = first.toBuilder().setResent(true).build();
@@ -97,7 +98,8 @@ public final class StoreClient implements StoreCalls {
   @Override
   public LockResponse lock(LockRequest request) {
     try {
-      return CallRouter.await(calls.writeKeyspaces(StoreGrpc.getLockMethod(), request));
+      return CallRouter.await(
+          calls.writeKeyspaces(StoreGrpc.getLockMethod(), request, request.getRank().getNode()));
     } catch (ClientException.OutcomeUnknown failure) {
       // Nothing was written, and the cluster ends a lost lock.
       throw calls.aborted("no response to a lock request: " + failure.getMessage());
@@ -107,7 +109,7 @@ public final class StoreClient implements StoreCalls {
   @Override
   public void release(TransactionRank rank) {
     var request = ReleaseRequest.newBuilder().setRank(rank).build();
-    var unused = calls.writeKeyspaces(StoreGrpc.getReleaseMethod(), request);
+    var unused = calls.writeKeyspaces(StoreGrpc.getReleaseMethod(), request, rank.getNode());
   }
 
   /// The transaction can continue without locks, also with members that do not know them.

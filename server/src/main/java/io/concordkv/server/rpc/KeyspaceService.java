@@ -35,6 +35,7 @@ import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.KeyspaceLocation;
 import io.concordkv.server.keyspace.KeyspaceMethods;
+import io.concordkv.server.keyspace.ShardName;
 import io.concordkv.server.local.OneAnswer;
 import io.concordkv.server.sharded.ShardCompaction;
 import io.concordkv.server.sharded.ShardedCalls;
@@ -278,6 +279,15 @@ final class KeyspaceService {
   }
 
   private void describe(ListKeyspacesRequest request, UnaryCall<ListKeyspacesResponse> call) {
+    var local = hosted.map();
+    var routed = request.getRoutesOnly() ? local.keyspace(request.getName()) : null;
+    if (routed != null && routed.isSharded()) {
+      var routes =
+          KeyspaceMessages.keyspace(
+              local, routed, shard -> hosted.leaderHint(ShardName.of(routed.name(), shard)));
+      call.answer(ListKeyspacesResponse.newBuilder().addKeyspaces(routes).build());
+      return;
+    }
     keyspaces.map(
         call.handle(map -> {
           var all = chosen(map, request.getName());

@@ -392,6 +392,12 @@ public final class HostedKeyspaces implements MetricSource {
     return choice == null ? ReplicaChoice.among(nodes) : choice;
   }
 
+  /// The last leader of a keyspace or shard that this member has heard of; 0: none.
+  public long leaderHint(String name) {
+    var choice = choices.get(name);
+    return choice == null ? 0 : choice.leader();
+  }
+
   /// Returns the source of the leader's id as the replica here knows it; null: there is no replica.
   public @Nullable LongSupplier localLeader(String name) {
     var replica = replicas.get(name);

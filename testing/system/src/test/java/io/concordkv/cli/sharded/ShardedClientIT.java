@@ -14,8 +14,16 @@ import io.concordkv.client.kv.PrefixRange;
 import io.concordkv.client.transaction.TransactionIsolation;
 import io.concordkv.proto.mvccpb.Event;
 import io.concordkv.proto.mvccpb.KeyValue;
+import io.concordkv.proto.v1.CommitRequest;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.Partitioning;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
+import io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -24,8 +32,10 @@ import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
 import java.util.stream.StreamSupport;
@@ -202,6 +212,123 @@ final class ShardedClientIT {
               client.kv().txn(new KvBatch().put("order/0", "a").put("order/1", "b").put("x", "c")))
           .isInstanceOf(ClientException.Rejected.class)
           .hasMessageContaining("client.transact");
+    }
+  }
+
+  /// Records the method and the address of each call, and lets calls to one address fail.
+  private static final class Traffic implements ClientInterceptor {
+    final List<Map.Entry<String, String>> calls = new CopyOnWriteArrayList<>();
+    final ManagedChannel closed =
+        NettyChannelBuilder.forTarget(NODES.address(0)).usePlaintext().build().shutdownNow();
+    volatile String unreachable = "";
+    volatile boolean lists = true;
+
+    @Override
+    public <Q, A> ClientCall<Q, A> interceptCall(
+        MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
+      var name = String.valueOf(method.getBareMethodName());
+      calls.add(Map.entry(name, next.authority()));
+      boolean fails = next.authority().equals(unreachable) || (!lists && name.equals("List"));
+      return (fails ? closed : next).newCall(method, options);
+    }
+
+    String last(String method) {
+      return calls.stream()
+          .filter(call -> call.getKey().equals(method))
+          .toList()
+          .getLast()
+          .getValue();
+    }
+  }
+
+  private ConcordClient open(String keyspace, Traffic traffic) {
+    return ConcordClient.open(
+        options().withKeyspace(keyspace), channel -> channel.intercept(traffic));
+  }
+
+  private static long id(int member) {
+    return NODES.client().maintenance().status(NODES.endpoint(member)).getHeader().getMemberId();
+  }
+
+  /// Puts a key until `member` leads its shard and gets the put.
+  private static void awaitPutAt(int member, ConcordClient client, Traffic traffic) {
+    long id = id(member);
+    Eventually.holds(
+        "the leader gets the puts",
+        TestCluster.READY,
+        () -> {
+          var shard = NODES.client().keyspaces().describe("hinted").getShards(0);
+          if (shard.getLeader() != id) {
+            try {
+              NODES.client().inspection().transferLeader(shard.getId(), shard.getLeader(), id);
+            } catch (ClientException outdated) {
+              // The next round knows the current leader.
+            }
+            return false;
+          }
+          client.kv().put("k", "v");
+          return traffic.last("Put").equals(NODES.address(member));
+        });
+  }
+
+  @Test
+  void hints_alone_lead_calls_to_a_new_leader_and_back_to_one_that_was_unreachable() {
+    NODES.ok("keyspace create hinted --shards=1");
+    var traffic = new Traffic();
+    try (var client = open("hinted", traffic)) {
+      awaitPutAt(1, client, traffic);
+      awaitPutAt(2, client, traffic);
+      traffic.lists = false;
+
+      awaitPutAt(1, client, traffic);
+      traffic.unreachable = NODES.address(1);
+      client.kv().put("k", "v");
+      assertThat(traffic.last("Put")).isNotEqualTo(NODES.address(1));
+      traffic.unreachable = "";
+      awaitPutAt(1, client, traffic);
+    }
+  }
+
+  @Test
+  void the_commits_of_clients_with_the_same_endpoints_reach_all_members() {
+    create("spread", 0).close();
+    var commit = CommitRequest.newBuilder();
+    commit.addWritesBuilder().getPutBuilder().setKey(ByteString.copyFromUtf8("k"));
+    var used = new HashSet<String>();
+
+    for (int clients = 0; clients < 60 && used.size() < NODES.size(); clients++) {
+      var traffic = new Traffic();
+      try (var client = open("spread", traffic)) {
+        for (int i = 0; i < 10; i++) {
+          client.store().commit(commit.build());
+        }
+        used.add(traffic.last("Commit"));
+      }
+    }
+
+    assertThat(used).hasSize(NODES.size());
+  }
+
+  /// Only that member can release the locks before they expire.
+  @Test
+  void a_transaction_stays_with_the_member_that_has_its_locks() {
+    create("locked", 0).close();
+    var traffic = new Traffic();
+    try (var client = open("locked", traffic)) {
+      for (int member = 0; member < NODES.size(); member++) {
+        var address = NODES.address(member);
+        var commit = CommitRequest.newBuilder();
+        commit.getRankBuilder().setNode(id(member)).setNumber(1);
+        commit.addWritesBuilder().getPutBuilder().setKey(ByteString.copyFromUtf8("k"));
+        Eventually.holds(
+            "the member of the rank gets the commit",
+            TestCluster.READY,
+            () -> {
+              var _ = client.kv().get("k");
+              client.store().commit(commit.build());
+              return traffic.last("Commit").equals(address);
+            });
+      }
     }
   }
 }
