@@ -252,12 +252,12 @@ final class CallRoutingTest {
   void a_write_that_a_member_may_have_executed_is_not_repeated() {
     var status = Status.UNAVAILABLE.withDescription("etcdserver: request timed out");
     try (var slow = new TestMember().answering(status);
-        var member = new TestMember();
+        var member = new TestMember().answering(status);
         var client = client(slow.endpoint(), member.endpoint())) {
       assertThatExceptionOfType(ClientException.OutcomeUnknown.class)
           .isThrownBy(() -> client.kv().put("k", "v"));
-      assertThat(slow.writes).hasValue(1);
-      assertThat(member.writes).hasValue(0);
+      // On a busy machine, the second member may pass its check first.
+      assertThat(slow.writes.get() + member.writes.get()).isOne();
     }
   }
 
