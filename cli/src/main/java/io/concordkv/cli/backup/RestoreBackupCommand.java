@@ -87,6 +87,9 @@ final class RestoreBackupCommand extends OfRepository {
       description = "accept a --time whose changes are missing, and restore an earlier state")
   private boolean allowGap;
 
+  /// Whether `--allow-gap` has accepted a gap.
+  private boolean inGap;
+
   @Option(
       names = "--dry-run",
       description = "only print the state that would be restored, and its users")
@@ -191,7 +194,8 @@ final class RestoreBackupCommand extends OfRepository {
                 keyspace.isEmpty() ? counted(names.size(), "keyspace") : "the keyspace " + name,
                 BackupTimes.shown(point.millis()),
                 point.branch(),
-                dryRun ? "" : ", in " + progress.elapsed()),
+                (dryRun ? "" : ", in " + progress.elapsed())
+                    + (inGap ? ". The state is not exact: see the warning" : "")),
         "id",
         point.backup(),
         "time",
@@ -291,7 +295,8 @@ final class RestoreBackupCommand extends OfRepository {
     }
     ClockDoubts.ofEnd(point.backup(), point.millis(), System.currentTimeMillis())
         .ifPresent(this::warn);
-    if (gap.isPresent()) {
+    inGap = gap.isPresent();
+    if (inGap) {
       warn("some keyspaces get an earlier state: " + gap.get());
     } else if (time != null && point.millis() < millis) {
       warn(

@@ -3,6 +3,7 @@ package io.concordkv.node.command;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /// Stores the minimum ages of some revisions of a shard, for periodic compaction. A minimum age
 /// stays true, so a late or repeated command is harmless. Internal.
@@ -39,6 +40,11 @@ public record RevisionAges(long journalStamp, long shadowEpoch, List<Age> ages)
 
   @Override
   public void describe(CommandFields out) {
-    out.kind("notice").number("revisionAges", ages.size());
+    out.kind("notice")
+        .text(
+            "revisionAges",
+            ages.stream()
+                .map(age -> age.revision + ":" + age.millis + "ms")
+                .collect(Collectors.joining(",")));
   }
 }

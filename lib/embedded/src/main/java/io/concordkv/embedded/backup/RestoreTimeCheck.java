@@ -42,6 +42,12 @@ final class RestoreTimeCheck {
   /// The last commit that is dated or archived at or before the target.
   private long lastEarlyCommit;
 
+  /// The sum of the recorded steps, and the last commit up to the target if they are undone.
+  private long steppedMillis;
+
+  private long steadyCommit;
+  private boolean hasSteps;
+
   private String doubt = "";
 
   RestoreTimeCheck(long targetMillis, long nowMillis, long backupCommit, long backupMillis) {
@@ -49,6 +55,7 @@ final class RestoreTimeCheck {
     this.nowMillis = nowMillis;
     this.backupCommit = backupCommit;
     includedMillis = backupMillis;
+    steadyCommit = backupCommit;
     lastCommit = backupCommit - 1;
   }
 
@@ -88,7 +95,11 @@ final class RestoreTimeCheck {
     long commit = group.firstCommit();
     long millis = group.time();
     long step = commit > backupCommit ? group.readStepMillis() : 0;
-    if (crossesTarget(millis, -step) || (lastMillis != 0 && crossesTarget(lastMillis, step))) {
+    hasSteps |= step != 0;
+    steppedMillis += step;
+    steadyCommit = millis - steppedMillis <= targetMillis ? group.lastCommit() : steadyCommit;
+    if (doubt.isEmpty()
+        && (crossesTarget(millis, -step) || (lastMillis != 0 && crossesTarget(lastMillis, step)))) {
       doubt =
           "the clock jumped by %+d s before commit %d".formatted(Math.round(step / 1000.0), commit);
     }
@@ -145,12 +156,16 @@ final class RestoreTimeCheck {
     if (!doubt.isEmpty()) {
       throw new ConcordException(
           ErrorCode.BAD_SETTING,
-          "the time %s is doubtful, since a clock is or was wrong: %s. Restore up to a commit instead: the timestamps suggest commit %d%s"
+          "the time %s is doubtful, since a clock is or was wrong: %s. Restore up to a commit instead: the timestamps suggest commit %d%s%s"
               .formatted(
                   Instant.ofEpochMilli(targetMillis),
                   doubt,
                   restoredCommit,
-                  lastEarlyCommit > restoredCommit ? " or " + lastEarlyCommit : ""));
+                  lastEarlyCommit > restoredCommit ? " or " + lastEarlyCommit : "",
+                  !hasSteps
+                      ? ""
+                      : ". Without the recorded jumps since the backup, it is commit "
+                          + steadyCommit));
     }
   }
 }
