@@ -140,7 +140,9 @@ final class RestoreTimeCheckTest {
     }
     var _ = BackupTest.backup(world, "later");
     BackupTest.write(world, 1);
-    assertThatThrownBy(() -> restore("base", world.wall())).hasMessageEndingWith("commit 1 or 4");
+    assertThatThrownBy(() -> restore("base", world.wall()))
+        .hasMessageEndingWith(
+            "commit 1 or 4. Without the recorded jumps since the backup, it is commit 4");
     assertThat(restore("later", world.wall())).isEqualTo(4);
   }
 }
