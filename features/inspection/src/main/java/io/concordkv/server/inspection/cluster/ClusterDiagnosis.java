@@ -61,6 +61,9 @@ final class ClusterDiagnosis {
           MemberChecks::laggingWatches,
           OverloadChecks::rateLimit,
           BackupChecks::noRecentBackup,
+          BalanceChecks::unevenReplicas,
+          BalanceChecks::unevenLeaders,
+          BalanceChecks::fullyReplicated,
           QuorumChecks::evenVoters);
 
   private ClusterDiagnosis() {}

@@ -367,4 +367,32 @@ class ClusterDiagnosisTest {
     assertThat(diagnosis.getCluster().getShardsCount()).isOne();
     assertThat(diagnosis.getCluster().getShardCount()).isEqualTo(26);
   }
+
+  @Test
+  void uneven_leaders_within_a_datacenter_are_a_notice() {
+    assertThat(only(three.sharded(12, 2, 1L, 2L, 3L), "uneven-leaders", NOTICE).getCause())
+        .startsWith("n1 has 6 of its leaders, and n3 has 0.");
+    assertThat(verdict(three)).startsWith("Healthy");
+    assertThat(kinds(three.label(3, "datacenter", "far"))).isEmpty();
+    assertThat(kinds(new ReportedCluster(3).sharded(4, 2, 1L, 2L, 3L))).isEmpty();
+    assertThat(kinds(new ReportedCluster(3).sharded(12, 2, 1L, 2L, 3L).kill(3)))
+        .doesNotContain("uneven-leaders");
+  }
+
+  @Test
+  void uneven_replicas_within_a_zone_are_a_notice() {
+    var five = new ReportedCluster(5).sharded(12, 3, 1L, 2L, 3L);
+    assertThat(only(five, "uneven-replicas", NOTICE).getKeyspace()).isEqualTo("s");
+    assertThat(kinds(five.label(4, "zone", "b").label(5, "zone", "b"))).isEmpty();
+  }
+
+  @Test
+  void all_shards_on_all_members_are_a_notice_if_fewer_replicas_would_do() {
+    var five = new ReportedCluster(5).sharded(10, 5, 1L, 2L, 3L, 4L, 5L);
+    assertThat(only(five, "fully-replicated", NOTICE).getCommand())
+        .isEqualTo("concord keyspace alter s --replicas=3");
+    assertThat(kinds(three.sharded(12, 3, 1L, 2L, 3L))).isEmpty();
+    assertThat(kinds(new ReportedCluster(5).keyspace("a", 1L, 2L, 3L, 4L, 5L))).isEmpty();
+    assertThat(kinds(new ReportedCluster(5).sharded(8, 4, 1L, 2L, 3L, 4L).witness(5))).isEmpty();
+  }
 }

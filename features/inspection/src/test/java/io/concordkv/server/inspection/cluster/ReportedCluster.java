@@ -1,5 +1,7 @@
 package io.concordkv.server.inspection.cluster;
 
+import io.concordkv.node.cluster.KeyspaceDescriptor.HashInput;
+import io.concordkv.node.cluster.KeyspaceDescriptor.Partitioning;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.MemberType;
@@ -12,7 +14,9 @@ import io.concordkv.proto.v1.ReplicaDescription;
 import io.concordkv.proto.v1.ShardDescription;
 import io.concordkv.proto.v1.SilentMember;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -71,6 +75,31 @@ final class ReportedCluster {
             map.create(
                 name, KeyspaceSettings.DEFAULT.withReplicas(holders.length), List.of(holders)));
     addReplicas(shard, List.of(holders));
+    return this;
+  }
+
+  /// Adds the keyspace `s`. All its shards have the same holders, of which the first `leaders` lead
+  /// in turn.
+  ReportedCluster sharded(int shards, int leaders, Long... holders) {
+    long first = map.nextShard();
+    var settings = KeyspaceSettings.DEFAULT.withReplicas(holders.length);
+    map =
+        map.with(
+            map.create(
+                "s",
+                settings,
+                Partitioning.hashed(HashInput.KEY, 0),
+                Collections.nCopies(shards, List.of(holders))));
+    for (int i = 0; i < shards; i++) {
+      long leader = holders[i % leaders];
+      addReplicas(first + i, List.of(holders));
+      shard(first + i, shard -> shard.setLeader(leader));
+    }
+    return this;
+  }
+
+  ReportedCluster label(long member, String name, String value) {
+    map = map.with(map.put(map.node(member).with(new TreeMap<>(Map.of(name, value)))));
     return this;
   }
 
