@@ -158,7 +158,7 @@ export function DrainDialog({ cluster, member, onClose }: MemberDialogProps) {
 }
 
 const STRATEGIES = [
-  { value: "LOAD", label: "Stored data and writes" },
+  { value: "LOAD", label: "Stored data, reads and writes" },
   { value: "COUNT", label: "Number of replicas and leaders" },
   { value: "BYTES", label: "Stored data and number of leaders" },
 ] as const;
@@ -182,7 +182,7 @@ export function BalanceDialog({ onClose }: { onClose(): void }) {
       run={run}
       onClose={onClose}
     >
-      <p>Up to two replicas or leaders move from or to each member. The shards serve all the time.</p>
+      <p>Replicas and leaders move until the members are even. The shards serve all the time.</p>
       <Field label="Compare the members by">
         <Select<v1.BalanceRequest_Strategy> value={strategy} options={STRATEGIES} onChange={setStrategy} />
       </Field>

@@ -78,14 +78,12 @@ public final class ShardCommand {
     }
   }
 
-  @Command(
-      name = "balance",
-      description = "Begin a few moves that balance the members, and print them")
+  @Command(name = "balance", description = "Start balancing the members, and print the first moves")
   static final class Balance extends OfPlacement {
     @Option(
         names = "--by",
         paramLabel = "load|count|bytes",
-        description = "load: stored data and written entries; count: replicas; bytes: stored data")
+        description = "load: stored data, reads and writes; count: replicas; bytes: stored data")
     private Strategy strategy = Strategy.LOAD;
 
     @Override

@@ -110,7 +110,7 @@ public final class PlacementClient {
     }
   }
 
-  /// Begins a few moves that balance the members. Returns them; none if all is balanced.
+  /// Starts balancing the members. Returns the first moves; none if all is balanced.
   public List<Move> balance(BalanceRequest.Strategy strategy) {
     var request = BalanceRequest.newBuilder().setStrategy(strategy).build();
     return CallRouter.await(calls.write(PlacementGrpc.getBalanceMethod(), request)).getMovesList();

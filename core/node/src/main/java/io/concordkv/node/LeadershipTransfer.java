@@ -6,12 +6,12 @@ import io.concordkv.base.env.Clock;
 import io.concordkv.node.api.KnownLeader;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.requests.ShardComponent;
 import io.concordkv.raft.RaftStatus;
 import io.concordkv.replica.Replica;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class LeadershipTransfer implements ShardComponent {
   private final Clock clock;
   private final NodeConfig config;
+  private final long shard;
   private final Replica replica;
   private final List<Move> moves = new ArrayList<>();
   private final List<Consumer<Boolean>> observers = new ArrayList<>();
@@ -27,7 +28,8 @@ final class LeadershipTransfer implements ShardComponent {
   /// @param target 0: any other member
   private record Move(long target, long deadlineNanos, Reply<Boolean> reply) {}
 
-  LeadershipTransfer(Clock clock, NodeConfig config, Replica replica) {
+  LeadershipTransfer(Clock clock, NodeConfig config, long shard, Replica replica) {
+    this.shard = shard;
     this.clock = clock;
     this.config = config;
     this.replica = replica;
@@ -72,13 +74,18 @@ final class LeadershipTransfer implements ShardComponent {
     replica.transferLeadership(heir);
   }
 
-  private static @Nullable Long heir(RaftStatus status) {
-    return status.followers().entrySet().stream()
-        .filter(each -> mayLead(status, each.getKey()))
-        .filter(each -> each.getValue().active())
-        .max(Map.Entry.comparingByValue((a, b) -> Long.compare(a.match(), b.match())))
-        .map(Map.Entry::getKey)
-        .orElse(null);
+  /// A Fibonacci hash of the shard breaks ties, so that a stopping node spreads its leaders.
+  private @Nullable Long heir(RaftStatus status) {
+    var active =
+        status.followers().entrySet().stream()
+            .filter(each -> mayLead(status, each.getKey()) && each.getValue().active())
+            .toList();
+    long longest = active.stream().mapToLong(each -> each.getValue().match()).max().orElse(0);
+    var heirs = active.stream().filter(each -> each.getValue().match() == longest).toList();
+    long hash = (shard - ShardMap.DEFAULT_SHARD) * 0x9E3779B97F4A7C15L;
+    return heirs.isEmpty()
+        ? null
+        : heirs.get((int) Math.unsignedMultiplyHigh(hash, heirs.size())).getKey();
   }
 
   private static boolean mayLead(RaftStatus status, long member) {

@@ -64,6 +64,7 @@ public final class ReplicaLoad {
                 .distinct()
                 .sorted(Integer::compareUnsigned)
                 .limit(MAX_ALARMS)
-                .toList()));
+                .toList()),
+        shard.parts.keyspace.readCount());
   }
 }

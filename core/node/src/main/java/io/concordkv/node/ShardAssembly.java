@@ -152,7 +152,7 @@ final class ShardAssembly {
       leases.follow(node.leases().homesOf(site.id()));
     }
     members = new ShardMembers(context, changes, identity, node.bootstrap());
-    leadershipTransfer = new LeadershipTransfer(env.clock(), config, replica);
+    leadershipTransfer = new LeadershipTransfer(env.clock(), config, site.id(), replica);
 
     components.add(List.of(limits, watchStreams, writes, reads, keyspaceReads));
     components.add(leases.components());

@@ -9,14 +9,12 @@ import io.concordkv.node.cluster.NodeDescriptor;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardMapUpdate;
-import io.concordkv.node.command.Command;
 import io.concordkv.node.placement.BalancingStrategy;
 import io.concordkv.node.placement.LoadReport;
 import io.concordkv.node.placement.PlacementNode;
 import io.concordkv.node.placement.PlacementRules;
 import io.concordkv.node.placement.ShardBalancer;
 import io.concordkv.node.placement.ShardCopies;
-import io.concordkv.node.placement.ShardLoad;
 import io.concordkv.node.placement.ShardQuota;
 import io.concordkv.node.table.Member;
 import java.time.Duration;
@@ -32,7 +30,7 @@ import java.util.function.UnaryOperator;
 /// The nodes and shards of the cluster as a user sees them, and changes of their placement. Any
 /// thread may call it.
 public final class ClusterPlacement {
-  /// Time between the two reports from which the growth of the logs follows.
+  /// Time between the two reports from which the request rates follow.
   private static final Duration SAMPLE = Duration.ofMillis(1100);
 
   /// Time between two attempts to publish the labels of this node.
@@ -45,6 +43,7 @@ public final class ClusterPlacement {
   private final ControlledShards shards;
   private final KeyspaceChanges keyspaces;
   private final LoadSurvey survey;
+  private final BalancingRuns balancing;
   private final WitnessMaps witnesses;
   private final DatacenterSurvey datacenters;
   private Consumer<SortedMap<String, ShardCopies>> shortageObserver = _ -> {};
@@ -123,6 +122,7 @@ public final class ClusterPlacement {
     this.keyspaces = keyspaces;
     this.survey = survey;
     this.witnesses = witnesses;
+    balancing = new BalancingRuns(env.clock(), shards, survey);
   }
 
   public DatacenterSurvey datacenters() {
@@ -343,7 +343,8 @@ public final class ClusterPlacement {
         reply);
   }
 
-  /// Plans and begins one run of the balancer. The reply has the changes; none: all is balanced.
+  /// Balances the nodes. The reply has the first moves, or none if all is balanced. This node then
+  /// continues until no move is left.
   public void balance(BalancingStrategy strategy, Reply<ShardBalancer.Plan> reply) {
     keyspaces.map(
         Reply.from(
@@ -355,43 +356,10 @@ public final class ClusterPlacement {
   }
 
   private void balanceNow(BalancingStrategy strategy, Reply<ShardBalancer.Plan> reply) {
-    var map = shards.cluster().shardMap();
-    balance(map, nodes(map), strategy, false, reply);
+    balancing.start(BalancingRuns.Kind.MANUAL, strategy, this::nodes, reply);
   }
 
-  /// As [#balance(BalancingStrategy, Reply)], with the known reports. On the loop.
-  ///
-  /// @param continues whether the moves of the run before have just ended
-  void balance(
-      ShardMap map,
-      List<PlacementNode> nodes,
-      BalancingStrategy strategy,
-      boolean continues,
-      Reply<ShardBalancer.Plan> reply) {
-    var loads = survey.reports().loads(map);
-    var plan = ShardBalancer.plan(map, nodes, loads, strategy, continues);
-    if (plan.placements().isEmpty()) {
-      transfer(plan, loads);
-      reply.done(plan);
-      return;
-    }
-    // The plan holds for this map only, so a refusal ends the run.
-    shards.submit(
-        new Command.UpdateShardMap(map.place(plan.placements())),
-        () -> {
-          transfer(plan, loads);
-          reply.done(plan);
-        },
-        reply::failed);
-  }
-
-  private void transfer(ShardBalancer.Plan plan, SortedMap<Long, ShardLoad> loads) {
-    plan.leaders()
-        .forEach((shard, to) -> {
-          var load = loads.get(shard);
-          if (load != null) {
-            survey.transfer(shard, load.leader(), to);
-          }
-        });
+  BalancingRuns balancing() {
+    return balancing;
   }
 }

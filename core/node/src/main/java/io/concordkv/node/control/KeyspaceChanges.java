@@ -209,7 +209,7 @@ public final class KeyspaceChanges {
   private PlacementRules rules(ShardMap map) {
     var nodes =
         survey.voters().stream().map(node -> PlacementNode.of(map, node, false, true)).toList();
-    return new PlacementRules(map, nodes);
+    return new PlacementRules(map, nodes, _ -> List.of(), survey.capacity()::maxReplicas);
   }
 
   /// The shards of a keyspace beside the default one, whose shard all members have.

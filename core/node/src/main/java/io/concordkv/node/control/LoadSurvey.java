@@ -23,9 +23,6 @@ final class LoadSurvey {
   /// Time for which [#gather] waits for a connected node. One of an older release never answers.
   private static final Duration PATIENCE = Duration.ofSeconds(2);
 
-  /// A replica that lacks more entries has not caught up. The reports are of different moments.
-  private static final long MAX_LAG_ENTRIES = 5000;
-
   private final Env env;
   private final ControlledShards shards;
   private final Transport transport;
@@ -111,7 +108,7 @@ final class LoadSurvey {
     }
     var found = new TreeMap<Long, ClusterPlacement.Voters>();
     applied.forEach((shard, byNode) -> {
-      long least = Math.max(1, Collections.max(byNode.values()) - MAX_LAG_ENTRIES);
+      long least = Math.max(1, Collections.max(byNode.values()) - LoadReports.MAX_LAG_ENTRIES);
       var all = reports.voters(shard);
       var alive = all.stream().filter(this::isAlive).toList();
       var current =

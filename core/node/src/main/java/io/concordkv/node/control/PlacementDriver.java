@@ -7,7 +7,6 @@ import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardMapUpdate;
 import io.concordkv.node.command.Command;
-import io.concordkv.node.placement.BalancingStrategy;
 import io.concordkv.node.placement.MemberDepartures;
 import io.concordkv.node.placement.PlacementNode;
 import io.concordkv.node.placement.PlacementRules;
@@ -26,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 /// 2. [PlacementRules] compute new placements from the members, their labels and their state.
 /// 3. The shard map gets them, a limited number at a time. The leader of each shard then moves the
 ///    replicas.
-/// 4. If nothing is to change, the balancer runs once a minute. If it moves replicas, it runs again
-///    as soon as they have arrived.
+/// 4. If nothing is to change, [BalancingRuns] start once a minute. Those for leaders alone start
+///    after each round of reports.
 ///
 /// It stores no plan, so a new leader continues from the shard map. A shard without a leader cannot
 /// move, so its placement stays.
@@ -61,8 +60,8 @@ final class PlacementDriver {
   private long balancedNanos;
   private long countedNanos;
 
-  /// The shards whose replicas the last run of the balancer has moved.
-  private List<Long> rebalanced = List.of();
+  /// Whether the previous period has asked for reports.
+  private boolean surveyed;
 
   /// The inputs for which no placement was to change.
   private @Nullable ShardMap settledMap;
@@ -105,6 +104,7 @@ final class PlacementDriver {
     nextNanos = now + PERIOD.toNanos();
     if (!shards.leadsCluster()) {
       leading = false;
+      placement.balancing().sweep();
       return;
     }
     observe(now);
@@ -112,7 +112,9 @@ final class PlacementDriver {
     if (waiting) {
       nextNanos = now + SHORT_PERIOD.toNanos();
     }
-    if (waiting || !rebalanced.isEmpty() || now - askedNanos >= REPORT_PERIOD.toNanos()) {
+    boolean reported = surveyed;
+    surveyed = waiting || now - askedNanos >= REPORT_PERIOD.toNanos();
+    if (surveyed) {
       askedNanos = now;
       survey.ask();
     }
@@ -121,7 +123,10 @@ final class PlacementDriver {
       placement.countCopies(map);
     }
     if (!changing) {
-      adjust(map, now);
+      adjust(map);
+    }
+    if (!changing) {
+      balance(reported, now);
     }
   }
 
@@ -133,13 +138,13 @@ final class PlacementDriver {
       askedNanos = now - REPORT_PERIOD.toNanos();
       balancedNanos = now;
       countedNanos = now;
-      rebalanced = List.of();
+      surveyed = false;
     }
     silent.observe(survey.members().stream().map(Member::id).toList(), survey::isAlive, now);
     departures.observe(map(), survey.voters(), survey::isAlive);
   }
 
-  private void adjust(ShardMap map, long now) {
+  private void adjust(ShardMap map) {
     var nodes = nodes(map);
     var update = next(map, nodes);
     if (!update.rows().isEmpty()) {
@@ -147,35 +152,22 @@ final class PlacementDriver {
       // The next period computes the change again after a refusal.
       shards.submit(
           new Command.UpdateShardMap(update), () -> changing = false, _ -> changing = false);
-    } else if (rules.balancing() != null) {
-      balance(map, nodes, rules.balancing(), now);
     }
   }
 
-  private void balance(
-      ShardMap map, List<PlacementNode> nodes, BalancingStrategy strategy, long now) {
-    boolean continues =
-        !rebalanced.isEmpty()
-            && rebalanced.stream()
-                .map(map::shard)
-                .allMatch(shard -> shard == null || survey.reports().isSettled(shard));
-    if (!continues && now - balancedNanos < BALANCE_PERIOD.toNanos()) {
-      return;
+  private void balance(boolean reported, long now) {
+    var runs = placement.balancing();
+    var strategy = rules.balancing();
+    if (runs.isActive()) {
+      runs.sweep();
+    } else if (reported && strategy != null) {
+      boolean full = now - balancedNanos >= BALANCE_PERIOD.toNanos();
+      if (full) {
+        balancedNanos = now;
+      }
+      var kind = full ? BalancingRuns.Kind.FULL : BalancingRuns.Kind.LEADERS;
+      runs.start(kind, strategy, this::nodes, Reply.from(_ -> {}, _ -> {}));
     }
-    balancedNanos = now;
-    rebalanced = List.of();
-    changing = true;
-    placement.balance(
-        map,
-        nodes,
-        strategy,
-        continues,
-        Reply.from(
-            plan -> {
-              rebalanced = List.copyOf(plan.placements().keySet());
-              changing = false;
-            },
-            _ -> changing = false));
   }
 
   /// The next change of the map. Members are drained before their removal.
@@ -200,7 +192,7 @@ final class PlacementDriver {
     }
     leaderless = false;
     var changes =
-        new PlacementRules(map, nodes, survey.reports()::voters)
+        new PlacementRules(map, nodes, survey.reports()::voters, survey.capacity()::maxReplicas)
             .changes(map, MAX_CHANGES, this::isMovable);
     settledMap = changes.isEmpty() && !leaderless ? map : null;
     settledNodes = nodes;

@@ -117,7 +117,8 @@ public final class ReplicaCapacity {
     return update;
   }
 
-  private long maxReplicas(long node) {
+  /// The limit of the replicas on `node`; that of this node if it is unknown.
+  public long maxReplicas(long node) {
     var known = others.get(node);
     return known == null ? own.getAsLong() : known;
   }

@@ -25,6 +25,7 @@ public record LoadReport(long version, List<Replica> replicas, int priority, Lis
   /// @param entries the number of applied log entries since the start of the shard
   /// @param commits the number of committed transactions that other shards have still to apply
   /// @param voters the nodes whose votes the group may need, as far as the replica knows
+  /// @param reads the number of reads since the replica started; 0 from an older release
   public record Replica(
       long shard,
       long term,
@@ -33,7 +34,8 @@ public record LoadReport(long version, List<Replica> replicas, int priority, Lis
       long entries,
       long commits,
       List<Long> voters,
-      ShardQuota quota) {
+      ShardQuota quota,
+      long reads) {
     public Replica {
       voters = List.copyOf(voters);
     }
@@ -49,8 +51,20 @@ public record LoadReport(long version, List<Replica> replicas, int priority, Lis
       this(shard, term, leads, bytes, entries, commits, voters, ShardQuota.NONE);
     }
 
-    private Replica with(ShardQuota other) {
-      return new Replica(shard, term, leads, bytes, entries, commits, voters, other);
+    public Replica(
+        long shard,
+        long term,
+        boolean leads,
+        long bytes,
+        long entries,
+        long commits,
+        List<Long> voters,
+        ShardQuota quota) {
+      this(shard, term, leads, bytes, entries, commits, voters, quota, 0);
+    }
+
+    private Replica with(ShardQuota other, long readCount) {
+      return new Replica(shard, term, leads, bytes, entries, commits, voters, other, readCount);
     }
   }
 
@@ -97,10 +111,9 @@ public record LoadReport(long version, List<Replica> replicas, int priority, Lis
             .list(
                 replicas,
                 (out, each) ->
-                    out.varint(each.quota.bytes()).list(each.quota.alarms(), ByteWriter::u32));
-    if (!unreached.isEmpty()) {
-      payload.list(unreached, ByteWriter::u64);
-    }
+                    out.varint(each.quota.bytes()).list(each.quota.alarms(), ByteWriter::u32))
+            .list(unreached, ByteWriter::u64)
+            .list(replicas, (out, each) -> out.varint(each.reads));
     return FrameKind.LOAD.frame(1, payload.finish());
   }
 
@@ -123,13 +136,19 @@ public record LoadReport(long version, List<Replica> replicas, int priority, Lis
         in.remaining() == 0
             ? List.<ShardQuota>of()
             : in.list(each -> new ShardQuota(each.varint(), each.list(ByteReader::u32)));
+    List<Long> unreached = in.remaining() == 0 ? List.of() : in.list(ByteReader::u64);
+    List<Long> reads = in.remaining() == 0 ? List.of() : in.list(ByteReader::varint);
     return new LoadReport(
         version,
         IntStream.range(0, replicas.size())
-            .mapToObj(
-                i -> replicas.get(i).with(i < quotas.size() ? quotas.get(i) : ShardQuota.NONE))
+            .mapToObj(i ->
+                replicas
+                    .get(i)
+                    .with(
+                        i < quotas.size() ? quotas.get(i) : ShardQuota.NONE,
+                        i < reads.size() ? reads.get(i) : 0))
             .toList(),
         priority,
-        in.remaining() == 0 ? List.of() : in.list(ByteReader::u64));
+        unreached);
   }
 }

@@ -18,20 +18,19 @@ public final class LoadReports {
   /// An older report is ignored.
   private static final Duration VALID = Duration.ofSeconds(30);
 
-  /// Time over which the growth of a log is measured at least.
-  private static final Duration SAMPLE = Duration.ofSeconds(1);
+  /// A replica that lacks more entries has not caught up. The reports are of different moments.
+  public static final long MAX_LAG_ENTRIES = 5000;
 
   private final TreeMap<Long, Dated> byNode = new TreeMap<>();
 
   /// The replica of each shard that knows most: the leader of the latest term, or else any replica.
   private final TreeMap<Long, Known> byShard = new TreeMap<>();
 
-  /// How fast the log of each shard grows.
-  private final TreeMap<Long, Growth> growth = new TreeMap<>();
+  private final TreeMap<Long, ShardHistory> histories = new TreeMap<>();
 
   private List<Long> witnesses = List.of();
 
-  private record Dated(long nanos, LoadReport report) {}
+  private record Dated(long nanos, LoadReport report, SortedMap<Long, Replica> byShard) {}
 
   private record Known(long node, Replica replica) {
     Known better(Known other) {
@@ -42,27 +41,22 @@ public final class LoadReports {
     }
   }
 
-  /// @param entries the log entries at the time `nanos`
-  private record Growth(long nanos, long entries, double perSecond) {
-    Growth next(long nowNanos, long now) {
-      long elapsed = nowNanos - nanos;
-      return elapsed < SAMPLE.toNanos()
-          ? this
-          : new Growth(nowNanos, now, Math.max(0, now - entries) * 1e9 / elapsed);
-    }
-  }
-
   public void put(long node, LoadReport report, long nowNanos) {
-    byNode.put(node, new Dated(nowNanos, report));
+    var replicas = new TreeMap<Long, Replica>();
     for (var replica : report.replicas()) {
+      replicas.put(replica.shard(), replica);
+      var history = histories.get(replica.shard());
+      var before = replicaOn(node, replica.shard());
+      if (history != null && before != null) {
+        history.countReads(before, replica);
+      }
       if (replica.leads()) {
-        long entries = replica.entries();
-        growth.merge(
-            replica.shard(),
-            new Growth(nowNanos, entries, 0),
-            (known, _) -> known.next(nowNanos, entries));
+        histories
+            .computeIfAbsent(replica.shard(), _ -> new ShardHistory(replica, nowNanos))
+            .sample(replica, nowNanos);
       }
     }
+    byNode.put(node, new Dated(nowNanos, report, replicas));
     index();
   }
 
@@ -82,7 +76,7 @@ public final class LoadReports {
         byShard.merge(replica.shard(), new Known(node, replica), Known::better);
       }
     });
-    growth.keySet().retainAll(byShard.keySet());
+    histories.keySet().retainAll(byShard.keySet());
   }
 
   public boolean hasReported(long node) {
@@ -150,15 +144,11 @@ public final class LoadReports {
     var loads = new TreeMap<Long, ShardLoad>();
     for (var shard : map.shards()) {
       var known = byShard.get(shard.id());
-      var rate = growth.get(shard.id());
-      if (isSettled(shard) && known != null) {
-        loads.put(
-            shard.id(),
-            new ShardLoad(
-                known.node,
-                known.replica.bytes(),
-                rate == null ? 0 : rate.perSecond(),
-                outranked(map, shard)));
+      var history = histories.get(shard.id());
+      if (known != null && history != null) {
+        long leader = isSettled(shard) ? known.node : 0;
+        var outranked = outranked(map, shard, known.replica);
+        loads.put(shard.id(), history.load(leader, known.replica.bytes(), outranked));
       } else if (known != null) {
         loads.put(shard.id(), ShardLoad.unsettled(known.replica.bytes()));
       }
@@ -166,7 +156,7 @@ public final class LoadReports {
     return loads;
   }
 
-  private List<Long> outranked(ShardMap map, ShardDescriptor shard) {
+  private List<Long> outranked(ShardMap map, ShardDescriptor shard, Replica leader) {
     var policy = map.sites().policy(shard.keyspace());
     ToIntFunction<Long> preference =
         node ->
@@ -176,8 +166,18 @@ public final class LoadReports {
                 : 0;
     int highest = shard.placement().stream().mapToInt(preference).max().orElse(0);
     return shard.placement().stream()
-        .filter(node -> preference.applyAsInt(node) < highest)
+        .filter(node -> preference.applyAsInt(node) < highest || lags(node, leader))
         .toList();
+  }
+
+  private boolean lags(long node, Replica leader) {
+    var replica = replicaOn(node, leader.shard());
+    return leader.entries() - (replica == null ? 0 : replica.entries()) > MAX_LAG_ENTRIES;
+  }
+
+  private @Nullable Replica replicaOn(long node, long shard) {
+    var known = byNode.get(node);
+    return known == null ? null : known.byShard.get(shard);
   }
 
   /// A node without a report is silent, and takes no leadership.

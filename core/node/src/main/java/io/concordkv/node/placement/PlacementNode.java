@@ -64,6 +64,11 @@ public record PlacementNode(
     return node.draining() ? State.DRAINING : State.ACCEPTING;
   }
 
+  /// This node, excluded from balancing and from new replicas.
+  public PlacementNode unready() {
+    return new PlacementNode(id, zone, machine, state, false, datacenter);
+  }
+
   /// Whether replicas may stay: the node is neither drained nor lost.
   public boolean keeps() {
     return state == State.ACCEPTING;

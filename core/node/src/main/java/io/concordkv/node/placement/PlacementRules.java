@@ -10,10 +10,12 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.LongFunction;
 import java.util.function.LongPredicate;
+import java.util.function.LongUnaryOperator;
 import java.util.stream.Stream;
 
 /// Computes the placement of each shard from the settings of its keyspace and the present nodes.
@@ -38,6 +40,10 @@ public final class PlacementRules {
   /// The number of replicas on each node, with the changes made so far.
   private final TreeMap<Long, Integer> replicas;
 
+  /// The same for each keyspace.
+  private final TreeMap<Integer, Map<Long, Integer>> byKeyspace;
+
+  private final LongUnaryOperator maxReplicas;
   private final ClusterSites sites;
   private final SitePolicy policy;
 
@@ -51,13 +57,24 @@ public final class PlacementRules {
   /// @param voters the present members of a shard. During a move they differ from its placement
   public PlacementRules(
       ShardMap map, Collection<PlacementNode> nodes, LongFunction<List<Long>> voters) {
+    this(map, nodes, voters, _ -> Long.MAX_VALUE);
+  }
+
+  /// @param maxReplicas the limit of the replicas on a node
+  public PlacementRules(
+      ShardMap map,
+      Collection<PlacementNode> nodes,
+      LongFunction<List<Long>> voters,
+      LongUnaryOperator maxReplicas) {
+    this.maxReplicas = maxReplicas;
+    byKeyspace = new TreeMap<>();
     this.voters = voters;
     replicas = new TreeMap<>();
     sites = map.sites();
     policy = SitePolicy.NONE;
     nodes.forEach(node -> this.nodes.put(node.id(), node));
     for (var shard : map.shards()) {
-      shard.placement().forEach(node -> replicas.merge(node, 1, Integer::sum));
+      count(shard.placement(), 1, siblings(shard));
     }
   }
 
@@ -65,6 +82,8 @@ public final class PlacementRules {
     this.policy = policy;
     voters = all.voters;
     replicas = all.replicas;
+    byKeyspace = all.byKeyspace;
+    maxReplicas = all.maxReplicas;
     sites = all.sites;
     nodes.putAll(all.nodes);
     nodes.values().removeIf(node -> !policy.allows(node.datacenter()));
@@ -106,9 +125,11 @@ public final class PlacementRules {
     if (keyspace.settings().pinned() && present.stream().allMatch(allowed::keeps)) {
       return present;
     }
-    var next = allowed.choose(keyspace.settings().replicas(), present, voters.apply(shard.id()));
-    count(present, -1);
-    count(next, 1);
+    var next =
+        allowed.choose(
+            keyspace.settings().replicas(), present, voters.apply(shard.id()), siblings(shard));
+    count(present, -1, siblings(shard));
+    count(next, 1, siblings(shard));
     return next;
   }
 
@@ -116,9 +137,10 @@ public final class PlacementRules {
   /// lists if no node can have replicas.
   public List<List<Long>> found(int shards, int count) {
     var all = new ArrayList<List<Long>>(shards);
+    var siblings = new TreeMap<Long, Integer>();
     for (int i = 0; i < shards; i++) {
-      var next = choose(count, List.of());
-      count(next, 1);
+      var next = choose(count, List.of(), List.of(), siblings);
+      count(next, 1, siblings);
       all.add(next);
     }
     return all;
@@ -127,7 +149,7 @@ public final class PlacementRules {
   /// Chooses `count` nodes, or all for 0, beginning with those of `present`. Returns `present` if
   /// there is nothing to change.
   public List<Long> choose(int count, List<Long> present) {
-    return choose(count, present, List.of());
+    return choose(count, present, List.of(), new TreeMap<>());
   }
 
   /// The number of replicas for a setting. Of two datacenters, neither may have the majority.
@@ -148,7 +170,8 @@ public final class PlacementRules {
     return possible ? count + 1 : count;
   }
 
-  private List<Long> choose(int setting, List<Long> present, List<Long> members) {
+  private List<Long> choose(
+      int setting, List<Long> present, List<Long> members, Map<Long, Integer> siblings) {
     int count = balanced(setting);
     var next = new ArrayList<>(present.stream().filter(this::keeps).toList());
     int possible =
@@ -158,10 +181,10 @@ public final class PlacementRules {
       return present;
     }
     while (next.size() > wanted) {
-      next.remove(worst(next));
+      next.remove(worst(next, siblings));
     }
     while (next.size() < wanted) {
-      next.add(best(next));
+      next.add(best(next, siblings));
     }
     int copies = count == 0 ? present.size() : Math.min(count, present.size());
     Stream.concat(present.stream(), members.stream())
@@ -177,7 +200,13 @@ public final class PlacementRules {
     return same ? present : next.stream().sorted().toList();
   }
 
-  private void count(List<Long> placement, int difference) {
+  /// The number of replicas of the shard's keyspace on each node.
+  private Map<Long, Integer> siblings(ShardDescriptor shard) {
+    return byKeyspace.computeIfAbsent(shard.keyspace(), _ -> new TreeMap<>());
+  }
+
+  private void count(List<Long> placement, int difference, Map<Long, Integer> siblings) {
+    placement.forEach(node -> siblings.merge(node, difference, Integer::sum));
     placement.forEach(node -> replicas.merge(node, difference, Integer::sum));
   }
 
@@ -204,23 +233,27 @@ public final class PlacementRules {
     return node.ready() && !placement.contains(node.id());
   }
 
-  private Long best(List<Long> placement) {
+  private Long best(List<Long> placement, Map<Long, Integer> siblings) {
     return nodes.values().stream()
         .filter(node -> isNew(node, placement))
-        .min(byCost(placement))
+        .min(byCost(placement, siblings))
         .orElseThrow()
         .id();
   }
 
-  private Long worst(List<Long> placement) {
-    return placement.stream().map(nodes::get).max(byCost(placement)).orElseThrow().id();
+  private Long worst(List<Long> placement, Map<Long, Integer> siblings) {
+    return placement.stream().map(nodes::get).max(byCost(placement, siblings)).orElseThrow().id();
   }
 
   /// Orders nodes by the risk to share a failure with the other nodes of a placement, then by the
-  /// preference for leaders, and then by their replicas.
-  private Comparator<PlacementNode> byCost(List<Long> placement) {
+  /// preference for leaders, by whether they are full, by their replicas of the keyspace, and then
+  /// by all their replicas.
+  private Comparator<PlacementNode> byCost(List<Long> placement, Map<Long, Integer> siblings) {
     return Comparator.comparingLong((PlacementNode node) -> risk(node, placement))
         .thenComparingInt(node -> -policy.rank(node.datacenter()))
+        .thenComparing(
+            node -> replicas.getOrDefault(node.id(), 0) >= maxReplicas.applyAsLong(node.id()))
+        .thenComparing(node -> siblings.getOrDefault(node.id(), 0))
         .thenComparing(node -> replicas.getOrDefault(node.id(), 0));
   }
 

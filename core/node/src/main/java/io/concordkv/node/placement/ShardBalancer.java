@@ -4,30 +4,42 @@ import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.SitePolicy;
 import io.concordkv.node.cluster.SplitPlans;
+import io.concordkv.node.placement.NodeLoads.Move;
+import io.concordkv.node.placement.NodeLoads.Share;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.ToDoubleFunction;
-import org.jspecify.annotations.Nullable;
+import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /// Moves replicas and leaders from loaded nodes to others. Each run plans a few changes:
 ///
 /// 1. Replicas in the same datacenter or zone, or on the same machine, move apart.
-/// 2. The node with the most load gives replicas to the one with the least.
-/// 3. The same for leaders, which only move to a replica of their shard with the highest priority.
+/// 2. Otherwise, the replicas of each keyspace spread evenly, except with the strategy `BYTES`.
+/// 3. Otherwise, loaded nodes give replicas away, or swap them for lighter ones.
+/// 4. Steps 2 and 3 for leaders, which only move to a current replica with the highest priority.
 ///
 /// Invariants:
-/// - A run changes a shard at most once, and moves at most [#MAX_MOVES] replicas from or to a node.
-/// - It acts only on a difference above 10 %. A run that continues earlier moves goes on to 2 %, so
-///   that small changes do not start it again.
-/// - Each move reduces the difference of two nodes, so the moves end if the load is constant.
+/// - A run changes a shard at most once. It moves at most [#MAX_MOVES] replicas and
+///   [#MAX_LEADER_MOVES] leaders from or to a node.
+/// - Step 3 acts only on a difference in size above 10 %, or in traffic above 20 %. A run that
+///   continues earlier moves levels sizes to 2 %, so that small changes do not start it again.
+/// - No step worsens the goal of an earlier one, so the moves end if the load is constant.
 /// - It moves no replica of a keyspace whose members a user chose, and none of a shard that still
 ///   moves.
 public final class ShardBalancer {
   static final int MAX_MOVES = 2;
+
+  /// A transfer copies no data, so leaders have a larger budget.
+  static final int MAX_LEADER_MOVES = 16;
+
+  /// A leader can only move within its shard, so two nodes may need a chain of transfers.
+  private static final int MAX_LEADER_HOPS = 8;
+
   private static final double TOLERANCE = 0.1;
   private static final double CONTINUED_TOLERANCE = 0.02;
 
@@ -50,8 +62,6 @@ public final class ShardBalancer {
       return placements.isEmpty() && leaders.isEmpty();
     }
   }
-
-  private record Step(ShardDescriptor shard, long from, long to, double difference) {}
 
   private ShardBalancer(
       ShardMap map,
@@ -77,7 +87,20 @@ public final class ShardBalancer {
       boolean continues) {
     var run = new ShardBalancer(map, nodes, loads, strategy, continues);
     run.separate();
-    run.balanceReplicas();
+    if (run.placements.isEmpty()) {
+      run.balanceReplicas();
+    }
+    run.balanceLeaders();
+    return new Plan(run.placements, run.leaders);
+  }
+
+  /// Plans a run that moves only leaders.
+  public static Plan planLeaders(
+      ShardMap map,
+      Collection<PlacementNode> nodes,
+      SortedMap<Long, ShardLoad> loads,
+      BalancingStrategy strategy) {
+    var run = new ShardBalancer(map, nodes, loads, strategy, false);
     run.balanceLeaders();
     return new Plan(run.placements, run.leaders);
   }
@@ -108,13 +131,6 @@ public final class ShardBalancer {
     return map.sites().policy(shard.keyspace());
   }
 
-  /// Whether the keyspace likes the datacenter of `to` at least as much as that of `from`.
-  private boolean suits(ShardDescriptor shard, long from, long to) {
-    var policy = policy(shard);
-    var target = map.sites().of(to);
-    return policy.allows(target) && policy.rank(target) >= policy.rank(map.sites().of(from));
-  }
-
   private void move(ShardDescriptor shard, long from, long to) {
     var next = new ArrayList<>(shard.placement());
     next.remove(from);
@@ -130,11 +146,12 @@ public final class ShardBalancer {
     if (node == null) {
       return 0;
     }
-    return shard.placement().stream()
-        .filter(other -> other != id && other != without)
-        .map(nodes::get)
-        .mapToLong(other -> other == null ? 0 : node.sharedRisk(other))
-        .sum();
+    long risk = 0;
+    for (long member : shard.placement()) {
+      var other = member == id || member == without ? null : nodes.get(member);
+      risk += other == null ? 0 : node.sharedRisk(other);
+    }
+    return risk;
   }
 
   private void separate() {
@@ -159,115 +176,85 @@ public final class ShardBalancer {
   }
 
   private void balanceReplicas() {
-    var totals = new TreeMap<Long, Double>();
-    nodes.values().stream()
-        .filter(PlacementNode::ready)
-        .forEach(node -> totals.put(node.id(), 0.0));
+    var totals = new NodeLoads(nodes.values(), continues ? CONTINUED_TOLERANCE : TOLERANCE);
+    var movable = new TreeSet<>(movable().stream().map(ShardDescriptor::id).toList());
     for (var shard : map.shards()) {
-      double weight = strategy.ofReplica(load(shard));
-      placements
-          .getOrDefault(shard.id(), shard.placement())
-          .forEach(node -> totals.computeIfPresent(node, (_, total) -> total + weight));
-    }
-    while (true) {
-      var step = replicaStep(totals);
-      if (step == null) {
-        return;
+      var load = load(shard);
+      for (long node : shard.placement()) {
+        double rate = strategy.rate(load, shard.placement().size());
+        Predicate<PlacementNode> hosts =
+            movable.contains(shard.id()) ? hosts(shard, node) : _ -> false;
+        totals.add(node, new Share(shard.id(), shard.keyspace(), strategy.size(load), rate, hosts));
       }
-      move(step.shard, step.from, step.to);
-      shift(totals, step, strategy.ofReplica(load(step.shard)));
     }
+    var search = new MoveSearch(totals, MAX_MOVES, 1);
+    boolean spreads = strategy != BalancingStrategy.BYTES;
+    if (spreads) {
+      search.spread();
+    }
+    if (search.moves().isEmpty()) {
+      search.level(spreads, move -> load(shard(move)).resting().contains(move.from().id));
+    }
+    search.moves().forEach(move -> move(shard(move), move.from().id, move.to().id));
+  }
+
+  /// The nodes that can take the replica on `from`, without a higher risk or a less preferred
+  /// datacenter.
+  private Predicate<PlacementNode> hosts(ShardDescriptor shard, long from) {
+    var others =
+        shard.placement().stream()
+            .filter(id -> id != from)
+            .map(nodes::get)
+            .filter(Objects::nonNull)
+            .toArray(PlacementNode[]::new);
+    long limit = risk(from, shard, from);
+    var policy = policy(shard);
+    int rank = policy.rank(map.sites().of(from));
+    return to -> {
+      long risk = 0;
+      for (var other : others) {
+        risk += to.sharedRisk(other);
+      }
+      return risk <= limit
+          && !shard.placement().contains(to.id())
+          && policy.allows(to.datacenter())
+          && policy.rank(to.datacenter()) >= rank;
+    };
+  }
+
+  private void balanceLeaders() {
+    var totals = new NodeLoads(nodes.values(), TOLERANCE);
+    for (var shard : map.shards()) {
+      var load = load(shard);
+      totals.add(
+          load.leader(),
+          new Share(
+              shard.id(),
+              shard.keyspace(),
+              1,
+              strategy.rate(load, 1),
+              to -> mayLead(shard, to.id())));
+    }
+    var search = new MoveSearch(totals, MAX_LEADER_MOVES, MAX_LEADER_HOPS);
+    search.spread();
+    if (search.moves().isEmpty()) {
+      search.level(true, _ -> false);
+    }
+    search.moves().forEach(move -> leaders.put(move.share().shard(), move.to().id));
+  }
+
+  private boolean mayLead(ShardDescriptor shard, long node) {
+    return shard.id() != ShardMap.DEFAULT_SHARD
+        && shard.placement().contains(node)
+        && !placements.containsKey(shard.id())
+        && !load(shard).outranked().contains(node);
+  }
+
+  private ShardDescriptor shard(Move move) {
+    return Objects.requireNonNull(map.shard(move.share().shard()));
   }
 
   private ShardLoad load(ShardDescriptor shard) {
     return loads.getOrDefault(shard.id(), ShardLoad.unsettled(0));
-  }
-
-  private static void shift(SortedMap<Long, Double> totals, Step step, double weight) {
-    totals.merge(step.from, -weight, Double::sum);
-    totals.merge(step.to, weight, Double::sum);
-  }
-
-  private @Nullable Step replicaStep(SortedMap<Long, Double> totals) {
-    return step(
-        totals,
-        continues ? CONTINUED_TOLERANCE : TOLERANCE,
-        movable(),
-        shard -> strategy.ofReplica(load(shard)),
-        (shard, from, to) ->
-            shard.placement().contains(from)
-                && !shard.placement().contains(to)
-                && mayMove(from, to)
-                && risk(to, shard, from) <= risk(from, shard, from)
-                && suits(shard, from, to));
-  }
-
-  private void balanceLeaders() {
-    var totals = new TreeMap<Long, Double>();
-    nodes.values().stream()
-        .filter(PlacementNode::ready)
-        .forEach(node -> totals.put(node.id(), 0.0));
-    loads
-        .values()
-        .forEach(load ->
-            totals.computeIfPresent(load.leader(), (_, sum) -> sum + strategy.ofLeader(load)));
-    while (true) {
-      var shards =
-          map.shards().stream()
-              .filter(shard -> shard.id() != ShardMap.DEFAULT_SHARD)
-              .filter(shard -> load(shard).isSettled())
-              .filter(
-                  shard -> !placements.containsKey(shard.id()) && !leaders.containsKey(shard.id()))
-              .toList();
-      var step =
-          step(
-              totals,
-              TOLERANCE,
-              shards,
-              shard -> strategy.ofLeader(load(shard)),
-              (shard, from, to) ->
-                  load(shard).leader() == from
-                      && shard.placement().contains(to)
-                      && !load(shard).outranked().contains(to)
-                      && mayMove(from, to));
-      if (step == null) {
-        return;
-      }
-      leaders.put(step.shard.id(), step.to);
-      moves.merge(step.from, 1, Integer::sum);
-      moves.merge(step.to, 1, Integer::sum);
-      shift(totals, step, strategy.ofLeader(load(step.shard)));
-    }
-  }
-
-  private interface Permission {
-    boolean allows(ShardDescriptor shard, long from, long to);
-  }
-
-  /// The permitted move between the two most different nodes; null: none is worth it. The load of
-  /// the moved shard is less than the difference.
-  private static @Nullable Step step(
-      SortedMap<Long, Double> totals,
-      double tolerance,
-      List<ShardDescriptor> shards,
-      ToDoubleFunction<ShardDescriptor> weight,
-      Permission permission) {
-    Step best = null;
-    for (var shard : shards) {
-      double weighs = weight.applyAsDouble(shard);
-      for (long from : shard.placement()) {
-        double most = totals.getOrDefault(from, 0.0);
-        for (var to : totals.entrySet()) {
-          double difference = most - to.getValue();
-          if (difference > tolerance * most
-              && difference > weighs
-              && (best == null || difference > best.difference)
-              && permission.allows(shard, from, to.getKey())) {
-            best = new Step(shard, from, to.getKey(), difference);
-          }
-        }
-      }
-    }
-    return best;
   }
 }

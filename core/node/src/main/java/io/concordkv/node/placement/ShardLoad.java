@@ -6,10 +6,23 @@ import java.util.List;
 ///
 /// @param leader the node that leads the shard; 0: it has no leader, or its replicas still move
 /// @param bytes the stored data
-/// @param outranked the nodes that would hand the leadership to a replica with a higher priority
-public record ShardLoad(long leader, long bytes, double entriesPerSecond, List<Long> outranked) {
+/// @param outranked the nodes that must not lead: they lag, or another has a higher priority
+/// @param readsPerSecond the reads of all replicas together
+/// @param resting the nodes whose replicas have arrived recently
+public record ShardLoad(
+    long leader,
+    long bytes,
+    double entriesPerSecond,
+    List<Long> outranked,
+    double readsPerSecond,
+    List<Long> resting) {
   public ShardLoad {
     outranked = List.copyOf(outranked);
+    resting = List.copyOf(resting);
+  }
+
+  public ShardLoad(long leader, long bytes, double entriesPerSecond, List<Long> outranked) {
+    this(leader, bytes, entriesPerSecond, outranked, 0, List.of());
   }
 
   public ShardLoad(long leader, long bytes, double entriesPerSecond) {

@@ -23,6 +23,7 @@ public final class KeyspaceRequests {
   private final RequestAdmission limits;
   private final CompactionWaiters compactions;
   private final ResponseHeaders headers;
+  private long readCount;
 
   public KeyspaceRequests(
       RequestDispatcher dispatcher,
@@ -55,6 +56,11 @@ public final class KeyspaceRequests {
                 () -> readRange(query, serializable, headers.forResult(caller))));
   }
 
+  /// The number of admitted reads so far. On the loop.
+  public long readCount() {
+    return readCount;
+  }
+
   /// Runs `request` on the loop, in its turn.
   private <T> void start(Reply<T> reply, Supplier<CallCost> cost, Consumer<Reply<T>> request) {
     dispatcher.start(reply, caller -> limits.inTurn(cost.get(), caller, request));
@@ -67,6 +73,7 @@ public final class KeyspaceRequests {
   }
 
   private void readRange(RangeQuery query, boolean serializable, Reply<Result.Ranged> reply) {
+    readCount++;
     if (guard.enforced()) {
       guard.range(query.span(), reply, () -> reads.range(query, serializable, reply));
     } else {
@@ -83,6 +90,7 @@ public final class KeyspaceRequests {
   }
 
   private void page(BrowseQuery query, boolean serializable, Reply<Answer<BrowsePage>> caller) {
+    readCount++;
     var reply =
         RequestStep.<BrowsePage>of(
             caller, page -> caller.done(new Answer<>(headers.of(page.revision()), page)));
@@ -145,6 +153,7 @@ public final class KeyspaceRequests {
   }
 
   private void commit(Operation.GuardedCommit commit, boolean serializable, Reply<Result> reply) {
+    readCount++;
     if (guard.enforced()) {
       guard.read(commit, reply, () -> reads.commit(commit, serializable, reply));
     } else {

@@ -61,7 +61,7 @@ final class ShardBalancerProperty {
     }
     nodes = all.stream().map(node -> PlacementNode.of(map, node, false, true)).toList();
     var plan = ShardBalancer.plan(map, nodes, reports.loads(map), BalancingStrategy.COUNT, false);
-    assertThat(plan.leaders().values()).containsExactly(3L, 3L);
+    assertThat(plan.leaders().values()).containsExactly(3L, 3L, 3L);
   }
 
   private void run(Gen gen) {
@@ -116,6 +116,7 @@ final class ShardBalancerProperty {
 
   private void check(ShardBalancer.Plan plan) {
     var moves = new TreeMap<Long, Integer>();
+    var transfers = new TreeMap<Long, Integer>();
     plan.placements()
         .forEach((id, next) -> {
           var shard = Objects.requireNonNull(map.shard(id));
@@ -134,9 +135,10 @@ final class ShardBalancerProperty {
           var shard = Objects.requireNonNull(map.shard(id));
           assertThat(shard.placement()).contains(leader);
           assertThat(isReady(leader)).isTrue();
-          count(moves, List.of(leader, Objects.requireNonNull(loads.get(id)).leader()));
+          count(transfers, List.of(leader, Objects.requireNonNull(loads.get(id)).leader()));
         });
     assertThat(moves.values()).allMatch(count -> count <= ShardBalancer.MAX_MOVES);
+    assertThat(transfers.values()).allMatch(count -> count <= ShardBalancer.MAX_LEADER_MOVES);
   }
 
   private static List<Long> difference(Collection<Long> a, Collection<Long> b) {
