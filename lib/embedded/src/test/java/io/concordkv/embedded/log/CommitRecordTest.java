@@ -97,6 +97,7 @@ final class CommitRecordTest {
   }
 
   @Test
+  @SuppressWarnings("deprecation") // The methods are released.
   void the_time_of_a_group_never_goes_back() {
     var wall = new AtomicLong(5000);
     var clock =
