@@ -109,7 +109,8 @@ class BackupEvidenceIT {
       assertThat(member.refused("backup restore --dry-run", repository(), time))
           .contains("are missing");
       assertThat(member.run("backup restore --dry-run --allow-gap", repository(), time).out())
-          .startsWith("Would restore");
+          .startsWith("Would restore")
+          .contains("not exact");
       assertThat(
               member.refused("backup restore --dry-run --time=2200-01-01T00:00:00Z", repository()))
           .contains("in the future");

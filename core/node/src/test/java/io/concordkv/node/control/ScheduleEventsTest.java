@@ -1,0 +1,25 @@
+package io.concordkv.node.control;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.concordkv.backup.repository.BackupIndex;
+import io.concordkv.backup.schedule.RestoreProof;
+import io.concordkv.backup.schedule.TargetEvidence;
+import io.concordkv.backup.schedule.TargetState;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+final class ScheduleEventsTest {
+  @Test
+  void a_gap_that_reappears_is_logged_once_for_each_schedule() {
+    var evidence = new TargetEvidence(0, 0, List.of(new BackupIndex.Gap(1, 2)), RestoreProof.NONE);
+    var state = new TargetState("", false, "", 0, 0, 0, 0, -1, "", List.of(), evidence);
+    var events = new ScheduleEvents();
+    var lines = new ArrayList<String>();
+    for (var name : List.of("a", "a", "b")) {
+      events.tell(name, TargetState.NONE, state, lines::add, lines::add);
+    }
+    assertThat(lines).hasSize(2).doesNotHaveDuplicates();
+  }
+}

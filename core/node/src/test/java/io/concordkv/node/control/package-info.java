@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.node.control;
+
+import org.jspecify.annotations.NullMarked;
