@@ -263,8 +263,8 @@ public final class HostedKeyspaces implements MetricSource {
         replica.placed = shard.placement().contains(node.id());
         replica.filling = shard.parent() != 0 && !hosted.stateMachine().tables().split().isFilled();
         // A replica without a vote may lack all data. A follower outside the placement may be
-        // removed
-        // at any time, which would fail its open calls. A leader first transfers its leadership.
+        // removed at any time, which would fail its open calls. A leader first transfers its
+        // leadership.
         boolean serves =
             replica.votes && !replica.filling && (replica.placed || !replica.ledByOther);
         var others = serves ? List.<Long>of() : choice.members().stream().sorted().toList();
