@@ -90,6 +90,11 @@ public interface EtcdStore {
     reply.done(true);
   }
 
+  /// An upper bound for the create revisions of all deleted keys; 0: unknown. On the loop.
+  default long deletedCreateRevision() {
+    return 0;
+  }
+
   /// The storage quota of this member; 0: none. On the loop.
   long quotaBytes();
 

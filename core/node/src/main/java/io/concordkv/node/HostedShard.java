@@ -304,6 +304,11 @@ public final class HostedShard implements EtcdStore {
   }
 
   @Override
+  public long deletedCreateRevision() {
+    return stateMachine().store().deletedCreateRevision();
+  }
+
+  @Override
   public long quotaBytes() {
     return parts.maintenance.quota().quotaBytes();
   }

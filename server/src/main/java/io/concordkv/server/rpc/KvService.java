@@ -28,7 +28,6 @@ import io.concordkv.server.wire.KvRequests;
 import io.concordkv.server.wire.RequestChecks;
 import io.concordkv.server.wire.RequestLimits;
 import io.grpc.ServerServiceDefinition;
-import java.util.function.Function;
 
 /// Reads, writes and compaction.
 final class KvService {
@@ -62,7 +61,28 @@ final class KvService {
     store.range(
         KvRequests.range(request),
         request.getSerializable(),
-        reply(call, answer -> KvAnswers.range(header(answer), answer.value())));
+        reply(
+            call,
+            (answer, deleted) ->
+                withDeleted(request, KvAnswers.range(header(answer), answer.value()), deleted)));
+  }
+
+  private static RangeResponse withDeleted(
+      RangeRequest request, RangeResponse response, long revision) {
+    return request.getWithDeleted()
+        ? response.toBuilder().setDeletedCreateRevision(revision).build()
+        : response;
+  }
+
+  private static TxnResponse withDeleted(TxnRequest request, TxnResponse response, long revision) {
+    TxnResponse.Builder changed = null;
+    for (int i = 0; response.getSucceeded() && i < request.getSuccessCount(); i++) {
+      if (request.getSuccess(i).getRequestRange().getWithDeleted()) {
+        changed = changed == null ? response.toBuilder() : changed;
+        changed.getResponsesBuilder(i).getResponseRangeBuilder().setDeletedCreateRevision(revision);
+      }
+    }
+    return changed == null ? response : changed.build();
   }
 
   private void put(PutRequest request, UnaryCall<PutResponse> call) {
@@ -76,7 +96,8 @@ final class KvService {
                 KvRequests.put(request),
                 reply(
                     call,
-                    answer -> KvAnswers.put(header(answer), (Result.PutDone) answer.value()))));
+                    (answer, _) ->
+                        KvAnswers.put(header(answer), (Result.PutDone) answer.value()))));
   }
 
   private void delete(DeleteRangeRequest request, UnaryCall<DeleteRangeResponse> call) {
@@ -84,15 +105,22 @@ final class KvService {
     checkSize(call);
     store.write(
         KvRequests.delete(request),
-        reply(call, answer -> KvAnswers.delete(header(answer), (Result.Deleted) answer.value())));
+        reply(
+            call,
+            (answer, _) -> KvAnswers.delete(header(answer), (Result.Deleted) answer.value())));
   }
 
   private void txn(TxnRequest request, UnaryCall<TxnResponse> call) {
     RequestChecks.check(request, limits.txnOperations(), limits.keyBytes());
     var commit = KvRequests.txn(request);
     var reply =
-        KvService.<Result, TxnResponse>reply(
-            call, answer -> KvAnswers.txn(header(answer), (Result.Committed) answer.value()));
+        this.<Result, TxnResponse>reply(
+            call,
+            (answer, deleted) ->
+                withDeleted(
+                    request,
+                    KvAnswers.txn(header(answer), (Result.Committed) answer.value()),
+                    deleted));
     if (KvRequests.onlyReadsHere(request)) {
       store.readSerializable(commit, reply);
       return;
@@ -110,14 +138,19 @@ final class KvService {
         call.reply(answer -> CompactionResponse.newBuilder().setHeader(header(answer)).build()));
   }
 
+  private interface Encoder<T, A> {
+    /// @param deleted [EtcdStore#deletedCreateRevision] after the request
+    A encode(Answer<T> answer, long deleted);
+  }
+
   /// Encodes answers on the thread of the connection, and large ones on a thread of their own.
-  private static <T extends Result, A> Reply<Answer<T>> reply(
-      UnaryCall<A> call, Function<Answer<T>, A> map) {
+  private <T extends Result, A> Reply<Answer<T>> reply(UnaryCall<A> call, Encoder<T, A> map) {
     return call.handle(answer -> {
+      long deleted = store.deletedCreateRevision();
       if (KvAnswers.isLarge(answer.value())) {
-        var _ = Thread.startVirtualThread(() -> call.answer(map.apply(answer)));
+        var _ = Thread.startVirtualThread(() -> call.answer(map.encode(answer, deleted)));
       } else {
-        call.attemptOnConnection(() -> call.answer(map.apply(answer)));
+        call.attemptOnConnection(() -> call.answer(map.encode(answer, deleted)));
       }
     });
   }

@@ -22,6 +22,7 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongUnaryOperator;
 import java.util.stream.Stream;
 
 /// Reads ranges of several keyspaces as of one point in time.
@@ -29,13 +30,14 @@ import java.util.stream.Stream;
 /// 1. One call to each shard reads its ranges at one revision.
 /// 2. If there was more than one call, a second one checks that the results are still true. Then
 ///    all of them were true at the end of step 1. Otherwise the read starts again. Beyond the
-///    limit, only created and deleted keys matter, because the result has just their count.
+///    limit, only created and deleted keys matter, because the result has just their count. A key
+///    that was created and deleted between the calls leaves no trace in the range, so any such key
+///    in the shard counts as a change.
 /// 3. The second call also checks the earlier reads of the client.
 ///
 /// Step 2 also notices an outdated result of step 1. So the first step reads single keys from the
-/// nearest replica, which saves a quorum round. A missing key could have been created and deleted
-/// since that state, which the check cannot notice. Missing keys and ranges therefore need the
-/// newest state in both steps.
+/// nearest replica, which saves a quorum round. Missing keys and ranges need the newest state in
+/// both steps: members of older releases do not report deleted keys.
 ///
 /// Other clients may change a large range all the time. So after two failures, the read locks all
 /// ranges for a moment ([StoreGateway#pointInTime]), and reads the revisions of that moment.
@@ -54,6 +56,13 @@ public final class PointRead {
           "concordkv: other clients changed the keys during each of "
               + MAX_ROUNDS
               + " reads: read fewer keys at once, or try again");
+
+  private static final long ANY_DELETION = Long.MAX_VALUE;
+
+  /// The result of a read in one shard.
+  ///
+  /// @param since the result is outdated if a key was created after this revision and deleted again
+  private record Expected(ReadVersion version, long since) {}
 
   private final KeyspaceCalls calls;
   private final StoreGateway gateway;
@@ -229,21 +238,23 @@ public final class PointRead {
 
   private void check() {
     var queries = queries();
-    var versions = new ArrayList<ReadVersion>();
+    var versions = new ArrayList<Expected>();
     for (var earlier : request.getValidateList()) {
       if (earlier.getShardsCount() == 0 && shards(earlier.getRange()).size() > 1) {
         calls.refuse(
             keyspace(earlier.getRange()), new ConcordException(ErrorCode.READ_WITHOUT_SHARDS));
         return;
       }
-      ask(earlier, ReadVersions::check, queries, versions);
+      ask(earlier, _ -> ANY_DELETION, ReadVersions::check, queries, versions);
     }
     int earlier = versions.size();
     if (callCount > 1 && revisions.isEmpty()) {
       for (var reading : readings) {
-        ask(reading.version(), ReadVersions::check, queries, versions);
+        LongUnaryOperator since =
+            reading.isSingle() && !reading.isEmpty() ? _ -> ANY_DELETION : reading::revision;
+        ask(reading.version(), since, ReadVersions::check, queries, versions);
         if (reading.isCut()) {
-          ask(reading.countedVersion(), ReadVersions::checkKeys, queries, versions);
+          ask(reading.countedVersion(), since, ReadVersions::checkKeys, queries, versions);
         }
       }
     }
@@ -253,18 +264,22 @@ public final class PointRead {
   /// Adds a request to each shard of the version, and the part of the version in that shard.
   private void ask(
       ReadVersion version,
+      LongUnaryOperator since,
       Function<ReadVersion, RangeRequest> check,
       ShardQueries queries,
-      List<ReadVersion> versions) {
+      List<Expected> versions) {
     for (long shard : shards(version.getRange())) {
       var part = ReadVersions.in(version, shard);
-      versions.add(part);
-      queries.add(keyspace(version.getRange()), shard, check.apply(part));
+      versions.add(new Expected(part, since.applyAsLong(shard)));
+      queries.add(
+          keyspace(version.getRange()),
+          shard,
+          check.apply(part).toBuilder().setWithDeleted(true).build());
     }
   }
 
   /// @param earlier the number of versions that belong to earlier reads of the client
-  private void checked(List<ReadVersion> versions, List<RangeResponse> now, int earlier) {
+  private void checked(List<Expected> versions, List<RangeResponse> now, int earlier) {
     if (allUnchanged(versions, now, earlier, versions.size())) {
       memory.trim();
       done.accept(
@@ -296,9 +311,11 @@ public final class PointRead {
   }
 
   private static boolean allUnchanged(
-      List<ReadVersion> versions, List<RangeResponse> now, int from, int to) {
+      List<Expected> versions, List<RangeResponse> now, int from, int to) {
     for (int i = from; i < to; i++) {
-      if (!ReadVersions.isUnchanged(versions.get(i), now.get(i))) {
+      var expected = versions.get(i);
+      if (!ReadVersions.isUnchanged(expected.version, now.get(i))
+          || now.get(i).getDeletedCreateRevision() > expected.since) {
         return false;
       }
     }

@@ -137,6 +137,15 @@ final class RangeReading {
     return result.build();
   }
 
+  /// The revision at which a shard was read; 0: it was not.
+  long revision(long shard) {
+    return parts.stream()
+        .filter(part -> part.shard == shard)
+        .mapToLong(RangeReading::revision)
+        .findFirst()
+        .orElse(0);
+  }
+
   private static long revision(Part part) {
     return part.answer.getHeader().getRevision();
   }

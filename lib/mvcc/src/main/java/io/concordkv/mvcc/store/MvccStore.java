@@ -90,6 +90,12 @@ public final class MvccStore {
     return keyspace.compactRevision;
   }
 
+  /// An upper bound for the create revisions of all deleted keys. Each key that was created after
+  /// this revision still exists. Replicas may differ in it.
+  public long deletedCreateRevision() {
+    return keyspace.deletedCreateRevision;
+  }
+
   /// The number of keys in `span`.
   public long count(Span span) {
     return keyspace.live.now().count(span);

@@ -38,6 +38,9 @@ final class ResidentKeyspace {
   long previousCompactRevision;
   long purgedRevision;
 
+  /// See [MvccStore#deletedCreateRevision].
+  long deletedCreateRevision;
+
   /// Null while the size of the keyspace is not measured.
   @Nullable SupersededBytes superseded;
 
@@ -56,10 +59,14 @@ final class ResidentKeyspace {
     compactRevision = meta.compactRevision();
     previousCompactRevision = meta.previousCompactRevision();
     purgedRevision = meta.purgedRevision();
+    deletedCreateRevision = meta.revision();
   }
 
   /// Reports that a change of revision `by` replaced or deleted `entry`.
   void supersede(LiveEntry entry, long by, boolean deleted) {
+    if (deleted) {
+      deletedCreateRevision = Math.max(deletedCreateRevision, entry.createRevision());
+    }
     if (superseded != null) {
       int keyBytes = entry.key().length();
       long tombstone = deleted ? SupersededScan.size(keyBytes, 0) : 0;
@@ -69,6 +76,7 @@ final class ResidentKeyspace {
 
   /// As [#supersede(LiveEntry, long, boolean)], for deleted pairs of the total size `gone`.
   void supersede(PairsSize gone, long by) {
+    deletedCreateRevision = by;
     if (superseded != null) {
       long versions = 2 * gone.keys() * SupersededBytes.VERSION_BYTES;
       superseded.add(by, versions + 2 * gone.keyBytes() + gone.valueBytes());
