@@ -3,6 +3,7 @@ package io.concordkv.cli.command;
 import io.concordkv.cli.print.KvPrinter;
 import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -18,6 +19,9 @@ final class GetCommand extends ClientCommand {
       description = "accept data this stale, so that the nearest member can serve it locally")
   private @Nullable String maxStaleness;
 
+  @Option(names = "--snapshot", description = "read all shards as of one point in time")
+  private boolean snapshot;
+
   @Override
   public void run() {
     refuseTable();
@@ -31,6 +35,13 @@ final class GetCommand extends ClientCommand {
 
   private RangeResponse read() {
     var request = arguments.request();
+    if (snapshot) {
+      if (maxStaleness != null || request.getSerializable() || request.getRevision() != 0) {
+        throw badArguments(
+            "--snapshot reads the latest state: omit --rev, --consistency=s and --max-staleness");
+      }
+      return client().kv().rangeSnapshot(request, List.of()).getRange();
+    }
     if (maxStaleness == null) {
       return client().kv().range(request);
     }

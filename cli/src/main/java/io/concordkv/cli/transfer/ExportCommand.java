@@ -42,6 +42,9 @@ public final class ExportCommand extends ClientCommand {
       description = "print CSV with these fields of JSON values")
   private List<String> fields = List.of();
 
+  @Option(names = "--snapshot", description = "read all shards as of one point in time")
+  private boolean snapshot;
+
   @Override
   public void run() {
     if (!wantsCsv()) {
@@ -51,7 +54,8 @@ public final class ExportCommand extends ClientCommand {
       throw badArguments("--fields prints CSV: omit --format=jsonl");
     }
     var range = PrefixRange.of(ByteText.encode(prefix));
-    var pairs = client().kv().scan(range.key(), range.end());
+    var pairs =
+        snapshot ? client().kv().scanSnapshot(range) : client().kv().scan(range.key(), range.end());
     var csv =
         wantsCsv() || chosen == RowOptions.Format.CSV || !fields.isEmpty()
             ? new CsvOutput(out())
@@ -91,6 +95,12 @@ public final class ExportCommand extends ClientCommand {
       }
     }
     progress.end();
+    if (!snapshot && pairs.cursor().size() > 1) {
+      session()
+          .err()
+          .println(
+              "warning: each shard was read at a different time, so the export can contain part of a transaction: use --snapshot for a consistent one");
+    }
     if (leased > 0) {
       session()
           .err()

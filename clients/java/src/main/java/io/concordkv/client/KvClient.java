@@ -19,6 +19,10 @@ import io.concordkv.proto.etcdserverpb.TxnResponse;
 import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.proto.v1.KeyRange;
 import io.concordkv.proto.v1.ReadRequest;
+import io.concordkv.proto.v1.SnapshotReadRequest;
+import io.concordkv.proto.v1.SnapshotReadResponse;
+import io.concordkv.proto.v1.StoreGrpc;
+import io.concordkv.proto.v1.WatchPosition;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.protobuf.ProtoUtils;
@@ -108,6 +112,40 @@ public final class KvClient {
   /// Reads all pairs whose keys begin with `prefix`, in pages.
   public KeyScan scanPrefix(String prefix) {
     return scan(PrefixRange.of(prefix));
+  }
+
+  /// Reads all pairs of a range in pages, from a snapshot: in a sharded keyspace, all shards are as
+  /// of one point in time. Writers wait briefly while the snapshot is taken.
+  ///
+  /// @throws ClientException if a shard is unavailable, or the members run an older release
+  public KeyScan scanSnapshot(PrefixRange range) {
+    var count =
+        RangeRequest.newBuilder()
+            .setKey(range.key())
+            .setRangeEnd(range.end())
+            .setCountOnly(true)
+            .build();
+    var taken = rangeSnapshot(count, List.of());
+    var cursor = taken.getCursorList();
+    return new KeyScan(
+        page -> rangeSnapshot(page.toBuilder().clearRevision().build(), cursor).getRange(),
+        range,
+        calls.shards().sharded() ? cursor : List.of());
+  }
+
+  /// Reads a range from a snapshot, as [#scanSnapshot] does, in one response.
+  ///
+  /// @param request without a revision, and not serializable
+  /// @param cursor from an earlier response, to read the same snapshot; empty: take a new one
+  public SnapshotReadResponse rangeSnapshot(RangeRequest request, List<WatchPosition> cursor) {
+    var read = SnapshotReadRequest.newBuilder().setRange(request).addAllCursor(cursor).build();
+    return CallRouter.await(
+        calls.call(
+            StoreGrpc.getSnapshotMethod(),
+            read,
+            CallKind.READ,
+            calls,
+            MemberConnection.NO_HEADERS));
   }
 
   private KeyScan scan(PrefixRange range) {

@@ -24,6 +24,7 @@ import io.concordkv.node.copy.ClusterLink;
 import io.concordkv.node.copy.ClusterSource;
 import io.concordkv.node.copy.CopyContext;
 import io.concordkv.node.copy.IdAssignment;
+import io.concordkv.node.cut.ConsistentCuts;
 import io.concordkv.node.health.ClockWatch;
 import io.concordkv.node.health.ConditionLog;
 import io.concordkv.node.health.DiskWatch;
@@ -93,6 +94,7 @@ public final class Node {
   private final ClockWatch clocks;
   private final ClusterPair pair;
   private final TransactionDriver transactions;
+  private final ConsistentCuts cuts;
   private final LogLossHorizon lossHorizon;
   private final MemberIntroductions introductions;
   private final List<Runnable> memberObservers = new ArrayList<>();
@@ -146,6 +148,15 @@ public final class Node {
         new TransactionDriver(
             env, id(), hosted.stateMachine()::shardMap, shards::local, transport, config.leaders());
     shards.connect(transactions);
+    cuts =
+        new ConsistentCuts(
+            env,
+            id(),
+            transport,
+            this::peerIds,
+            hosted.stateMachine()::shardMap,
+            shards::replica,
+            config.leaders().maxRoundTrip());
     var access = new ShardControlAccess(shards, transactions::owedCommits);
     control =
         new ClusterControl(
@@ -391,6 +402,11 @@ public final class Node {
         env.loop(), hosted.stateMachine(), shards.leases(), transactions);
   }
 
+  /// The revisions for snapshot reads across shards. Internal.
+  public ConsistentCuts cuts() {
+    return cuts;
+  }
+
   /// The nodes and shards of the cluster, and changes of their placement.
   public ClusterPlacement placement() {
     return control.placement();
@@ -470,6 +486,7 @@ public final class Node {
     }
     closed = true;
     transactions.close();
+    cuts.close();
     upgrade.close();
     splits.close();
     pair.close();
@@ -487,6 +504,7 @@ public final class Node {
     if (!closed
         && !control.receive(from, frame)
         && !transactions.receive(frame)
+        && !cuts.receive(from, frame)
         && !journals.receive(from, frame)
         && !clocks.receive(from, frame)
         && !introductions.receive(from, frame)) {

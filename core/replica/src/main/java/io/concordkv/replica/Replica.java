@@ -177,6 +177,12 @@ public final class Replica {
     return begun;
   }
 
+  /// As [RaftNode#holdCommits].
+  public void holdCommits(boolean held) {
+    raft.holdCommits(held);
+    wake();
+  }
+
   /// As [RaftNode#leaving].
   public void leaving(boolean leaving) {
     raft.leaving(leaving);

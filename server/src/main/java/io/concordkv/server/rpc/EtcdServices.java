@@ -264,6 +264,7 @@ public final class EtcdServices implements KeyspaceStreams {
                 .bind(scope.operatorService(MaintenanceGrpc.SERVICE_NAME)),
             new StoreService(
                     gateway,
+                    node.cuts(),
                     new CommitValidation(shared.validators),
                     store.access(),
                     limits,
@@ -370,6 +371,7 @@ public final class EtcdServices implements KeyspaceStreams {
         new KeyspaceClusterService(node.defaultShard().membership(), members),
         new StoreService(
             gateway,
+            node.cuts(),
             new CommitValidation(shared.validators),
             node.defaultShard().access(),
             limits,

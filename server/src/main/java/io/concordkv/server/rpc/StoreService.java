@@ -8,8 +8,12 @@ import static io.concordkv.server.spec.MethodTrait.NAMES_KEYSPACES;
 import static io.concordkv.server.spec.MethodTrait.RESERVES_ANSWER;
 import static io.concordkv.server.spec.MethodTrait.WAITS;
 
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryAccount;
 import io.concordkv.node.access.AccessControl;
+import io.concordkv.node.cluster.ShardRouter;
+import io.concordkv.node.cut.ConsistentCuts;
 import io.concordkv.proto.v1.CommitRequest;
 import io.concordkv.proto.v1.CommitResponse;
 import io.concordkv.proto.v1.IdentifyRequest;
@@ -22,6 +26,8 @@ import io.concordkv.proto.v1.ReadRequest;
 import io.concordkv.proto.v1.ReadResponse;
 import io.concordkv.proto.v1.ReleaseRequest;
 import io.concordkv.proto.v1.ReleaseResponse;
+import io.concordkv.proto.v1.SnapshotReadRequest;
+import io.concordkv.proto.v1.SnapshotReadResponse;
 import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.proto.v1.WatchRangeRequest;
 import io.concordkv.proto.v1.WatchRangeResponse;
@@ -32,6 +38,8 @@ import io.concordkv.server.keyspace.KeyspaceSelector;
 import io.concordkv.server.memory.AssembledAnswer;
 import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.plugin.CommitValidation;
+import io.concordkv.server.sharded.ShardedCalls;
+import io.concordkv.server.sharded.SnapshotRead;
 import io.concordkv.server.sharded.SplitRetries;
 import io.concordkv.server.spec.MethodSpec;
 import io.concordkv.server.store.KeyspaceCalls;
@@ -43,6 +51,7 @@ import io.grpc.Context;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.StatusException;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -52,6 +61,9 @@ final class StoreService {
   private static final MethodSpec<ReadRequest, ReadResponse> READ =
       MethodSpec.reads(StoreGrpc.getReadMethod(), CONTENT)
           .that(CHECKS_KEYS, NAMES_KEYSPACES, RESERVES_ANSWER);
+
+  private static final MethodSpec<SnapshotReadRequest, SnapshotReadResponse> SNAPSHOT =
+      MethodSpec.reads(StoreGrpc.getSnapshotMethod(), CONTENT).that(CHECKS_KEYS, RESERVES_ANSWER);
 
   private static final MethodSpec<CommitRequest, CommitResponse> COMMIT =
       MethodSpec.writes(StoreGrpc.getCommitMethod(), CONTENT)
@@ -84,6 +96,7 @@ final class StoreService {
   private static final int LARGE_BYTES = 128 << 10;
 
   private final StoreGateway gateway;
+  private final ConsistentCuts cuts;
   private final CommitValidation validation;
   private final AccessControl access;
   private final RequestLimits limits;
@@ -94,6 +107,7 @@ final class StoreService {
   /// @param keyspace the keyspace whose services include this one; empty: the default one
   StoreService(
       StoreGateway gateway,
+      ConsistentCuts cuts,
       CommitValidation validation,
       AccessControl access,
       RequestLimits limits,
@@ -101,6 +115,7 @@ final class StoreService {
       KeyspaceMemory memory,
       String keyspace) {
     this.gateway = gateway;
+    this.cuts = cuts;
     this.validation = validation;
     this.streams = streams;
     watches = memory.watches();
@@ -114,6 +129,7 @@ final class StoreService {
             WATCH,
             (call, headers) ->
                 new RangeWatchCall(call, headers, streams, gateway, watches, keyspace).begin())
+        .unary(SNAPSHOT, this::snapshot)
         .unary(LOCK, this::lock)
         .unary(RELEASE, this::release)
         .unary(LIST_TRANSACTIONS, this::list)
@@ -182,6 +198,28 @@ final class StoreService {
     } catch (StatusException e) {
       call.fail(e.getStatus());
     }
+  }
+
+  private void snapshot(SnapshotReadRequest request, UnaryCall<SnapshotReadResponse> call) {
+    var requests = new ShardedCalls(gateway.methods(), keyspace).of(call);
+    var read =
+        new SnapshotRead(
+            requests, this::router, cuts, Duration.ofMillis(timeoutMillis()), call.assemble());
+    call.attemptAside(() -> {
+      try {
+        call.answer(read.run(request));
+      } catch (StatusException e) {
+        call.fail(e.getStatus());
+      }
+    });
+  }
+
+  private ShardRouter router() {
+    var shards = gateway.keyspaces().shards(keyspace);
+    if (shards == null) {
+      throw new ConcordException(ErrorCode.KEYSPACE_NOT_FOUND);
+    }
+    return shards.router();
   }
 
   private void commit(CommitRequest request, UnaryCall<CommitResponse> call) {

@@ -160,6 +160,7 @@ record ProjectLayout(String root) {
           "node.transaction",
           "node.control",
           "node.sharded",
+          "node.cut",
           "node.copy",
           "node.standby",
           "node");

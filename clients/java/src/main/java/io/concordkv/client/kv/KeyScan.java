@@ -13,7 +13,8 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
 /// The pairs of a range in the order of their keys, all as of one revision. In a sharded keyspace,
-/// the pairs of each shard are as of one revision of this shard.
+/// the pairs of each shard are as of one revision of this shard. Only `scanSnapshot` selects
+/// revisions of one point in time.
 ///
 /// The client holds one page of at most [#PAGE] pairs and fetches the next one when it is needed.
 /// That fails with [io.concordkv.client.ClientException.Rejected] if the cluster has compacted the
@@ -39,10 +40,18 @@ public final class KeyScan implements Iterable<KeyValue> {
   ///
   /// @param calls sends a read
   public KeyScan(Function<RangeRequest, RangeResponse> calls, PrefixRange range) {
+    this(calls, range, List.of());
+  }
+
+  /// Reads the first page of a snapshot. Internal.
+  ///
+  /// @param calls sends a read of the snapshot
+  public KeyScan(
+      Function<RangeRequest, RangeResponse> calls, PrefixRange range, List<WatchPosition> cursor) {
     this.range = range;
     var first = calls.apply(ScanPages.request(range, range.key(), 0, PAGE));
     shards = List.of(new ScanPages(calls, range, PAGE, first));
-    cursor = List.of();
+    this.cursor = List.copyOf(cursor);
   }
 
   /// Reads the first page of each shard, all at the same time.

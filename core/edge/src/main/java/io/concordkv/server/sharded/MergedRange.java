@@ -13,6 +13,7 @@ import io.grpc.StatusException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 
 /// Answers a range request over several shards, with the limits and sort orders of etcd. The header
 /// has no revision, since each shard has its own.
@@ -32,16 +33,22 @@ public final class MergedRange {
 
   private final ShardRequests requests;
   private final List<Long> shards;
+  private final Map<Long, Long> revisions;
   private final RangeRequest request;
   private final RangeResponse.Builder answer =
       RangeResponse.newBuilder().setHeader(ResponseHeader.getDefaultInstance());
   private final AssembledAnswer memory;
 
   private MergedRange(
-      ShardRequests requests, List<Long> shards, RangeRequest request, AssembledAnswer memory) {
+      ShardRequests requests,
+      List<Long> shards,
+      Map<Long, Long> revisions,
+      RangeRequest request,
+      AssembledAnswer memory) {
     this.memory = memory;
     this.requests = requests;
     this.shards = shards;
+    this.revisions = revisions;
     this.request = request;
   }
 
@@ -62,13 +69,35 @@ public final class MergedRange {
   public static RangeResponse read(
       ShardRequests requests, List<Long> shards, RangeRequest request, AssembledAnswer memory)
       throws StatusException {
+    return repeat(requests, shards, Map.of(), request, memory);
+  }
+
+  /// Reads each shard at a given revision. Blocks.
+  static RangeResponse readAt(
+      ShardRequests requests,
+      Map<Long, Long> revisions,
+      RangeRequest request,
+      AssembledAnswer memory)
+      throws StatusException {
+    return repeat(requests, List.copyOf(revisions.keySet()), revisions, request, memory);
+  }
+
+  private static RangeResponse repeat(
+      ShardRequests requests,
+      List<Long> shards,
+      Map<Long, Long> revisions,
+      RangeRequest request,
+      AssembledAnswer memory)
+      throws StatusException {
     int attempt = 1;
     while (true) {
       try {
-        return new MergedRange(requests, shards, request, memory).read();
+        return new MergedRange(requests, shards, revisions, request, memory).read();
       } catch (StatusException e) {
         // A compaction between two pages of a shard.
-        if (e.getStatus().getCode() == Status.Code.OUT_OF_RANGE && attempt++ < MAX_ATTEMPTS) {
+        if (e.getStatus().getCode() == Status.Code.OUT_OF_RANGE
+            && revisions.isEmpty()
+            && attempt++ < MAX_ATTEMPTS) {
           memory.clear();
         } else {
           memory.awaitRetry(e.getStatus());
@@ -104,7 +133,7 @@ public final class MergedRange {
   private List<KeyValue> scan(long limit) throws StatusException {
     var plain = part().clearSortOrder().clearSortTarget().setLimit(limit).build();
     var pairs = new ArrayList<KeyValue>();
-    try (var scan = new MergedScan(requests, shards, plain, memory, true)) {
+    try (var scan = new MergedScan(requests, shards, plain, memory, true, revisions)) {
       answer.setCount(scan.count());
       while (scan.hasNext() && (limit <= 0 || pairs.size() < limit)) {
         pairs.add(scan.next());
@@ -117,13 +146,14 @@ public final class MergedRange {
   /// Sends the request to all shards, and returns the pairs of all answers.
   private List<KeyValue> readAll() throws StatusException {
     var pairs = new ArrayList<KeyValue>();
-    var part = part().build();
     var reads = new ArrayList<ShardRead>();
     try {
       for (long shard : shards) {
         var read = new ShardRead(requests, shard);
         reads.add(read);
-        read.send(part, memory.part());
+        read.send(
+            part().setRevision(revisions.getOrDefault(shard, request.getRevision())).build(),
+            memory.part());
       }
       for (var read : reads) {
         var received = read.receive();

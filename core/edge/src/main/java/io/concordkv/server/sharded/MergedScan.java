@@ -11,13 +11,14 @@ import io.grpc.StatusException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.PriorityQueue;
 
 /// Reads a range of several shards in the order of the keys.
 ///
 /// It reads each shard page by page, and merges the pages. All pages of a shard have the revision
 /// of the first one. So the result shows each shard at one point in time, but not all shards at the
-/// same.
+/// same, unless the caller has the revisions of a snapshot.
 ///
 /// The methods block, so use them on a virtual thread.
 final class MergedScan implements AutoCloseable {
@@ -46,6 +47,10 @@ final class MergedScan implements AutoCloseable {
   private final AssembledAnswer memory;
   private final boolean keepsPairs;
   private final int pageBytes;
+
+  /// The number of keys that a shard probably adds to the result. Beyond it, pages only double.
+  private final long expectedKeys;
+
   private final List<Pages> all = new ArrayList<>();
   private final PriorityQueue<Pages> unread =
       new PriorityQueue<>(Comparator.comparing(pages -> pages.head().getKey(), BY_BYTES));
@@ -56,22 +61,31 @@ final class MergedScan implements AutoCloseable {
   /// @param range without a sort order. Only halves of one shard share a revision. The limit is a
   ///   hint for the size of the pages
   /// @param keepsPairs whether the memory of a page stays reserved behind its last pair
+  /// @param revisions by shard; they replace the revision of `range`
   MergedScan(
       ShardRequests requests,
       List<Long> shards,
       RangeRequest range,
       AssembledAnswer memory,
-      boolean keepsPairs)
+      boolean keepsPairs,
+      Map<Long, Long> revisions)
       throws StatusException {
     this.memory = memory;
     this.keepsPairs = keepsPairs;
     this.requests = requests;
     pageBytes = BYTES / shards.size();
-    long share = range.getLimit() <= 0 ? FIRST_PAGE : range.getLimit() / shards.size();
-    long size = Math.min(FIRST_PAGE, Math.min(FIRST_PAGE, share) * 5 / 4 + MARGIN);
+    long share = range.getLimit() <= 0 ? LARGEST_PAGE : range.getLimit() / shards.size();
+    expectedKeys = Math.min(LARGEST_PAGE, share) * 5 / 4 + MARGIN;
+    long size = Math.min(FIRST_PAGE, expectedKeys);
     try {
       for (long shard : shards) {
-        all.add(new Pages(shard, range.toBuilder().setLimit(size).build()));
+        all.add(
+            new Pages(
+                shard,
+                range.toBuilder()
+                    .setLimit(size)
+                    .setRevision(revisions.getOrDefault(shard, range.getRevision()))
+                    .build()));
       }
       for (var pages : all) {
         count += pages.open().getCount();
@@ -181,7 +195,8 @@ final class MergedScan implements AutoCloseable {
       long bytes =
           last.getSerializedSize() + (long) AssembledAnswer.PAIR_BYTES * last.getKvsCount();
       long size = (long) pageBytes * last.getKvsCount() / bytes;
-      return Math.clamp(size, 1, Math.min(LARGEST_PAGE, request.getLimit() * GROWTH));
+      long most = Math.clamp(expectedKeys, request.getLimit() * 2, request.getLimit() * GROWTH);
+      return Math.clamp(size, 1, Math.min(LARGEST_PAGE, most));
     }
 
     KeyValue head() {

@@ -9,6 +9,7 @@ import io.concordkv.server.memory.AssembledAnswer;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.StatusException;
 import java.util.List;
+import java.util.Map;
 
 /// Reads a range of several shards as a stream of messages. Only the last one has the header, the
 /// count and the `more` flag.
@@ -35,7 +36,7 @@ public final class RangeChunks {
         var spare = memory.part();
         spare.resize(STREAM_BYTES);
         spare.resize(2 * CHUNK_BYTES);
-        var scan = new MergedScan(requests, shards, plain, memory, false);
+        var scan = new MergedScan(requests, shards, plain, memory, false, Map.of());
         memory.trim(MergedScan.BYTES);
         return scan;
       } catch (ConcordException e) {

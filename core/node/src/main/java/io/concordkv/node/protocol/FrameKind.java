@@ -98,7 +98,9 @@ public enum FrameKind {
   LEASE_RESULT(122),
 
   /// Reads the clocks of a member.
-  CLOCK(123);
+  CLOCK(123),
+  /// A message about a consistent cut across shards.
+  CUT(124);
 
   private static final @Nullable FrameKind[] BY_NUMBER = new FrameKind[256];
 

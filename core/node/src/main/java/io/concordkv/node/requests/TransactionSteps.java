@@ -31,6 +31,11 @@ public final class TransactionSteps {
   private final LinkedHashMap<Long, Consumer<StepResult>> waiting = new LinkedHashMap<>();
   private KnownLeader leadership = KnownLeader.UNKNOWN;
   private long sequence;
+  private boolean rejectsIntents;
+
+  /// The sequence number of the last step that stores pending writes.
+  private long lastIntent;
+
   private ShardJournal journal = new ShardJournal();
 
   /// @param first the id before the first step; no other request has its incarnation
@@ -68,7 +73,8 @@ public final class TransactionSteps {
       Principal by,
       @Nullable ShardPositions needs,
       Consumer<StepResult> result) {
-    if (waiting.size() >= config.maxPending()) {
+    boolean intent = step instanceof Command.Prepare prepare && !prepare.part().success().isEmpty();
+    if (waiting.size() >= config.maxPending() || (intent && rejectsIntents)) {
       return ErrorCode.TOO_MANY_REQUESTS;
     }
     var id = new RequestId(first.node(), first.incarnation(), ++sequence);
@@ -84,8 +90,20 @@ public final class TransactionSteps {
     var refused = proposals.propose(command);
     if (refused != null) {
       waiting.remove(id.sequence());
+    } else if (intent) {
+      lastIntent = id.sequence();
     }
     return refused;
+  }
+
+  /// Sets whether steps that store pending writes are rejected. Their transactions then retry.
+  public void rejectIntents(boolean reject) {
+    rejectsIntents = reject;
+  }
+
+  /// Whether a step that stores pending writes is proposed, but not yet applied.
+  public boolean isPreparing() {
+    return waiting.containsKey(lastIntent);
   }
 
   int size() {

@@ -38,6 +38,7 @@ final class LeaderTerm {
   private int quorumTicks;
   private int heartbeatTicks;
   private boolean unsettled = true;
+  private boolean commitsHeld;
 
   LeaderTerm(MemberState self, ReadRounds reads) {
     this.self = self;
@@ -280,6 +281,12 @@ final class LeaderTerm {
     return entry.kind() == Entry.Kind.CONFIGURATION && !entry.configuration().mayLead(self.id());
   }
 
+  /// See [RaftNode#holdCommits].
+  void holdCommits(boolean held) {
+    commitsHeld = held;
+    commit();
+  }
+
   private void commit() {
     var log = self.log;
     long before = log.committed();
@@ -287,7 +294,7 @@ final class LeaderTerm {
     if (index <= before || index > log.lastIndex() || log.term(index) != self.term) {
       return;
     }
-    if (endsOwnTerm(before, index)) {
+    if (commitsHeld || endsOwnTerm(before, index)) {
       return;
     }
     log.commit(index);

@@ -218,6 +218,14 @@ public final class RaftNode {
     return roles.leadership != null && roles.leadership.transfer(to);
   }
 
+  /// Sets whether the leader keeps its commit index, as if all acknowledgements were late.
+  /// Replication and reads continue. The hold ends with the leadership.
+  public void holdCommits(boolean held) {
+    if (roles.leadership != null) {
+      roles.leadership.holdCommits(held);
+    }
+  }
+
   /// Sets whether this member is about to leave the group. Then it reports the lowest priority, so
   /// that no leader hands over to it by itself.
   public void leaving(boolean leaving) {

@@ -1,6 +1,7 @@
 package io.concordkv.sim.split;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.mvcc.Compare;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.RangeQuery;
@@ -122,6 +123,14 @@ final class GrowingKeyspace {
         (shard, reply) -> shard.range(RangeQuery.of(Span.of(key)), false, reply),
         found -> done.accept(found.pairs().isEmpty() ? 0 : found.pairs().getFirst().version()),
         () -> version(key, done));
+  }
+
+  /// A put of a key that has `version`. It takes effect once, however often it is sent.
+  static Mutation putOnce(Bytes key, long version) {
+    var unchanged =
+        new Compare(
+            Span.of(key), Compare.Target.VERSION, Compare.Result.EQUAL, version, Bytes.EMPTY);
+    return new Operation.GuardedCommit(List.of(unchanged), List.of(put(key, 0)), List.of());
   }
 
   static Operation.Put put(Bytes key, long lease) {

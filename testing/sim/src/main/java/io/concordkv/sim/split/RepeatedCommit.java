@@ -53,12 +53,17 @@ final class RepeatedCommit {
     request = request.sentAgain();
   }
 
-  /// @param versions those of all keys at the end
-  void judge(Map<Bytes, Long> versions) {
+  boolean isAcknowledged() {
+    return acknowledged;
+  }
+
+  /// @param versions those of all keys at one point in time
+  /// @param required whether the commit was acknowledged before
+  void judge(Map<Bytes, Long> versions, boolean required, String check) {
     var found = keys.stream().map(key -> versions.getOrDefault(key, 0L)).distinct().toList();
     Violation.unless(
-        found.equals(List.of(1L)) || (!acknowledged && found.equals(List.of(0L))),
-        SplitWorkload.COMMITS,
-        () -> "%s have the versions %s; acknowledged: %s".formatted(keys, found, acknowledged));
+        found.equals(List.of(1L)) || (!required && found.equals(List.of(0L))),
+        check,
+        () -> "%s have the versions %s; acknowledged: %s".formatted(keys, found, required));
   }
 }

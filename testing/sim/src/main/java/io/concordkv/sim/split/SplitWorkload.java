@@ -28,14 +28,16 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/// Splits the shards of one keyspace under writes, watches, commits, leases and compactions. It
-/// cancels some splits, and ends nodes at their steps. The clients check what they see.
+/// Splits the shards of one keyspace under writes, watches, commits, snapshots, leases and
+/// compactions. It cancels some splits, and ends nodes at their steps. The clients check their
+/// results.
 public final class SplitWorkload {
   public static final String KEYSPACE = "growing";
 
   static final String WRITES = "split.writes";
   static final String EVENTS = "split.events";
   static final String COMMITS = "split.commits";
+  static final String SNAPSHOTS = "split.snapshots";
   static final String COMPLETE = "split.complete";
   static final String LEASE_HOLDS = "shard-lease.holds";
   static final String LEASE_ENDS = "shard-lease.ends";
@@ -51,11 +53,13 @@ public final class SplitWorkload {
   private final KeyspaceSettings settings;
   private final List<WatchedCounter> counters = new ArrayList<>();
   private final List<RepeatedCommit> commits = new ArrayList<>();
+  private final SnapshotAudit snapshots;
   private boolean resting;
 
   public SplitWorkload(Simulation simulation, SimCluster cluster, SwarmConfig swarm) {
     this.cluster = cluster;
     keyspace = new GrowingKeyspace(simulation, cluster);
+    snapshots = new SnapshotAudit(keyspace, commits);
     int replicas = swarm.replicatesEverywhere() ? 0 : keyspace.chance.nextInt(4);
     settings = new KeyspaceSettings(replicas, 1 << 20, 4 << 10, true);
   }
@@ -65,6 +69,7 @@ public final class SplitWorkload {
       counters.add(new WatchedCounter(keyspace, Bytes.of("counter/" + i)));
     }
     counters.forEach(WatchedCounter::start);
+    snapshots.start();
     act();
   }
 
@@ -199,7 +204,9 @@ public final class SplitWorkload {
         await.test(() -> unread.isEmpty() && shards.isEmpty()),
         COMPLETE,
         () -> "no answer: " + shards);
-    commits.forEach(commit -> commit.judge(versions));
+    commits.forEach(commit -> commit.judge(versions, commit.isAcknowledged(), COMMITS));
+    Violation.unless(
+        await.test(snapshots::isFinished), SNAPSHOTS, "the healed cluster serves no snapshot");
     Violation.unless(
         await.test(() -> counters.stream().allMatch(WatchedCounter::isWatched)),
         EVENTS,

@@ -1,16 +1,13 @@
 package io.concordkv.sim.split;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.mvcc.Compare;
 import io.concordkv.mvcc.KeyValue;
-import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Span;
 import io.concordkv.mvcc.watch.WatchAnswer;
 import io.concordkv.mvcc.watch.WatchRequest;
 import io.concordkv.mvcc.watch.WatchSink;
 import io.concordkv.node.api.Caller;
 import io.concordkv.sim.violation.Violation;
-import java.util.List;
 
 /// A key with one writer, a reader and a watcher. Its version counts the writes. The watcher often
 /// changes its replica, and continues behind the revision of its last event.
@@ -34,20 +31,13 @@ final class WatchedCounter {
     watch();
   }
 
-  /// The condition lets each write take effect once, however often it is sent.
   private void write() {
     if (keyspace.stopped) {
       return;
     }
-    var unchanged =
-        new Compare(
-            Span.of(key), Compare.Target.VERSION, Compare.Result.EQUAL, acknowledged, Bytes.EMPTY);
-    var change =
-        new Operation.GuardedCommit(
-            List.of(unchanged), List.of(GrowingKeyspace.put(key, 0)), List.of());
     keyspace.write(
         key,
-        change,
+        GrowingKeyspace.putOnce(key, acknowledged),
         _ -> {
           acknowledged++;
           read(() -> keyspace.later(300, this::write));

@@ -1,0 +1,7 @@
+/// Consistent cuts: one revision of each shard of a keyspace, all current at the same moment. They
+/// are the basis of snapshot reads. [io.concordkv.node.cut.ConsistentCuts] describes the protocol.
+/// This package is internal.
+@NullMarked
+package io.concordkv.node.cut;
+
+import org.jspecify.annotations.NullMarked;
