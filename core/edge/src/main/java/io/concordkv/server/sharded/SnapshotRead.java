@@ -4,11 +4,6 @@ import com.google.protobuf.ByteString;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.api.Caller;
 import io.concordkv.node.cluster.ShardDescriptor;
-/// Serves one call of `Store/Snapshot`: it reads each shard at its revision in a cursor. Without a
-/// cursor, it first takes a consistent cut. Internal.
-///
-/// @param router returns the keyspace's current shards
-/// @param timeout the time limit for the cut
 import io.concordkv.node.cluster.ShardRouter;
 import io.concordkv.node.cut.ConsistentCuts;
 import io.concordkv.node.cut.CutPosition;
@@ -33,6 +28,11 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 
+/// Serves one call of `Store/Snapshot`: it reads each shard at its revision in a cursor. Without a
+/// cursor, it first takes a consistent cut. Internal.
+///
+/// @param router returns the keyspace's current shards
+/// @param timeout the time limit for the cut
 public record SnapshotRead(
     ShardRequests requests,
     Supplier<ShardRouter> router,

@@ -2,28 +2,6 @@ package io.concordkv.node.cut;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-/// Finds one revision of each shard of a keyspace, such that all were current at one moment during
-/// the call. It writes no log entry. Internal.
-///
-/// The called node ([CutRequests]) asks the coordinator, which is the leader of the keyspace's
-/// first shard ([CutCoordinator]). The coordinator sends four steps to all shard leaders
-/// ([ShardPause]), each after all have reported the previous one:
-///
-/// | step | the leader | reports when |
-/// |---|---|---|
-/// | `PROBE` | changes nothing | it has a quorum, and its current intents have ended |
-/// | `DRAIN` | rejects new intents, so transactions retry | it has no pending write |
-/// | `HOLD` | stops advancing the commit index; replication continues | it has applied all
-// committed entries |
-/// | `CONFIRM` | reads its revision linearizably, and resumes | the read finds no pending write |
-///
-/// The cut is valid if each shard has reported the same revision for `HOLD` and `CONFIRM`. Consider
-/// a moment between these steps. Revisions only grow, so each shard had exactly that revision. A
-/// transaction that was decided by then had prepared all its writes, and `CONFIRM` would have seen
-/// an unresolved one as an intent or as a new revision.
-///
-/// So correctness does not depend on the pauses, which only make success likely. They may expire,
-/// or end with a leader. `PROBE` keeps an unavailable shard from pausing the others.
 import io.concordkv.base.env.Env;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.ShardMap;
@@ -39,6 +17,27 @@ import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
+/// Finds one revision of each shard of a keyspace, such that all were current at one moment during
+/// the call. It writes no log entry. Internal.
+///
+/// The called node ([CutRequests]) asks the coordinator, which is the leader of the keyspace's
+/// first shard ([CutCoordinator]). The coordinator sends four steps to all shard leaders
+/// ([ShardPause]), each after all have reported the previous one:
+///
+/// | step | the leader | reports when |
+/// |---|---|---|
+/// | `PROBE` | changes nothing | it has a quorum, and its current intents have ended |
+/// | `DRAIN` | rejects new intents, so transactions retry | it has no pending write |
+/// | `HOLD` | keeps its commit index, but replicates | it has applied all committed entries |
+/// | `CONFIRM` | reads its revision linearizably, and resumes | the read finds no pending write |
+///
+/// The cut is valid if each shard has reported the same revision for `HOLD` and `CONFIRM`. Consider
+/// a moment between these steps. Revisions only grow, so each shard had exactly that revision. A
+/// transaction that was decided by then had prepared all its writes, and `CONFIRM` would have seen
+/// an unresolved one as an intent or as a new revision.
+///
+/// So correctness does not depend on the pauses, which only make success likely. They may expire,
+/// or end with a leader. `PROBE` keeps an unavailable shard from pausing the others.
 public final class ConsistentCuts {
   private final Env env;
   private final Supplier<ShardMap> map;

@@ -3,13 +3,13 @@ package io.concordkv.node.cut;
 import io.concordkv.base.env.Scheduler;
 import io.concordkv.transport.Transport;
 import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
 /// Sends the messages of cuts, also to this node. Any message may be lost.
 ///
 /// @param peers returns the other members
 /// @param local gets the messages to this node
-import java.util.function.Consumer;
-import java.util.function.Supplier;
-
 record CutLinks(
     Scheduler loop,
     long self,

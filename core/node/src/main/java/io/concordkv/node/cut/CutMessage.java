@@ -1,7 +1,6 @@
 package io.concordkv.node.cut;
 
 import io.concordkv.base.ByteReader;
-/// The messages of [ConsistentCuts]. The format is docs/formats/node-frames.md.
 import io.concordkv.base.ByteWriter;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.protocol.FrameKind;
@@ -9,6 +8,7 @@ import io.concordkv.transport.Frame;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
+/// The messages of [ConsistentCuts]. The format is docs/formats/node-frames.md.
 sealed interface CutMessage {
   /// The names are part of the format.
   enum Step {

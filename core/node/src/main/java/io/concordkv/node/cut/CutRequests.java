@@ -2,9 +2,6 @@ package io.concordkv.node.cut;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-/// The calls of this node that wait for a cut. Each keyspace has one open request, which is
-/// repeated until it has a result. Calls that arrive meanwhile share the next request: the cut of
-/// the open one may be older than they are. On the loop.
 import io.concordkv.base.env.Env;
 import io.concordkv.node.api.Reply;
 import java.time.Duration;
@@ -14,6 +11,9 @@ import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
+/// The calls of this node that wait for a cut. Each keyspace has one open request, which is
+/// repeated until it has a result. Calls that arrive meanwhile share the next request: the cut of
+/// the open one may be older than they are. On the loop.
 final class CutRequests {
   private static final Duration REPEAT = Duration.ofMillis(100);
 

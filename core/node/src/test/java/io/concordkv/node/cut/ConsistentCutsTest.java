@@ -64,7 +64,6 @@ final class ConsistentCutsTest {
             Partitioning.hashed(HashInput.KEY, 0),
             SHARDS,
             expect(_ -> {}));
-    delay(0, _ -> false);
     run(3000);
   }
 
@@ -176,11 +175,11 @@ final class ConsistentCutsTest {
     return cut.join();
   }
 
-  /// Delays the selected frames between all nodes. Others take 1 ms.
+  /// Delays the selected frames between all nodes.
   private void delay(long millis, Predicate<Frame> selected) {
     NAMES.forEach(name ->
         nodes.one(name).delays =
-            (_, frame) -> Duration.ofMillis(selected.test(frame) ? millis : 1));
+            (_, frame) -> Duration.ofMillis(selected.test(frame) ? millis : 0));
   }
 
   private static @Nullable CutMessage message(Frame frame) {
@@ -209,6 +208,7 @@ final class ConsistentCutsTest {
 
   @Test
   void a_cut_has_all_acknowledged_writes_in_their_order() {
+    delay(1, _ -> true);
     writeInTurn();
 
     for (int i = 0; i < 30; i++) {
@@ -226,6 +226,7 @@ final class ConsistentCutsTest {
 
   @Test
   void a_cut_has_whole_transactions_although_they_overlap_all_the_time() {
+    delay(1, _ -> true);
     commitForEver();
     commitForEver();
 

@@ -11,16 +11,16 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
 /// Takes snapshots across shards, and reads them later, also from the halves of split shards. One
 /// writer increments the versions of a ring of keys in turn. Each snapshot must be:
 ///
 /// - atomic: it has all keys of a [RepeatedCommit], or none;
 /// - ordered: it has a write to the ring only together with all earlier ones;
 /// - fresh: it has all writes and commits that were acknowledged before its start.
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
-
 final class SnapshotAudit {
   private static final List<Bytes> RING =
       Stream.of("a", "bb", "ccc", "dddd", "eeeee").map(name -> Bytes.of("ring/" + name)).toList();
