@@ -470,7 +470,7 @@ bench-tenants: cache $(bench-jar) ## measure a quiet tenant beside a flood, and 
 	@export ETCD='$(ETCD)' COUNT='$(COUNT)' WORKLOADS='$(WORKLOADS)' && $(java) -XX:+UseSerialGC -Xmn640m -Xmx1g \
 	  $(bench) io.concordkv.bench.tenants.TenantsBench
 
-bench-shards: cache $(bench-jar) ## measure COUNT=64 shards beside one, and the balancing after a fourth node joins
+bench-shards: cache $(bench-jar) ## estimate the capacity of 3 to MEMBERS=9 members, and measure snapshots of COUNT=64 shards
 	@export COUNT='$(COUNT)' && $(java) -XX:+UseSerialGC $(bench) io.concordkv.bench.ShardsBench
 
 bench-standby: cache $(bench-jar) ## measure the lag of a standby at a round trip of 150 ms

@@ -37,7 +37,7 @@ import java.util.stream.Stream;
 public final class BenchCluster implements MeasuredCluster {
   public static final int NODES = 3;
 
-  /// The node that [#only] or [#addVoter] adds.
+  /// The node that [#only] adds.
   private static final int FOURTH = NODES;
 
   private static final long PROBE_MILLIS = 5;
@@ -71,9 +71,9 @@ public final class BenchCluster implements MeasuredCluster {
     this.flags = flags;
     this.binary = binary;
     this.directory = directory;
-    this.clientPorts = ports.subList(0, NODES + 1);
-    this.peerPorts = ports.subList(NODES + 1, 2 * (NODES + 1));
-    this.asked = clientPorts.subList(0, nodes);
+    this.clientPorts = new ArrayList<>(ports.subList(0, NODES + 1));
+    this.peerPorts = new ArrayList<>(ports.subList(NODES + 1, 2 * (NODES + 1)));
+    this.asked = ports.subList(0, nodes);
   }
 
   /// Three nodes, the first of which leads.
@@ -251,12 +251,18 @@ public final class BenchCluster implements MeasuredCluster {
     asked = List.of(clientPorts.get(node));
   }
 
-  /// Adds a fourth node with a vote, and returns when it serves.
+  /// Adds a node with a vote, and returns when it serves.
   void addVoter() {
     addNode(false);
   }
 
   private void addNode(boolean learner) {
+    int node = processes.size();
+    if (node == clientPorts.size()) {
+      var ports = LoopbackPorts.free(2);
+      clientPorts.add(ports.getFirst());
+      peerPorts.add(ports.getLast());
+    }
     // A member that has just started does not count as healthy yet.
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(START_SECONDS);
     while (!isAdded(learner)) {
@@ -266,18 +272,18 @@ public final class BenchCluster implements MeasuredCluster {
       pause(500);
     }
     try {
-      start(FOURTH, NODES + 1, "existing");
+      start(node, node + 1, "existing");
     } catch (IOException e) {
       throw new UncheckedIOException("cannot start " + binary, e);
     }
-    asked = clientPorts;
-    awaitServing(FOURTH, NODES + 1);
+    asked = List.copyOf(clientPorts);
+    awaitServing(node, node + 1);
   }
 
   private boolean isAdded(boolean learner) {
     var request =
         MemberAddRequest.newBuilder()
-            .addPeerURLs(url(peerPorts.get(FOURTH)))
+            .addPeerURLs(url(peerPorts.getLast()))
             .setIsLearner(learner)
             .build();
     try (var channels = connect(1)) {

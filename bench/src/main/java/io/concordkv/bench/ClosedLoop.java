@@ -3,6 +3,7 @@ package io.concordkv.bench;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntConsumer;
 
 /// Clients that each run one operation after the other, and the times that the operations took.
@@ -27,6 +28,27 @@ record ClosedLoop(List<Long> nanos, double seconds) {
     }
     threads.forEach(thread -> BenchWaits.await(thread::join));
     return new ClosedLoop(nanos.stream().sorted().toList(), (System.nanoTime() - start) / 1e9);
+  }
+
+  /// As [#run], but throws the first exception of an operation.
+  static ClosedLoop runOrFail(int clients, double seconds, IntConsumer operation) {
+    var failure = new AtomicReference<RuntimeException>();
+    var result =
+        run(
+            clients,
+            seconds,
+            client -> {
+              try {
+                operation.accept(client);
+              } catch (RuntimeException e) {
+                failure.compareAndSet(null, e);
+              }
+            });
+    var first = failure.get();
+    if (first != null) {
+      throw first;
+    }
+    return result;
   }
 
   /// The operations of runs that followed each other.

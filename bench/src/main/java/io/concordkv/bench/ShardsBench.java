@@ -1,156 +1,164 @@
 package io.concordkv.bench;
 
-import com.google.protobuf.ByteString;
-import io.concordkv.proto.etcdserverpb.KVGrpc;
-import io.concordkv.proto.etcdserverpb.PutRequest;
-import io.concordkv.proto.v1.CreateKeyspaceRequest;
-import io.concordkv.proto.v1.DropKeyspaceRequest;
+import io.concordkv.client.ClientOptions;
+import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.v1.KeyspaceSettings;
-import io.concordkv.proto.v1.KeyspacesGrpc;
-import io.concordkv.proto.v1.ListNodesRequest;
-import io.concordkv.proto.v1.Node;
-import io.concordkv.proto.v1.PlacementGrpc;
-import io.grpc.StatusRuntimeException;
+import io.concordkv.proto.v1.Partitioning;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/// Measures a sharded keyspace with three replicas: its puts beside those of a keyspace with one
-/// shard, and its balancing after a fourth node joins. The clients are etcd clients, which do not
-/// know the shards.
+/// Estimates how the capacity of a sharded keyspace grows with the members, and measures snapshots.
 ///
-/// Environment variables: COUNT (64 shards), SECONDS_PER (5 seconds for each figure), PREPARE (15
-/// seconds of load on each keyspace before, so that the JVM compiles the hot code), BENCH_DIR.
+/// All members share this machine, so its throughput cannot grow. The estimated capacity is instead
+/// the inverse of the busiest member's CPU time per call. It ignores disks and networks.
+///
+/// The cluster grows in steps of three members. Each step creates a keyspace with three replicas,
+/// which stays on the members of that step. The loads on all keyspaces then alternate.
+///
+/// Environment variables: MEMBERS (9 in the end), COUNT (64 shards for snapshots; 0: none),
+/// SECONDS_PER (3 seconds for each figure), ROUNDS (3), PREPARE (12 seconds of each load before, so
+/// that the JVM compiles the hot code), BENCH_DIR.
 public final class ShardsBench {
-  private static final String ONE = "one";
-  private static final String MANY = "many";
-  private static final int CLIENTS = 100;
-  private static final int ROUNDS = 3;
-  private static final int KEYS = 10_000;
-  private static final ByteString VALUE = ByteString.copyFrom(new byte[256]);
-  private static final long CALL_SECONDS = 30;
+  private static final int REPLICAS = 3;
+  private static final int SHARDS_PER_MEMBER = 4;
 
-  /// The number of clients during the balancing. More would only measure their own queue.
-  private static final int STEADY_CLIENTS = 4;
+  private final BenchCluster cluster;
+  private final List<ConcordClient> clients = new ArrayList<>();
+  private final List<ClientChannels> connections = new ArrayList<>();
+  private final List<ShardLoad> loads = new ArrayList<>();
 
-  private static final long BALANCE_SECONDS = 600;
+  private record Row(ShardLoad load, boolean writes, List<CallCosts> rounds) {
+    CallCosts median() {
+      return rounds.stream()
+          .sorted(Comparator.comparingDouble(CallCosts::busiestMicros))
+          .toList()
+          .get(rounds.size() / 2);
+    }
+  }
 
-  private final ClientChannels channels;
-  private final double seconds;
-  private final LongAdder failures = new LongAdder();
-
-  private ShardsBench(ClientChannels channels, double seconds) {
-    this.channels = channels;
-    this.seconds = seconds;
+  private ShardsBench(BenchCluster cluster) {
+    this.cluster = cluster;
   }
 
   public static void main(String[] arguments) {
-    try (var cluster = BenchCluster.ofThisBuild("shards");
-        var channels = cluster.connect(CLIENTS)) {
-      int shards = BenchVariables.number("COUNT", 64);
-      var bench = new ShardsBench(channels, BenchVariables.number("SECONDS_PER", 5));
-      bench.create(ONE, 0);
-      bench.create(MANY, shards);
-      bench.compare(shards, BenchVariables.number("PREPARE", 15));
-      bench.balance(cluster);
+    var binary = BenchCluster.root().resolve("bin/etcd");
+    try (var cluster =
+        BenchCluster.launch(
+            "concordkv",
+            binary,
+            BenchCluster.directory("shards"),
+            REPLICAS,
+            ClusterAccess.OPEN,
+            List.of("--balancing=off"))) {
+      cluster.awaitHealthy();
+      var bench = new ShardsBench(cluster);
+      try {
+        bench.run();
+      } finally {
+        bench.clients.forEach(ConcordClient::close);
+        bench.connections.forEach(ClientChannels::close);
+      }
     }
     System.exit(0);
   }
 
-  private void create(String name, int shards) {
-    var request =
-        CreateKeyspaceRequest.newBuilder()
-            .setName(name)
-            .setShards(shards)
-            .setSettings(KeyspaceSettings.newBuilder().setReplicas(BenchCluster.NODES));
-    var _ =
-        KeyspacesGrpc.newBlockingStub(channels.get(0))
-            .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
-            .create(request.build());
-  }
-
-  private ClosedLoop puts(String keyspace, int clients, double duration) {
-    return ClosedLoop.run(clients, duration, client -> put(keyspace, client));
-  }
-
-  private void put(String keyspace, int client) {
-    var key = ByteString.copyFromUtf8("key-" + ThreadLocalRandom.current().nextInt(KEYS));
-    try {
-      var _ =
-          KVGrpc.newBlockingStub(channels.in(keyspace, client))
-              .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
-              .put(PutRequest.newBuilder().setKey(key).setValue(VALUE).build());
-    } catch (StatusRuntimeException failed) {
-      if (failures.sum() == 0) {
-        print("first failure: %s", failed.getStatus());
+  private void run() {
+    int prepare = BenchVariables.number("PREPARE", 12);
+    int shards = BenchVariables.number("COUNT", 64);
+    var bank = shards == 0 ? null : new SnapshotLoad(create("bank", shards), "bank");
+    addLoads(REPLICAS, 1);
+    for (int members = REPLICAS;
+        members <= BenchVariables.number("MEMBERS", 9);
+        members += REPLICAS) {
+      while (cluster.processIds().size() < members) {
+        cluster.addVoter();
       }
-      failures.increment();
+      addLoads(members, SHARDS_PER_MEMBER * members);
+    }
+    loads.sort(Comparator.comparing(ShardLoad::client));
+    var rows =
+        Stream.of(true, false)
+            .flatMap(writes -> loads.stream().map(load -> new Row(load, writes, new ArrayList<>())))
+            .toList();
+    // The last members get the fewest calls, so their loads need the longest warm-up.
+    rows.forEach(row -> row.load.run(row.writes, prepare * Math.pow(row.load.members() / 6.0, 2)));
+    int seconds = BenchVariables.number("SECONDS_PER", 3);
+    for (int round = BenchVariables.number("ROUNDS", 3); round > 0; round--) {
+      for (var row : rows) {
+        row.rounds.add(
+            CallCosts.measure(
+                cluster, row.load.members(), () -> row.load.run(row.writes, seconds)));
+      }
+    }
+    print(rows);
+    if (bank != null) {
+      System.out.printf("%n%d shards: %s%n", shards, bank.measure(prepare));
     }
   }
 
-  private void compare(int shards, double prepare) {
-    var _ = puts(ONE, CLIENTS, prepare);
-    var _ = puts(MANY, CLIENTS, prepare);
-    for (int round = 0; round < ROUNDS; round++) {
-      var one = puts(ONE, CLIENTS, seconds);
-      var many = puts(MANY, CLIENTS, seconds);
-      print(
-          "puts of %d clients: %,.0f/s in %d shards, %,.0f/s in one, ratio %.2f",
-          CLIENTS, many.rate(), shards, one.rate(), many.rate() / one.rate());
+  /// A single shard is an etcd keyspace.
+  private ConcordClient create(String name, int shards) {
+    var options =
+        ClientOptions.of(cluster.endpoints().split(",", -1))
+            .withCallTimeout(Duration.ofSeconds(60));
+    var settings = KeyspaceSettings.newBuilder().setReplicas(REPLICAS).build();
+    try (var admin = ConcordClient.open(options)) {
+      var _ =
+          shards == 1
+              ? admin.keyspaces().create(name, settings)
+              : admin
+                  .keyspaces()
+                  .createSharded(name, settings, shards, Partitioning.getDefaultInstance());
     }
-    print("failed puts: %d", failures.sumThenReset());
+    clients.add(ConcordClient.open(options.withKeyspace(name)));
+    return clients.getLast();
   }
 
-  private void balance(BenchCluster cluster) {
-    // The balancer compares bytes, and the single shard has as many as all others together.
-    var _ =
-        KeyspacesGrpc.newBlockingStub(channels.get(0))
-            .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
-            .drop(DropKeyspaceRequest.newBuilder().setName(ONE).build());
-    var before = puts(MANY, STEADY_CLIENTS, 2 * seconds);
-    long start = System.nanoTime();
-    cluster.addVoter();
-    var during = new ArrayList<Long>();
-    double elapsed;
-    List<Integer> replicas;
-    do {
-      during.addAll(puts(MANY, STEADY_CLIENTS, 1).nanos());
-      elapsed = (System.nanoTime() - start) / 1e9;
-      replicas = replicas();
-    } while (!isBalanced(replicas) && elapsed < BALANCE_SECONDS);
-    var meanwhile = new ClosedLoop(during.stream().sorted().toList(), elapsed);
-    var after = puts(MANY, STEADY_CLIENTS, 2 * seconds);
-    print("%.0f s after a fourth node joined, the nodes have %s replicas", elapsed, replicas);
-    print(
-        "p99 of %d clients: %.1f ms before, %.1f ms meanwhile, %.1f ms after; slowest %,.0f ms",
-        STEADY_CLIENTS,
-        before.millis(0.99),
-        meanwhile.millis(0.99),
-        after.millis(0.99),
-        meanwhile.millis(1));
-    print("failed puts: %d", failures.sum());
+  private void addLoads(int members, int shards) {
+    var name = "shards-" + shards;
+    loads.add(ShardLoad.routed(create(name, shards), members, shards));
+    connections.add(cluster.connect(members));
+    loads.add(ShardLoad.unrouted(connections.getLast(), name, members, shards));
   }
 
-  private List<Integer> replicas() {
-    return PlacementGrpc.newBlockingStub(channels.get(0))
-        .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
-        .listNodes(ListNodesRequest.getDefaultInstance())
-        .getNodesList()
-        .stream()
-        .map(Node::getReplicas)
-        .toList();
-  }
-
-  /// Whether all four nodes have the mean number of replicas, plus or minus one.
-  private static boolean isBalanced(List<Integer> replicas) {
-    var counts = replicas.stream().mapToInt(Integer::intValue).summaryStatistics();
-    return counts.getCount() > BenchCluster.NODES && counts.getMax() - counts.getMin() <= 2;
-  }
-
-  private static void print(String format, Object... values) {
-    System.out.printf(Locale.ROOT, format + "%n", values);
+  private static void print(List<Row> rows) {
+    System.out.println(
+        "| call | client | members | shards | busiest member, µs (range) | estimated capacity | all members, µs"
+            + " | forwarded | frames | log records | engine writes | JIT share |\n"
+            + "|---".repeat(12)
+            + "|");
+    for (var row : rows) {
+      var base =
+          rows.stream()
+              .filter(each ->
+                  each.writes == row.writes
+                      && each.load.client().equals(row.load.client())
+                      && each.load.shards() > 1)
+              .findFirst()
+              .orElseThrow();
+      var costs = row.median();
+      var range = row.rounds.stream().mapToDouble(CallCosts::busiestMicros).summaryStatistics();
+      System.out.printf(
+          Locale.ROOT,
+          "| %s | %s | %d | %d | %.0f (%.0f to %.0f) | %.2f | %.0f | %s | %.0f %% |%n",
+          row.writes ? "put" : "get",
+          row.load.client(),
+          row.load.members(),
+          row.load.shards(),
+          costs.busiestMicros(),
+          range.getMin(),
+          range.getMax(),
+          base.median().busiestMicros() / costs.busiestMicros(),
+          costs.totalMicros(),
+          costs.counts().stream()
+              .map(count -> String.format(Locale.ROOT, "%.2f", count))
+              .collect(Collectors.joining(" | ")),
+          100 * costs.compilerShare());
+    }
   }
 }

@@ -17,15 +17,20 @@ public record ScrapedMetrics(boolean leader, double cpuSeconds, double allocated
 
   /// Reads the page at a client URL. If the member does not serve it there, all figures are NaN.
   public static ScrapedMetrics read(URI member, TlsSettings tls) {
+    return parse(page(member, tls));
+  }
+
+  /// The page at a client URL; empty if the member is unreachable.
+  public static String page(URI member, TlsSettings tls) {
     var builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1);
     if (member.getScheme().equals("https")) {
       builder.sslContext(TlsContext.client(tls, member.getHost(), false, _ -> {}).java());
     }
     var request = HttpRequest.newBuilder(member.resolve("/metrics")).timeout(TIMEOUT).build();
     try (var client = builder.build()) {
-      return parse(client.send(request, BodyHandlers.ofString()).body());
+      return client.send(request, BodyHandlers.ofString()).body();
     } catch (IOException unavailable) {
-      return parse("");
+      return "";
     } catch (InterruptedException e) {
       throw new IllegalStateException(e);
     }
@@ -39,11 +44,12 @@ public record ScrapedMetrics(boolean leader, double cpuSeconds, double allocated
         Double.isNaN(allocated) ? value(page, "go_memstats_alloc_bytes_total") : allocated);
   }
 
-  private static double value(String page, String name) {
+  /// The sum of a metric over all its labels.
+  public static double value(String page, String name) {
     return page.lines()
-        .filter(line -> line.startsWith(name + " "))
-        .mapToDouble(line -> Double.parseDouble(line.substring(name.length())))
-        .findFirst()
+        .filter(line -> line.startsWith(name + " ") || line.startsWith(name + "{"))
+        .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+        .reduce(Double::sum)
         .orElse(Double.NaN);
   }
 }

@@ -2,6 +2,7 @@ package io.concordkv.replica;
 
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.env.Env;
+import io.concordkv.base.env.Measure;
 import io.concordkv.raft.Entry;
 import io.concordkv.raft.HardState;
 import io.concordkv.raft.LogPosition;
@@ -171,5 +172,6 @@ final class GroupWriter {
 
   private void append(LogRecord record) {
     wal.append(record.encode(group, writers));
+    env.measure(Measure.LOG_RECORD, 1);
   }
 }

@@ -84,6 +84,7 @@ public final class MemberMetrics {
   /// The connection to another member.
   public static final class Peer {
     private final LongAdder sentBytes = new LongAdder();
+    private final LongAdder sentFrames = new LongAdder();
     private final LongAdder receivedBytes = new LongAdder();
     private final LongAdder sentFailures = new LongAdder();
     private final DurationHistogram roundTrips =
@@ -98,6 +99,7 @@ public final class MemberMetrics {
 
     public void sent(long bytes) {
       sentBytes.add(bytes);
+      sentFrames.increment();
     }
 
     public void received(long bytes) {
@@ -114,6 +116,12 @@ public final class MemberMetrics {
     }
 
     private void collect(MetricSamples out, String id) {
+      out.counter(
+          "concordkv_peer_sent_frames_total",
+          "Frames sent to a member.",
+          sentFrames.sum(),
+          "To",
+          id);
       var of = "etcd_network_peer_";
       out.counter(of + "sent_bytes_total", "Bytes sent to a member.", sentBytes.sum(), "To", id);
       out.counter(

@@ -93,6 +93,14 @@ final class NodeMeasures {
         "etcd_server_snapshot_apply_in_progress_total",
         "Received snapshots whose state is being loaded.",
         sum(Measure.SNAPSHOT_LOADING));
+    out.counter(
+        "concordkv_node_log_records_total",
+        "Records appended to the log; each has a batch of entries or a commit index.",
+        count(Measure.LOG_RECORD));
+    out.counter(
+        "concordkv_node_engine_writes_total",
+        "Batches of applied entries written to engines.",
+        count(Measure.ENGINE_WRITE));
     var help = "Steps that moved replicas of keyspaces led by this member.";
     byLabel(Measure.REPLICA_STEP)
         .forEach((step, steps) ->

@@ -38,6 +38,7 @@ final class ApplyMeasures {
   /// @param purged null unless it was a step of a compaction
   void applied(List<Mutation> changes, List<Outcome> outcomes, @Nullable PurgeRows purged) {
     long now = env.clock().nanos();
+    env.measure(Measure.ENGINE_WRITE, 1);
     if (purged != null) {
       purged(purged, now);
     }

@@ -50,5 +50,9 @@ public enum Measure {
   /// 1 when the state of a received snapshot begins to load, -1 when it is loaded.
   SNAPSHOT_LOADING,
   /// A step of this leader that moves a replica. The label is its kind.
-  REPLICA_STEP
+  REPLICA_STEP,
+  /// A record that a replica has appended to the log.
+  LOG_RECORD,
+  /// A batch of applied entries that a replica has written to its engine.
+  ENGINE_WRITE
 }

@@ -1,0 +1,103 @@
+package io.concordkv.bench;
+
+import io.concordkv.client.ConcordClient;
+import io.concordkv.client.kv.PrefixRange;
+import io.concordkv.client.transaction.TransactionIsolation;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
+
+/// Takes snapshots of a sharded keyspace under transfers, and measures how they delay puts.
+final class SnapshotLoad {
+  private static final int ACCOUNTS = 256;
+  private static final int TRANSFER_CLIENTS = 3;
+  private static final int SNAPSHOTS = 100;
+  private static final double TURN_SECONDS = 2;
+
+  private final ConcordClient client;
+  private final String keyspace;
+
+  SnapshotLoad(ConcordClient client, String keyspace) {
+    this.client = client;
+    this.keyspace = keyspace;
+  }
+
+  /// Alternates between turns with and without snapshots. A failed or wrong snapshot ends the run.
+  String measure(double warmUpSeconds) {
+    var _ = turn(warmUpSeconds, new ArrayList<>());
+    var with = new ArrayList<ClosedLoop>();
+    var without = new ArrayList<ClosedLoop>();
+    var snapshots = new ArrayList<ClosedLoop>();
+    while (ClosedLoop.joined(snapshots).nanos().size() < SNAPSHOTS) {
+      without.add(turn(TURN_SECONDS, null));
+      with.add(turn(TURN_SECONDS, snapshots));
+    }
+    var all = ClosedLoop.joined(snapshots);
+    return "%d snapshots under transfers, all exact: %s%nputs meanwhile: %s%nputs under transfers alone: %s"
+        .formatted(
+            all.nanos().size(),
+            latencies(all),
+            latencies(ClosedLoop.joined(with)),
+            latencies(ClosedLoop.joined(without)));
+  }
+
+  private static String latencies(ClosedLoop run) {
+    return String.format(
+        Locale.ROOT,
+        "p50 %.0f ms, p99 %.0f ms, slowest %.0f ms",
+        run.millis(0.5),
+        run.millis(0.99),
+        run.millis(1));
+  }
+
+  /// Returns the puts.
+  ///
+  /// @param snapshots gets the snapshots; null: none are taken
+  private ClosedLoop turn(double seconds, @Nullable List<ClosedLoop> snapshots) {
+    var transfers = start(TRANSFER_CLIENTS, seconds, this::transfer);
+    var puts = start(1, seconds, () -> client.kv().put("other/" + anyNumber(), ""));
+    if (snapshots != null) {
+      snapshots.add(start(1, seconds, this::audit).join());
+    }
+    var _ = transfers.join();
+    return puts.join();
+  }
+
+  private static CompletableFuture<ClosedLoop> start(int clients, double seconds, Runnable call) {
+    return CompletableFuture.supplyAsync(
+        () -> ClosedLoop.runOrFail(clients, seconds, _ -> call.run()), Thread::startVirtualThread);
+  }
+
+  private static int anyNumber() {
+    return ThreadLocalRandom.current().nextInt(ACCOUNTS);
+  }
+
+  private void transfer() {
+    var _ =
+        client.transact(
+            TransactionIsolation.SERIALIZABLE,
+            tx -> {
+              for (int amount : List.of(-1, 1)) {
+                var key = "account/" + anyNumber();
+                tx.put(
+                    keyspace,
+                    key,
+                    Integer.toString(Integer.parseInt(tx.get(keyspace, key).orElse("0")) + amount));
+              }
+              return true;
+            });
+  }
+
+  private void audit() {
+    int total =
+        client.kv().scanSnapshot(PrefixRange.of("account/")).stream()
+            .mapToInt(pair -> Integer.parseInt(pair.getValue().toStringUtf8()))
+            .sum();
+    if (total != 0) {
+      throw new IllegalStateException("a snapshot has the total " + total);
+    }
+  }
+}
