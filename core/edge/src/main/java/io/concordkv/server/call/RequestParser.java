@@ -70,6 +70,11 @@ public final class RequestParser<Q> implements MethodDescriptor.Marshaller<Recei
         if (length > limitBytes) {
           return tooLarge(length);
         }
+        if (stream instanceof ParsedRequest local && local.message().getParserForType() == parser) {
+          @SuppressWarnings("unchecked") // It has the same parser.
+          var message = (Q) local.message();
+          return new ReceivedMessage.Message<>(message, length, length);
+        }
         bytes = read(stream, length);
       } else {
         bytes = stream.readNBytes(limitBytes + 1);

@@ -1,6 +1,7 @@
 package io.concordkv.server.local;
 
 import com.google.protobuf.MessageLite;
+import io.concordkv.server.call.ParsedRequest;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Metadata;
@@ -41,7 +42,7 @@ public final class CallGroup {
     context.run(() -> {
       var call = methods.start(method.getFullMethodName(), headers, connection, answer);
       if (add(call, call::cancel) == null) {
-        call.send(LocalAnswers.encoded(request));
+        call.send(new ParsedRequest(request));
         call.halfClose();
       } else {
         call.cancel();

@@ -103,6 +103,16 @@ final class RequestParserTest {
   }
 
   @Test
+  void a_local_request_is_not_parsed_again_but_has_the_same_limit() {
+    var put = parsed(put(10));
+
+    assertThat(inbound.parse(new ParsedRequest(put))).extracting("value").isSameAs(put);
+    assertThat(new ParsedRequest(put)).hasBinaryContent(put(10));
+    assertThat(inbound.parse(new ParsedRequest(parsed(put(LIMIT)))))
+        .isInstanceOf(ReceivedMessage.Refused.class);
+  }
+
+  @Test
   void a_truncated_field_is_refused() {
     var put = put(10);
     refused(
