@@ -14,9 +14,7 @@ import java.util.stream.Stream;
 /// @param busiestMicros CPU time of the busiest member, without its JIT compilers
 /// @param totalMicros the same for all members together
 /// @param compilerShare the part of the members' CPU time that their JIT compilers took
-/// @param counts the growth of [#COUNTERS] on all members together
-record CallCosts(
-    double busiestMicros, double totalMicros, double compilerShare, List<Double> counts) {
+record CallCosts(double busiestMicros, double totalMicros, double compilerShare) {
   static final List<String> COUNTERS =
       List.of(
           "concordkv_server_proxied_calls_total",
@@ -28,11 +26,9 @@ record CallCosts(
   /// @param load returns its number of calls
   static CallCosts measure(BenchCluster cluster, int members, LongSupplier load) {
     var processes = cluster.processIds().subList(0, members);
-    var countsBefore = counts(cluster, members);
     var before = processes.stream().map(ThreadTimes::of).toList();
     double calls = load.getAsLong();
     var after = processes.stream().map(ThreadTimes::of).toList();
-    var countsAfter = counts(cluster, members);
     var work =
         IntStream.range(0, members)
             .mapToLong(i -> after.get(i).workNanosSince(before.get(i)))
@@ -44,10 +40,17 @@ record CallCosts(
     return new CallCosts(
         work.getMax() / 1e3 / calls,
         work.getSum() / 1e3 / calls,
-        compiling / (compiling + work.getSum()),
-        IntStream.range(0, COUNTERS.size())
-            .mapToObj(i -> (countsAfter.get(i) - countsBefore.get(i)) / calls)
-            .toList());
+        compiling / (compiling + work.getSum()));
+  }
+
+  /// The growth of each of the [#COUNTERS] per call, on all members together.
+  static List<Double> count(BenchCluster cluster, int members, LongSupplier load) {
+    var before = counts(cluster, members);
+    double calls = load.getAsLong();
+    var after = counts(cluster, members);
+    return IntStream.range(0, COUNTERS.size())
+        .mapToObj(i -> (after.get(i) - before.get(i)) / calls)
+        .toList();
   }
 
   private static List<Double> counts(BenchCluster cluster, int members) {

@@ -21,8 +21,8 @@ import java.util.stream.Stream;
 /// which stays on the members of that step. The loads on all keyspaces then alternate.
 ///
 /// Environment variables: MEMBERS (9 in the end), COUNT (64 shards for snapshots; 0: none),
-/// SECONDS_PER (3 seconds for each figure), ROUNDS (3), PREPARE (12 seconds of each load before, so
-/// that the JVM compiles the hot code), BENCH_DIR.
+/// SECONDS_PER (2 seconds for each figure), ROUNDS (5), PREPARE (about 6 seconds of each load
+/// before, so that the JVM compiles the hot code), BENCH_DIR.
 public final class ShardsBench {
   private static final int REPLICAS = 3;
   private static final int SHARDS_PER_MEMBER = 4;
@@ -68,7 +68,7 @@ public final class ShardsBench {
   }
 
   private void run() {
-    int prepare = BenchVariables.number("PREPARE", 12);
+    int prepare = BenchVariables.number("PREPARE", 6);
     int shards = BenchVariables.number("COUNT", 64);
     var bank = shards == 0 ? null : new SnapshotLoad(create("bank", shards), "bank");
     addLoads(REPLICAS, 1);
@@ -87,8 +87,8 @@ public final class ShardsBench {
             .toList();
     // The last members get the fewest calls, so their loads need the longest warm-up.
     rows.forEach(row -> row.load.run(row.writes, prepare * Math.pow(row.load.members() / 6.0, 2)));
-    int seconds = BenchVariables.number("SECONDS_PER", 3);
-    for (int round = BenchVariables.number("ROUNDS", 3); round > 0; round--) {
+    int seconds = BenchVariables.number("SECONDS_PER", 2);
+    for (int round = BenchVariables.number("ROUNDS", 5); round > 0; round--) {
       for (var row : rows) {
         row.rounds.add(
             CallCosts.measure(
@@ -126,7 +126,7 @@ public final class ShardsBench {
     loads.add(ShardLoad.unrouted(connections.getLast(), name, members, shards));
   }
 
-  private static void print(List<Row> rows) {
+  private void print(List<Row> rows) {
     System.out.println(
         "| call | client | members | shards | busiest member, µs (range) | estimated capacity | all members, µs"
             + " | forwarded | frames | log records | engine writes | JIT share |\n"
@@ -155,7 +155,7 @@ public final class ShardsBench {
           range.getMax(),
           base.median().busiestMicros() / costs.busiestMicros(),
           costs.totalMicros(),
-          costs.counts().stream()
+          CallCosts.count(cluster, row.load.members(), () -> row.load.run(row.writes, 2)).stream()
               .map(count -> String.format(Locale.ROOT, "%.2f", count))
               .collect(Collectors.joining(" | ")),
           100 * costs.compilerShare());

@@ -9,7 +9,9 @@ import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.cli.programs.Ran;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
+import io.concordkv.client.kv.KeyScan;
 import io.concordkv.client.kv.KvBatch;
+import io.concordkv.client.kv.PrefixRange;
 import io.concordkv.client.transaction.TransactionIsolation;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.LeaseGrpc;
@@ -29,6 +31,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -174,6 +177,43 @@ abstract class GrowingShardsContract {
     succeed("keyspace drop users");
     succeed("keyspace create users --shards=1");
     denied(() -> client("ann", "users").kv().get("app/1"));
+  }
+
+  @Test
+  final void a_snapshot_needs_the_permission_for_its_range_and_outlasts_a_split() throws Exception {
+    var ann = create("snapshots", 2);
+    int keys = KeyScan.PAGE + 10;
+    IntStream.range(0, keys)
+        .mapToObj(i ->
+            ann.kv()
+                .putAsync(
+                    PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("app/" + i)).build()))
+        .toList()
+        .forEach(CompletableFuture::join);
+
+    var scan = ann.kv().scanSnapshot(PrefixRange.of("app/"));
+    ann.kv().put("app/later", "v");
+    succeed("shard split " + shards("snapshots").getFirst());
+
+    assertThat(scan).hasSize(keys);
+    try (var watcher = ann.watch().after(scan)) {
+      assertThat(watcher.next().getEvents(0).getKv().getKey().toStringUtf8())
+          .isEqualTo("app/later");
+    }
+    var other = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("other")).build();
+    denied(
+        () -> ann.kv().scanSnapshot(PrefixRange.of("a")),
+        () -> ann.kv().rangeSnapshot(other, scan.cursor()),
+        () -> client("bob", "snapshots").kv().scanSnapshot(PrefixRange.of("app/")));
+    assertThat(succeed("--keyspace=snapshots get --snapshot --prefix app/l"))
+        .isEqualTo("app/later\nv\n");
+    assertThat(run("--keyspace=snapshots get --snapshot --rev=2 app/1").err())
+        .contains("omit --rev");
+    var plain = run("--keyspace=snapshots export app/");
+    var consistent = run("--keyspace=snapshots export --snapshot app/");
+    assertThat(consistent.out()).hasLineCount(keys + 1).isEqualTo(plain.out());
+    assertThat(consistent.err()).isEmpty();
+    assertThat(plain.err()).contains("use --snapshot");
   }
 
   @Test
