@@ -16,6 +16,7 @@ import io.concordkv.mvcc.RangeRead;
 import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.Revision;
 import io.concordkv.mvcc.Span;
+import io.concordkv.mvcc.index.LiveEntry;
 import io.concordkv.mvcc.lease.LeasePage;
 import io.concordkv.mvcc.lease.StoredLease;
 import io.concordkv.storage.engine.Engine;
@@ -93,6 +94,11 @@ public final class MvccStore {
   /// The number of keys in `span`.
   public long count(Span span) {
     return keyspace.live.now().count(span);
+  }
+
+  /// The metadata of `key`; null: it does not exist.
+  public @Nullable LiveEntry liveEntry(Bytes key) {
+    return keyspace.live.now().find(key);
   }
 
   /// Whether `delete` is a long deletion now, whose rows are computed when they are read.
