@@ -3,80 +3,101 @@ package io.concordkv.node.admission;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Clock;
-import io.concordkv.mvcc.Result;
 import io.concordkv.node.admission.KeyspaceCounts.Count;
-import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.Caller;
-import io.concordkv.node.api.ForwardingReply;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.api.RequestDelay;
-import java.time.Duration;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
-import java.util.Objects;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The calls to one shard that are in progress or wait for their turn. On the loop.
+/// The calls to one shard that are in flight or queued. On the loop.
+///
+/// Each call may wait for a time that follows from its deadline. It is rejected on arrival if its
+/// expected wait is longer, and otherwise when that time has passed. A release starts instead.
 ///
 /// Invariants:
-/// - The calls of one connection start in the order of their arrival.
+/// - The queued calls of one connection start in order, except for an overdue release.
 /// - A call that fails while it waits has had no effect.
-/// - A shard with waiting calls is busy, so it gets the ticks of [FairAdmission].
+/// - A shard with queued calls is busy, so it gets the ticks of [FairAdmission].
 public final class AdmissionQueue {
   /// A call counts at most this much in the window. So a few large lists delay no other call.
   private static final long MAX_HELD_ROWS = AdmissionWindow.LARGE_ROWS / 16;
 
-  /// The rows in progress of calls that have passed a full window.
+  /// The rows by which light connections may exceed the window.
   static final long MAX_LIGHT_ROWS = 256;
+
+  /// A connection is light if others have this many times its load.
+  private static final int LIGHT_FACTOR = 8;
 
   /// A larger call counts until the next task of the loop, even if it ends at once. Otherwise reads
   /// from memory would never fill the window.
   private static final long BRIEF_ROWS = 16;
 
-  /// A large answer counts until it has left, but a slow client gets only this much time.
-  private static final Duration SEND_TIME = Duration.ofMillis(100);
-
-  /// The time after which the loads of the connections halve.
-  private static final long PERIOD_NANOS = 250_000_000;
-
   /// A backlog that lasts for this many ticks stops the shard from using a grown window.
   private static final int BACKLOG_TICKS = 3;
 
-  /// An overload is reported after this many periods in a row with a wait of at least 100 ms.
-  private static final int OVERLOAD_PERIODS = 4;
+  /// The target for the wait during a flood, when a longer queue would only delay the recovery.
+  private static final long FLOOD_WAIT_NANOS = 500_000_000;
 
-  private static final long OVERLOAD_WAIT_NANOS = 100_000_000;
+  private static final class Connection {
+    final FairQueue.Flow<Connection> flow = new FairQueue.Flow<>(this);
+    final LinkedHashSet<Queued> calls = new LinkedHashSet<>();
+    final String description;
+    long queuedRows;
 
-  private final FairAdmission node;
-  private final KeyspaceShare keyspace;
-  private final BooleanSupplier backlog;
+    /// The rows that have arrived in the current period.
+    long sentRows;
+
+    Connection(String description) {
+      this.description = description;
+    }
+  }
+
+  private record Queued(
+      AdmittedCall<?> call, Connection from, long arrivalNanos, long dueNanos, long number) {}
+
+  final FairAdmission node;
+  final KeyspaceShare keyspace;
+  final FairQueue.Flow<AdmissionQueue> flow = new FairQueue.Flow<>(this);
+
+  /// The objects of the open releases. A second release of one is an ordinary call.
+  final Set<Object> releasing = new LinkedHashSet<>();
+
+  private final @Nullable BooleanSupplier backlog;
   private final Clock clock;
-  private final ClientTurns<Call<?>> turns = new ClientTurns<>();
+  private final TreeMap<Long, Connection> connections = new TreeMap<>();
+  private final FairQueue<Connection> turns = new FairQueue<>(true);
+  private final TreeSet<Queued> queued =
+      new TreeSet<>(Comparator.comparingLong(Queued::dueNanos).thenComparingLong(Queued::number));
 
-  /// In the order of arrival.
-  private final LinkedHashSet<Call<?>> waiting = new LinkedHashSet<>();
+  /// For small and large reads, and small and large writes.
+  private final List<ServiceTime> services = Stream.generate(ServiceTime::new).limit(4).toList();
 
-  /// The rows in progress, and those of light clients that have passed a full window.
+  private QueueLoad load = new QueueLoad(0);
+  private long arrivals;
+  private long queuedRows;
   private long heldRows;
-
-  private long lightRows;
 
   /// The part of `heldRows` whose calls have ended.
   private long endedRows;
 
   private boolean busy;
   private boolean resumeDue;
-  private boolean resuming;
   private boolean closed;
   private int backlogTicks;
-  private long periodNanos;
-  private long longestWaitNanos;
-  private int slowPeriods;
   private @Nullable KeyspaceOverload overload;
   private long overloadNanos;
 
-  AdmissionQueue(FairAdmission node, KeyspaceShare keyspace, BooleanSupplier backlog) {
+  /// @param backlog null: the queue has no shard and no window, and only applies the rate limit
+  AdmissionQueue(FairAdmission node, KeyspaceShare keyspace, @Nullable BooleanSupplier backlog) {
     this.node = node;
     this.keyspace = keyspace;
     this.backlog = backlog;
@@ -84,174 +105,258 @@ public final class AdmissionQueue {
   }
 
   /// Runs `request` now or in its turn, with the reply that it must end. Fails `reply` with
-  /// `TOO_MANY_REQUESTS` if the queue is full, or after the request timeout. `reply` must run its
-  /// tasks on the loop.
+  /// `TOO_MANY_REQUESTS` if the call cannot start in time. `reply` must run its tasks on the loop.
   public <T> void admit(CallCost cost, Reply<T> reply, Consumer<Reply<T>> request) {
-    if (closed || reply.caller().equals(Caller.CLUSTER)) {
+    var caller = reply.caller();
+    if (closed || caller.equals(Caller.CLUSTER)) {
       request.accept(reply);
       return;
     }
-    var call = new Call<>(cost, reply, request, node.arrived(keyspace));
-    call.counts.add(cost.kind() == CallCost.Kind.READ ? Count.READS : Count.WRITES, 1);
-    boolean cleans = cost.kind() == CallCost.Kind.CLEANUP;
-    boolean exceeds = !cleans && !keyspace.hasToken(clock);
-    boolean permitted = !exceeds || keyspace.limit().reportOnly();
-    if (!permitted) {
-      call.exceedRate();
-    }
+    var call = new AdmittedCall<>(this, cost, reply, request);
+    boolean exceeds = !keyspace.hasTokens(keyspace.queuedCalls + 1, clock);
+    boolean throttled = exceeds && !keyspace.limit().reportOnly();
     boolean forced = node.env.fault("admission/wait");
-    if (!busy && !exceeds && !forced && heldRows + cost.rows() < AdmissionWindow.SMALL_ROWS) {
-      call.start();
+    if ((!busy && !exceeds && !forced && heldRows + cost.rows() < AdmissionWindow.SMALL_ROWS)
+        || (throttled && caller.isCharged())) {
+      call.start(null);
       return;
     }
     becomeBusy();
-    var client = turns.of(reply.caller());
-    call.client = client;
-    if (client.waits()) {
-      enqueue(call, client);
-      while (client.waits() && keyspace.permits(clock) && mayPass(client, client.first().cost)) {
-        var first = client.first();
-        first.light = true;
-        startWaiting(first);
-        startCleanups(first);
+    if (throttled && call.needsToken()) {
+      call.exceedRate();
+    }
+    var from =
+        connections.computeIfAbsent(
+            caller.connection(), _ -> new Connection(caller.describeClient()));
+    from.sentRows += cost.rows();
+    if (call.releases && from.calls.isEmpty()) {
+      call.start(null);
+    } else if (throttled || forced || !queued.isEmpty() || heldRows >= windowRows()) {
+      enqueue(call, from);
+      if (!forced) {
+        node.dispatch(this);
       }
-    } else if (cleans || (permitted && !forced && waiting.isEmpty() && hasRoom(cost))) {
-      call.start();
-    } else if (permitted && mayPass(client, cost)) {
-      call.light = true;
-      call.start();
+    } else if (service(call).isLoaded() && allowedWaitNanos(call) < 0) {
+      reject(call);
     } else {
-      enqueue(call, client);
+      turns.charge(from.flow, weight(call));
+      start(call);
     }
-  }
-
-  /// Whether a call may start although the window is full.
-  private boolean mayPass(ClientTurns.Client<Call<?>> client, CallCost cost) {
-    return lightRows < MAX_LIGHT_ROWS
-        && (turns.isLight(client, cost.rows()) || passesLargeCall(cost));
-  }
-
-  /// Whether the next waiting call is much larger. A small window then lowers the delay of such
-  /// calls.
-  private boolean passesLargeCall(CallCost cost) {
-    boolean passes =
-        !waiting.isEmpty()
-            && cost.rows() < BRIEF_ROWS
-            && cost.rows() * ClientTurns.LIGHT_FACTOR <= turns.next().cost.rows();
-    if (passes) {
-      node.window.contend(clock.nanos());
-    }
-    return passes;
   }
 
   private void becomeBusy() {
     if (!busy) {
       busy = true;
       keyspace.busyShards++;
-      periodNanos = clock.nanos();
+      load = new QueueLoad(clock.nanos());
       node.follow(this);
     }
   }
 
-  private void enqueue(Call<?> call, ClientTurns.Client<Call<?>> client) {
-    if (waiting.size() >= node.maxWaiting) {
-      call.counts.add(Count.REFUSED, 1);
-      call.reply.failed(refusal(call));
-      return;
+  private ServiceTime service(AdmittedCall<?> call) {
+    int kind = call.cost.kind() == CallCost.Kind.READ ? 0 : 2;
+    return services.get(kind + (call.cost.rows() < BRIEF_ROWS ? 0 : 1));
+  }
+
+  /// The cost of a call among connections. A rate limit counts calls, so all calls above it cost
+  /// the same. Otherwise large calls pay more for a row, so that small ones rarely wait for them.
+  private static long weight(AdmittedCall<?> call) {
+    long most = AdmissionWindow.LARGE_ROWS;
+    long rows = call.exceeded ? most : Math.min(most, call.cost.rows());
+    return rows < BRIEF_ROWS ? rows : LIGHT_FACTOR * rows;
+  }
+
+  /// A quarter of the time until the deadline is a reserve for the network and for wrong estimates.
+  private long allowedWaitNanos(AdmittedCall<?> call) {
+    long left = call.caller().remainingNanos();
+    if (call.releases) {
+      return Math.min(node.maxWaitNanos, left / 4);
     }
-    call.arrivalNanos = clock.nanos();
-    waiting.add(call);
-    turns.add(client, call);
+    long serviceNanos = service(call).expectedNanos(clock.nanos(), load.hasRejected());
+    return Math.min(node.maxWaitNanos, left / 4 * 3 - serviceNanos);
+  }
+
+  /// Each queued call of a connection takes one round of all backlogged connections.
+  private long expectedWaitNanos(Connection from) {
+    long calls = Math.min(queued.size(), (long) from.calls.size() * turns.size());
+    long rows = Math.min(queuedRows, from.queuedRows * turns.size());
+    return Math.max(
+        keyspace.refillNanos(1 + Math.min(keyspace.queuedCalls, calls * keyspace.busyShards)),
+        heldRows >= windowRows() ? load.drainNanos(rows) : 0);
+  }
+
+  private void enqueue(AdmittedCall<?> call, Connection from) {
+    long allowed = allowedWaitNanos(call);
+    if (!call.releases) {
+      long expected = expectedWaitNanos(from);
+      boolean flooded = load.isFlooded() && !call.caller().hasBegun();
+      boolean full = queued.size() >= node.maxWaiting || (flooded && expected > FLOOD_WAIT_NANOS);
+      if (expected > allowed || (full && !from.calls.isEmpty())) {
+        reject(call);
+        return;
+      }
+      // The estimate leaves out the round for which a connection's first call waits.
+      allowed = flooded ? Math.min(allowed, 3 * FLOOD_WAIT_NANOS) : allowed;
+    }
+    long now = clock.nanos();
+    var entry = new Queued(call, from, now, now + allowed, arrivals++);
+    if (queued.isEmpty()) {
+      node.turns.add(flow);
+    }
+    if (from.calls.isEmpty()) {
+      turns.add(from.flow);
+    }
+    queued.add(entry);
+    from.calls.add(entry);
+    count(entry, 1);
     call.counts.add(Count.DELAYED, 1);
-    call.counts.add(Count.WAITING, 1);
-    call.reply.whenCancelled(() -> fail(call, new ConcordException(ErrorCode.CANCELED)));
+    call.caller().markBegun();
+    call.whenCancelled(() -> fail(entry, ErrorCode.CANCELED));
   }
 
-  private ConcordException refusal(Call<?> call) {
-    return new ConcordException(
-        ErrorCode.TOO_MANY_REQUESTS,
-        !call.exceeded && keyspace.permits(clock)
-            ? "concordkv: the keyspace sends more calls than the member can serve. Reduce the load"
-            : "concordkv: the keyspace exceeds its rate limit of %d calls a second. Reduce the load, or ask for a higher limit"
-                .formatted(keyspace.limit().callsPerSecond()));
+  private void count(Queued entry, int change) {
+    queuedRows += change * entry.call.cost.rows();
+    entry.from.queuedRows += change * entry.call.cost.rows();
+    keyspace.queuedCalls += entry.call.releases ? 0 : change;
+    entry.call.counts.add(Count.WAITING, change);
   }
 
-  /// Returns false if the call no longer waits.
-  private boolean dequeue(Call<?> call) {
-    if (!waiting.remove(call)) {
-      return false;
+  /// Removes a call, if it is still queued, and passes it to `next`. Then starts the releases that
+  /// have only waited for it.
+  private void dequeue(Queued entry, Consumer<AdmittedCall<?>> next) {
+    if (queued.contains(entry)) {
+      next.accept(remove(entry));
+      var rest = entry.from.calls;
+      while (!closed && !rest.isEmpty() && rest.getFirst().call.releases) {
+        start(remove(rest.getFirst()));
+      }
     }
-    turns.remove(Objects.requireNonNull(call.client), call);
-    long nanos = clock.nanos() - call.arrivalNanos;
-    longestWaitNanos = Math.max(longestWaitNanos, nanos);
+  }
+
+  private AdmittedCall<?> remove(Queued entry) {
+    queued.remove(entry);
+    entry.from.calls.remove(entry);
+    count(entry, -1);
+    if (entry.from.calls.isEmpty()) {
+      turns.remove(entry.from.flow);
+    }
+    if (queued.isEmpty()) {
+      node.turns.remove(flow);
+    }
+    var call = entry.call;
     if (call.exceeded) {
       // The limit has caused this wait, even if it has room at the end of the period.
       keyspace.exceeded(clock.nanos());
     }
-    call.counts.add(Count.WAITING, -1);
+    long nanos = clock.nanos() - entry.arrivalNanos;
+    load.waited(nanos);
     call.counts.add(Count.WAIT_NANOS, nanos);
-    call.reply.caller().delayed(RequestDelay.ADMISSION, nanos);
-    return true;
+    call.caller().delayed(RequestDelay.ADMISSION, nanos);
+    return call;
   }
 
-  private void fail(Call<?> call, ConcordException why) {
-    if (dequeue(call)) {
-      call.reply.failed(why);
-      startCleanups(call);
-    }
+  private void fail(Queued entry, ErrorCode why) {
+    dequeue(entry, call -> call.failed(new ConcordException(why)));
   }
 
-  /// Starts the cleanups that have only waited for `before`.
-  private void startCleanups(Call<?> before) {
-    var client = Objects.requireNonNull(before.client);
-    while (!closed && client.waits() && client.first().cost.kind() == CallCost.Kind.CLEANUP) {
-      startWaiting(client.first());
-    }
+  private void reject(AdmittedCall<?> call) {
+    load.rejected();
+    call.counts.add(Count.REFUSED, 1);
+    call.failed(
+        new ConcordException(
+            ErrorCode.TOO_MANY_REQUESTS,
+            keyspace.hasTokens(keyspace.limit().callsPerSecond(), clock)
+                    || (!call.exceeded && keyspace.permits(clock))
+                ? "concordkv: the keyspace sends more calls than the member can serve. Reduce the load"
+                : "concordkv: the keyspace exceeds its rate limit of "
+                    + keyspace.limit().callsPerSecond()
+                    + " calls a second. Reduce the load, or ask for a higher limit"));
   }
 
-  private void startWaiting(Call<?> call) {
-    boolean _ = dequeue(call);
-    if (call.reply.cancelled()) {
-      call.reply.failed(new ConcordException(ErrorCode.CANCELED));
+  private void start(AdmittedCall<?> call) {
+    if (call.cancelled()) {
+      call.failed(new ConcordException(ErrorCode.CANCELED));
     } else {
-      call.start();
+      load.started(call.cost.rows());
+      // Calls without a window may wait for locks, so their durations say nothing about the load.
+      call.start(backlog == null || call.releases ? null : service(call));
     }
   }
 
-  private boolean hasRoom(CallCost next) {
-    long window = hasBacklog() ? node.window.leastRows() : node.window.rows();
-    if (next.rows() < BRIEF_ROWS) {
-      window = Math.max(window, node.window.turnOfOthers(keyspace.id));
+  private long windowRows() {
+    long rows = backlogTicks >= BACKLOG_TICKS ? node.window.leastRows() : node.window.rows();
+    return Math.max(AdmissionWindow.SMALL_ROWS, rows / keyspace.busyShards);
+  }
+
+  private Queued next() {
+    return turns.first().calls.getFirst();
+  }
+
+  private boolean isLight(Queued entry) {
+    return turns.hasCredit(entry.from.flow, LIGHT_FACTOR * weight(entry.call));
+  }
+
+  /// Whether a call is queued, and the window and the rate limit have room for it.
+  boolean canStart() {
+    return !queued.isEmpty()
+        && heldRows < windowRows() + (isLight(next()) ? MAX_LIGHT_ROWS : 0)
+        && keyspace.permits(clock);
+  }
+
+  /// Whether the next call may exceed the window, so that small calls keep up with the calls of
+  /// other shards that are larger than a window.
+  boolean canCatchUp() {
+    return next().call.cost.rows() < BRIEF_ROWS
+        && heldRows < AdmissionWindow.LARGE_ROWS
+        && keyspace.permits(clock);
+  }
+
+  void startNext() {
+    var entry = next();
+    var call = entry.call;
+    if (isLight(entry)) {
+      node.window.contend(clock.nanos());
     }
-    return heldRows < Math.max(AdmissionWindow.SMALL_ROWS, window / keyspace.busyShards);
+    turns.charge(entry.from.flow, weight(call));
+    long rows = call.exceeded ? 1 : Math.min(AdmissionWindow.LARGE_ROWS, call.cost.rows());
+    node.turns.charge(flow, rows * keyspace.busyShards);
+    node.window.started(call.cost.rows());
+    dequeue(entry, this::start);
   }
 
-  private boolean hasBacklog() {
-    return backlogTicks >= BACKLOG_TICKS;
+  /// Ends the wait of the calls whose time is up.
+  void expire() {
+    long now = clock.nanos();
+    while (!queued.isEmpty() && now - queued.getFirst().dueNanos > 0) {
+      var entry = queued.getFirst();
+      dequeue(entry, entry.call.releases ? this::start : this::reject);
+    }
   }
 
-  /// Starts waiting calls while the window and the rate limit have room.
   private void resume() {
     heldRows -= endedRows;
     endedRows = 0;
-    resuming = true;
-    while (!waiting.isEmpty() && hasRoom(turns.next().cost) && keyspace.permits(clock)) {
-      var next = turns.next();
-      node.window.turn(keyspace.id, next.cost.rows());
-      startWaiting(next);
-      startCleanups(next);
-    }
-    resuming = false;
+    node.dispatch(this);
   }
 
-  private void release(long rows) {
-    if (waiting.isEmpty() && (rows < BRIEF_ROWS || !busy)) {
+  /// Counts a call in the window, and returns the rows to [#release].
+  long hold(CallCost cost) {
+    long rows = backlog == null ? 0 : Math.min(cost.rows(), MAX_HELD_ROWS);
+    heldRows += rows;
+    if (isLoaded()) {
+      node.hurry();
+    }
+    return rows;
+  }
+
+  void release(long rows) {
+    if (queued.isEmpty() && (rows < BRIEF_ROWS || !busy)) {
       heldRows -= rows;
       return;
     }
     endedRows += rows;
     // After calls that end at once, the next ones wait for a tick, so the loop reads its sockets.
-    if (!resumeDue && !resuming) {
+    if (!resumeDue && !node.dispatching) {
       resumeDue = true;
       node.env
           .loop()
@@ -262,16 +367,16 @@ public final class AdmissionQueue {
     }
   }
 
-  /// Whether the shard has enough work in progress to delay the loop.
+  /// Whether the shard has enough work in flight to delay the loop.
   boolean isLoaded() {
     return heldRows >= AdmissionWindow.SMALL_ROWS;
   }
 
   /// Whether a larger window would let a call start.
   boolean wantsRoom() {
-    return !waiting.isEmpty()
-        && !hasBacklog()
-        && !hasRoom(turns.next().cost)
+    return !queued.isEmpty()
+        && backlogTicks < BACKLOG_TICKS
+        && heldRows >= windowRows()
         && keyspace.permits(clock);
   }
 
@@ -280,48 +385,54 @@ public final class AdmissionQueue {
     if (closed) {
       return false;
     }
-    backlogTicks = backlog.getAsBoolean() ? Math.min(BACKLOG_TICKS, backlogTicks + 1) : 0;
+    boolean lags = backlog != null && backlog.getAsBoolean();
+    backlogTicks = lags ? Math.min(BACKLOG_TICKS, backlogTicks + 1) : 0;
     resume();
-    while (!waiting.isEmpty() && nowNanos - waiting.getFirst().arrivalNanos >= node.maxWaitNanos) {
-      waiting.getFirst().counts.add(Count.REFUSED, 1);
-      fail(waiting.getFirst(), refusal(waiting.getFirst()));
-    }
-    if (nowNanos - periodNanos < PERIOD_NANOS) {
+    if (nowNanos - load.periodNanos < QueueLoad.PERIOD_NANOS) {
       return true;
     }
     endPeriod(nowNanos);
-    if (waiting.isEmpty() && !isLoaded() && endedRows == 0) {
+    if (queued.isEmpty() && !isLoaded() && endedRows == 0 && !load.hasRejected()) {
       busy = false;
       keyspace.busyShards--;
       backlogTicks = 0;
-      slowPeriods = 0;
-      turns.clear();
+      connections.clear();
     }
     return busy;
   }
 
   private void endPeriod(long nowNanos) {
-    slowPeriods = longestWaitNanos >= OVERLOAD_WAIT_NANOS ? slowPeriods + 1 : 0;
     boolean limited =
-        keyspace.hasExceededSince(periodNanos) || (!waiting.isEmpty() && !keyspace.permits(clock));
-    if (limited || slowPeriods >= OVERLOAD_PERIODS) {
+        keyspace.hasExceededSince(load.periodNanos)
+            || (!queued.isEmpty() && !keyspace.permits(clock));
+    long waitMillis = load.longestWaitNanos / 1_000_000;
+    load.endPeriod(nowNanos);
+    var all = connections.values();
+    var demand =
+        all.stream().mapToLong(AdmissionQueue::demand).filter(rows -> rows > 0).summaryStatistics();
+    if (demand.getCount() > 1 && demand.getMin() * LIGHT_FACTOR <= demand.getMax()) {
+      node.window.contend(nowNanos);
+    }
+    boolean overloaded = load.isSlow() || load.isFlooded();
+    var busiest = all.stream().max(Comparator.comparingLong(AdmissionQueue::demand));
+    if ((limited || overloaded) && demand.getCount() > 0) {
       // A limit that only reports is no reason for a wait.
-      boolean byLimit =
-          limited && !(keyspace.limit().reportOnly() && slowPeriods >= OVERLOAD_PERIODS);
+      boolean byLimit = limited && !(keyspace.limit().reportOnly() && overloaded);
       overloadNanos = nowNanos;
       overload =
           new KeyspaceOverload(
               keyspace.id,
               byLimit ? keyspace.limit() : null,
-              longestWaitNanos / 1_000_000,
-              turns.heaviestClient(),
-              turns.heaviestPercent());
+              waitMillis,
+              busiest.orElseThrow().description,
+              (int) (100 * demand.getMax() / demand.getSum()));
     }
-    periodNanos = nowNanos;
-    longestWaitNanos = 0;
-    if (turns.age()) {
-      node.window.contend(nowNanos);
-    }
+    all.removeIf(each -> demand(each) == 0 && (queued.isEmpty() || turns.isIdle(each.flow)));
+    all.forEach(each -> each.sentRows = 0);
+  }
+
+  private static long demand(Connection connection) {
+    return Math.max(connection.sentRows, connection.queuedRows);
   }
 
   /// The latest overload, if it has lasted until `nanos`.
@@ -329,127 +440,16 @@ public final class AdmissionQueue {
     return overloadNanos - nanos >= 0 ? overload : null;
   }
 
-  /// Fails the waiting calls, because the shard stops. Later calls fail in the shard.
+  /// Fails the queued calls, because the shard stops. Later calls fail in the shard.
   public void close() {
     if (closed) {
       return;
     }
     closed = true;
-    while (!waiting.isEmpty()) {
-      fail(waiting.getFirst(), new ConcordException(ErrorCode.STOPPED));
+    while (!queued.isEmpty()) {
+      fail(queued.getFirst(), ErrorCode.STOPPED);
     }
     keyspace.busyShards -= busy ? 1 : 0;
     node.closed(this, keyspace);
-  }
-
-  /// A call from its arrival until its answer.
-  private final class Call<T> implements ForwardingReply<T> {
-    final CallCost cost;
-    final Reply<T> reply;
-    final KeyspaceCounts counts;
-    private final Consumer<Reply<T>> request;
-
-    /// Null if the shard was not busy.
-    ClientTurns.@Nullable Client<Call<?>> client;
-
-    long arrivalNanos;
-    boolean light;
-    private boolean exceeded;
-    private boolean hasToken;
-    private long rows;
-
-    Call(CallCost cost, Reply<T> reply, Consumer<Reply<T>> request, KeyspaceCounts counts) {
-      this.cost = cost;
-      this.reply = reply;
-      this.request = request;
-      this.counts = counts;
-    }
-
-    void exceedRate() {
-      if (!exceeded) {
-        exceeded = true;
-        counts.add(Count.RATE_LIMITED, 1);
-        keyspace.exceeded(clock.nanos());
-      }
-    }
-
-    void start() {
-      if (cost.kind() != CallCost.Kind.CLEANUP && keyspace.limit().callsPerSecond() > 0) {
-        hasToken = keyspace.takeToken();
-        if (!hasToken) {
-          exceedRate();
-        }
-      }
-      if (client != null) {
-        turns.charge(client, cost.rows());
-      }
-      rows = Math.min(cost.rows(), MAX_HELD_ROWS);
-      if (light) {
-        lightRows += rows;
-      } else {
-        heldRows += rows;
-      }
-      if (isLoaded()) {
-        node.hurry();
-      }
-      request.accept(this);
-    }
-
-    private void end() {
-      if (light) {
-        lightRows -= rows;
-      } else if (rows > 0) {
-        release(rows);
-      }
-      rows = 0;
-    }
-
-    @Override
-    public Reply<?> request() {
-      return reply;
-    }
-
-    @Override
-    public void done(T answer) {
-      end();
-      counts.add(Count.WRITTEN_BYTES, cost.writtenBytes());
-      if (answer instanceof Answer<?> some && some.value() instanceof Result result) {
-        counts.add(Count.READ_BYTES, CallCost.returnedBytes(result));
-      }
-      reply.done(answer);
-    }
-
-    /// Only large answers come here. They take processor time until they have left, so they count
-    /// again.
-    @Override
-    public void whenSent(Runnable task) {
-      if (light || rows > 0 || cost.rows() < AdmissionWindow.SMALL_ROWS) {
-        reply.whenSent(task);
-        return;
-      }
-      rows = Math.min(cost.rows(), MAX_HELD_ROWS);
-      heldRows += rows;
-      var timer = node.env.loop().after(SEND_TIME, this::end);
-      reply.whenSent(() -> {
-        timer.cancel();
-        end();
-        task.run();
-      });
-    }
-
-    /// Callers without a permission must not use up the rate limit of the keyspace.
-    @Override
-    public void failed(ConcordException error) {
-      end();
-      boolean denied =
-          switch (error.code()) {
-            case USER_EMPTY, USER_NOT_FOUND, INVALID_AUTH_TOKEN, PERMISSION_DENIED -> true;
-            default -> false;
-          };
-      if (denied && hasToken) {
-        keyspace.returnToken();
-      }
-      reply.failed(error);
-    }
   }
 }

@@ -29,8 +29,6 @@ final class AdmissionWindow {
   /// The time after which contention and a learned window are forgotten.
   private static final long MEMORY_NANOS = 3_000_000_000L;
 
-  private static final long TURN_MEMORY_NANOS = 1_000_000_000;
-
   /// A loop that is late with fewer rows a second has another reason, such as other processes. A
   /// small window would then only cost throughput, so it grows up to [#STARVED_ROWS].
   private static final long STARVED_ROWS_PER_SECOND = 8000;
@@ -41,12 +39,6 @@ final class AdmissionWindow {
   private long rows = LARGE_ROWS;
   private long contendedNanos;
   private long tickNanos;
-
-  /// The largest call that has recently started after a wait.
-  private long turnRows;
-
-  private int turnKeyspace;
-  private long turnNanos;
 
   /// The rows that have started after a wait since `rateNanos`.
   private long startedRows;
@@ -69,21 +61,9 @@ final class AdmissionWindow {
     return tickNanos - contendedNanos < MEMORY_NANOS ? SMALL_ROWS : LARGE_ROWS;
   }
 
-  /// A waiting call of `keyspace` with `callRows` starts.
-  void turn(int keyspace, long callRows) {
+  /// A queued call with `callRows` starts.
+  void started(long callRows) {
     startedRows += callRows;
-    if (callRows >= turnRows || tickNanos - turnNanos >= TURN_MEMORY_NANOS) {
-      turnRows = callRows;
-      turnKeyspace = keyspace;
-      turnNanos = tickNanos;
-    }
-  }
-
-  /// The rows that another keyspace starts with one call. A call cannot be divided, so it may
-  /// exceed the window. The small calls of `keyspace` then get as many rows, up to [#LARGE_ROWS].
-  long turnOfOthers(int keyspace) {
-    boolean recent = keyspace != turnKeyspace && tickNanos - turnNanos < TURN_MEMORY_NANOS;
-    return recent ? Math.min(turnRows, LARGE_ROWS) : 0;
   }
 
   /// Calls of several keyspaces, or of a heavy and a light client, have arrived.

@@ -4,6 +4,7 @@ import io.concordkv.mvcc.KeyValue;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Result;
+import io.concordkv.mvcc.store.MvccStore;
 import io.concordkv.mvcc.store.RequestFootprint;
 import java.util.List;
 import java.util.function.ToLongFunction;
@@ -14,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 /// @param rows the weight in turns: 1 for each operation, each watch that gets its events, each KiB
 ///   that it writes, and each 4 KiB of memory that it reads
 /// @param writtenBytes the size of its keys and values
-public record CallCost(Kind kind, long rows, long writtenBytes) {
+/// @param released identifies the object that a [Kind#CLEANUP] frees; null: unknown
+public record CallCost(Kind kind, long rows, long writtenBytes, @Nullable Object released) {
   /// The read of one key.
   public static final CallCost GET = new CallCost(Kind.READ, 1, 0);
 
@@ -31,13 +33,24 @@ public record CallCost(Kind kind, long rows, long writtenBytes) {
   public enum Kind {
     READ,
     WRITE,
-    /// A revocation or a compaction. It frees resources, so it waits only for the earlier calls of
+    /// A release ([ReleaseRules]). It is never rejected, and waits only for the earlier calls of
     /// its own connection.
     CLEANUP
   }
 
   public CallCost {
     rows = Math.clamp(rows, 1, MAX_ROWS);
+  }
+
+  public CallCost(Kind kind, long rows, long writtenBytes) {
+    this(kind, rows, writtenBytes, null);
+  }
+
+  /// This cost of `mutation`, as a [Kind#CLEANUP] exactly if it releases something in `store`.
+  /// Internal.
+  public CallCost classify(Mutation mutation, MvccStore store) {
+    var object = ReleaseRules.released(mutation, store);
+    return new CallCost(object == null ? Kind.WRITE : Kind.CLEANUP, rows, writtenBytes, object);
   }
 
   /// The cost of a read whose answer takes `answerBytes` of memory.

@@ -3,18 +3,22 @@ package io.concordkv.node.admission;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.Timer;
 import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.RateLimit;
+import io.concordkv.node.cluster.ShardMap;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -28,11 +32,13 @@ import org.jspecify.annotations.Nullable;
 /// 2. While a shard has few rows in progress, its calls start at once and are only counted.
 /// 3. Otherwise the shard is busy. Its calls start while its keyspace has room in the
 ///    [AdmissionWindow] and in its rate limit. All keyspaces have the same window.
-/// 4. The others wait in its [AdmissionQueue], and take turns by connection ([ClientTurns]).
-/// 5. A timer runs while a shard is busy. It adapts the window, and refuses calls that have waited
-///    for the request timeout.
+/// 4. The others wait in its [AdmissionQueue], or are rejected if they cannot start in time. They
+///    start by hierarchical fair queuing ([FairQueue]): first among the shards, which divide the
+///    weight of their keyspace, and then among the connections of a shard.
+/// 5. A timer runs while a shard is busy. It adapts the window, and ends overdue waits.
 ///
-/// Raft, lease renewals and the calls of operators never come here.
+/// Calls outside a shard only pass the rate limit ([#charge]). Raft, lease renewals and the calls
+/// of operators never come here.
 public final class FairAdmission {
   /// The number of keyspaces with counts of their own. Later ones share [#otherCounts].
   public static final int MAX_COUNTED_KEYSPACES = 256;
@@ -48,6 +54,11 @@ public final class FairAdmission {
   final AdmissionWindow window;
   final int maxWaiting;
   final long maxWaitNanos;
+  final FairQueue<AdmissionQueue> turns = new FairQueue<>(false);
+  boolean dispatching;
+
+  /// The queues of [#charge], by keyspace.
+  private final TreeMap<Integer, AdmissionQueue> rateQueues = new TreeMap<>();
 
   private final TreeMap<Integer, KeyspaceShare> keyspaces = new TreeMap<>();
   private final TreeMap<Integer, KeyspaceCounts> counted = new TreeMap<>();
@@ -57,6 +68,7 @@ public final class FairAdmission {
   private int latestKeyspace = -1;
   private @Nullable Timer timer;
   private boolean slow;
+  private boolean closed;
 
   public FairAdmission(Env env, NodeConfig config) {
     this.env = env;
@@ -68,8 +80,9 @@ public final class FairAdmission {
 
   /// Returns the queue of a new shard of `keyspace`.
   ///
-  /// @param backlog whether accepted work of the shard waits for its state machine or for workers
-  public AdmissionQueue open(int keyspace, BooleanSupplier backlog) {
+  /// @param backlog whether accepted work of the shard waits for its state machine or for workers;
+  ///   null: the queue only applies the rate limit
+  public AdmissionQueue open(int keyspace, @Nullable BooleanSupplier backlog) {
     var share = keyspaces.computeIfAbsent(keyspace, KeyspaceShare::new);
     share.shards++;
     var queue = new AdmissionQueue(this, share, backlog);
@@ -91,6 +104,65 @@ public final class FairAdmission {
     if (share != null) {
       share.limit(limit, env.clock().nanos());
     }
+  }
+
+  /// As [AdmissionQueue#admit], but only with the rate limit, for calls that limit their own
+  /// concurrency. The node needs no replica of the keyspace. Internal.
+  ///
+  /// @param keyspace null: this node does not know it, and `request` must handle that
+  public <T> void charge(
+      @Nullable KeyspaceDescriptor keyspace,
+      CallCost cost,
+      Reply<T> reply,
+      Consumer<Reply<T>> request) {
+    if (keyspace == null || closed) {
+      request.accept(reply);
+      return;
+    }
+    var queue = rateQueues.computeIfAbsent(keyspace.id(), id -> open(id, null));
+    limit(keyspace.id(), keyspace.settings().rateLimit());
+    queue.admit(cost, reply, request);
+  }
+
+  /// Applies changed limits and dropped keyspaces to the queues of [#charge]. Internal.
+  public void update(ShardMap map) {
+    for (int id : List.copyOf(rateQueues.keySet())) {
+      var keyspace = map.keyspace(id);
+      if (keyspace == null) {
+        Objects.requireNonNull(rateQueues.remove(id)).close();
+      } else {
+        limit(id, keyspace.settings().rateLimit());
+      }
+    }
+  }
+
+  /// Fails the calls that wait in [#charge], because the node stops. Internal.
+  public void close() {
+    closed = true;
+    rateQueues.values().forEach(AdmissionQueue::close);
+    rateQueues.clear();
+  }
+
+  /// Starts the calls for which `queue` has room, each after those of shards with an earlier turn.
+  void dispatch(AdmissionQueue queue) {
+    if (dispatching) {
+      return;
+    }
+    dispatching = true;
+    queue.expire();
+    while (queue.canStart()) {
+      nextUpTo(queue).startNext();
+    }
+    dispatching = false;
+  }
+
+  private AdmissionQueue nextUpTo(AdmissionQueue ready) {
+    for (var flow : turns) {
+      if (flow.owner.equals(ready) || flow.owner.canStart() || flow.owner.canCatchUp()) {
+        return flow.owner;
+      }
+    }
+    throw new IllegalStateException("a shard with queued calls has no turn");
   }
 
   /// Notes a call to `keyspace`, and returns its counts.
@@ -146,8 +218,6 @@ public final class FairAdmission {
     if (busy.isEmpty()) {
       timer = null;
     } else {
-      // The shards of a keyspace share its tokens, so none may always be the first.
-      busy.add(busy.removeFirst());
       schedule(busy.stream().anyMatch(AdmissionQueue::isLoaded) ? TICK : SLOW_TICK);
     }
   }

@@ -13,7 +13,7 @@ public final class KeyspaceCounts {
     /// Calls that did not start at once.
     DELAYED,
     WAIT_NANOS,
-    /// Calls that have waited too long, or found the queue full.
+    /// Calls that could not start in time, or found the queue full.
     REFUSED,
     /// Calls beyond the rate limit, also if it only reports.
     RATE_LIMITED,

@@ -14,6 +14,9 @@ final class KeyspaceShare {
 
   int busyShards;
 
+  /// The queued calls of all shards, without releases.
+  int queuedCalls;
+
   /// Null before the first call.
   @Nullable KeyspaceCounts counts;
 
@@ -39,8 +42,8 @@ final class KeyspaceShare {
     }
   }
 
-  /// Whether the rate limit has room for a call.
-  boolean hasToken(Clock clock) {
+  /// Whether the rate limit has room for `calls`.
+  boolean hasTokens(long calls, Clock clock) {
     if (limit.callsPerSecond() == 0) {
       return true;
     }
@@ -48,12 +51,19 @@ final class KeyspaceShare {
     double rate = (double) limit.callsPerSecond();
     tokens = Math.min(rate, tokens + rate * ((now - filledNanos) / 1e9));
     filledNanos = now;
-    return tokens >= 1;
+    return tokens >= (double) calls;
+  }
+
+  /// The time from the latest [#hasTokens] until an enforced limit has let `calls` start.
+  long refillNanos(long calls) {
+    return limit.callsPerSecond() == 0 || limit.reportOnly()
+        ? 0
+        : (long) (Math.max(0, calls - tokens) * 1e9 / limit.callsPerSecond());
   }
 
   /// Whether the rate limit lets a call start.
   boolean permits(Clock clock) {
-    return hasToken(clock) || limit.reportOnly();
+    return hasTokens(1, clock) || limit.reportOnly();
   }
 
   /// Returns whether there was a token.

@@ -38,6 +38,24 @@ public abstract class Caller {
     return 0;
   }
 
+  /// The time until the client's deadline; [Long#MAX_VALUE]: it has none.
+  public long remainingNanos() {
+    return Long.MAX_VALUE;
+  }
+
+  /// Notes that admission control has accepted a request of the client's call.
+  public void markBegun() {}
+
+  /// Whether [#markBegun] was called. Rejecting a further request would waste the earlier ones.
+  public boolean hasBegun() {
+    return false;
+  }
+
+  /// Whether the rate limit has already counted the whole call, so that its requests are free.
+  public boolean isCharged() {
+    return false;
+  }
+
   /// The address, user and program of the client, for operators; empty: unknown.
   public String describeClient() {
     return "";

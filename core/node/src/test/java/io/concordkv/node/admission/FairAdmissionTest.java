@@ -48,6 +48,7 @@ final class FairAdmissionTest {
     Runnable cancellation = () -> {};
     Runnable afterwards = () -> {};
     boolean unread;
+    long remainingNanos = Long.MAX_VALUE;
 
     TestCall(long connection) {
       this.connection = connection;
@@ -61,6 +62,11 @@ final class FairAdmissionTest {
     @Override
     public long connection() {
       return connection;
+    }
+
+    @Override
+    public long remainingNanos() {
+      return remainingNanos;
     }
 
     @Override
@@ -99,7 +105,10 @@ final class FairAdmissionTest {
   }
 
   private TestCall send(AdmissionQueue queue, long connection, CallCost cost) {
-    var call = new TestCall(connection);
+    return send(queue, new TestCall(connection), cost);
+  }
+
+  private TestCall send(AdmissionQueue queue, TestCall call, CallCost cost) {
     queue.admit(
         cost,
         call,
@@ -195,8 +204,9 @@ final class FairAdmissionTest {
     overload(1000);
 
     IntStream.range(0, 1500).forEach(_ -> send(quiet, -2, CallCost.GET));
+    overload(10);
 
-    assertThat(startsOf(-2)).isEqualTo(1000);
+    assertThat(startsOf(-2)).isGreaterThanOrEqualTo(1000);
   }
 
   @Test
@@ -265,19 +275,21 @@ final class FairAdmissionTest {
 
     assertThat(started).hasSize((int) AdmissionQueue.MAX_LIGHT_ROWS);
     List.copyOf(started).forEach(TestCall::end);
-    send(busy, 999, CallCost.GET);
-    assertThat(startsOf(999)).isEqualTo(2);
+    runFor(1);
+    assertThat(startsOf(2 + AdmissionQueue.MAX_LIGHT_ROWS)).isEqualTo(1);
   }
 
   @Test
-  void small_calls_pass_large_ones_even_if_their_connection_has_more_load() {
-    IntStream.range(0, 1000).forEach(connection -> send(busy, connection, LARGE));
+  void a_connection_below_its_share_does_not_wait_for_a_round_of_large_calls() {
+    IntStream.range(0, 1000).forEach(client -> repeat(client % 50, LARGE));
+    overload(100);
+    send(quiet, 1, CallCost.GET);
+    overload(500);
 
-    for (int i = 0; i < 200; i++) {
-      send(busy, -1, CallCost.GET).end();
+    for (int i = 0; i < 100; i++) {
+      assertThat(send(5, -1, CallCost.GET)).allMatch(call -> call.admitted != null);
+      overload(10);
     }
-
-    assertThat(startsOf(-1)).isEqualTo(200);
   }
 
   @Test
@@ -336,10 +348,11 @@ final class FairAdmissionTest {
   }
 
   @Test
-  void a_rate_limit_delays_calls_and_refuses_them_after_the_timeout() {
+  void a_rate_limit_delays_calls_and_rejects_those_that_would_wait_beyond_the_timeout() {
     admission.limit(2, new RateLimit(10, false));
     var calls = send(100, 1, CallCost.GRANT);
     assertThat(started).hasSize(10);
+    assertThat(count(Count.REFUSED)).isEqualTo(20);
     runFor(2050);
     assertThat(started).hasSize(30);
     assertThat(admission.overloads())
@@ -384,12 +397,12 @@ final class FairAdmissionTest {
   @Test
   void the_removal_of_a_limit_starts_the_waiting_calls() {
     admission.limit(2, new RateLimit(1, false));
-    send(20, 1, CallCost.GET);
+    send(5, 1, CallCost.GET);
 
     admission.limit(2, RateLimit.NONE);
     runFor(10);
 
-    assertThat(started).hasSize(20);
+    assertThat(started).hasSize(5);
   }
 
   @Test
@@ -425,6 +438,35 @@ final class FairAdmissionTest {
     assertThat(calls.stream().filter(call -> call.failure != null))
         .containsExactly(calls.getLast());
     assertThat(send(busy, 2, CallCost.GET).admitted).isNotNull();
+    assertThat(send(busy, 1, CLEANUP).failure).isNull();
+  }
+
+  @Test
+  void a_release_overtakes_its_connection_after_a_quarter_of_its_deadline() {
+    admission.limit(2, new RateLimit(1, false));
+    send(6, 1, CallCost.GRANT);
+    var release = new TestCall(1);
+    release.remainingNanos = 1_000_000_000;
+    send(busy, release, CLEANUP);
+
+    runFor(240);
+    assertThat(release.admitted).isNull();
+    runFor(30);
+
+    assertThat(release.admitted).isNotNull();
+  }
+
+  @Test
+  void the_durations_of_a_stall_are_forgotten() {
+    send(100, 1, CallCost.GRANT);
+    runFor(3000);
+    List.copyOf(running).forEach(TestCall::end);
+    runFor(2100);
+    send(200, 1, CallCost.GRANT);
+    var urgent = new TestCall(2);
+    urgent.remainingNanos = 10_000_000;
+
+    assertThat(send(busy, urgent, CallCost.GRANT).admitted).isNotNull();
   }
 
   @Test
