@@ -57,9 +57,11 @@ public final class RequestAdmission implements ShardComponent {
 
   CallCost cost(Mutation mutation) {
     var footprint = hasKeys() ? store.footprint(mutation) : RequestFootprint.NONE;
-    return mutation instanceof Operation.GuardedCommit commit && KeyspaceReads.readsOnly(commit)
-        ? CallCost.ofRead(commit, footprint)
-        : CallCost.ofWrite(mutation, footprint, shard.state().watches().fanOut());
+    if (mutation instanceof Operation.GuardedCommit commit && KeyspaceReads.readsOnly(commit)) {
+      return CallCost.ofRead(commit, footprint);
+    }
+    var cost = CallCost.ofWrite(mutation, footprint, shard.state().watches().fanOut());
+    return hasKeys() ? cost.classify(mutation, store) : cost;
   }
 
   private boolean hasKeys() {
