@@ -34,6 +34,7 @@ import io.concordkv.node.members.ClusterUpgrade;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.members.MemberIntroductions;
 import io.concordkv.node.members.UndialedMember;
+import io.concordkv.node.requests.RequestDispatcher;
 import io.concordkv.node.sharded.ShardSplits;
 import io.concordkv.node.sharded.ShardedTransactions;
 import io.concordkv.node.standby.ClusterPair;
@@ -387,8 +388,12 @@ public final class Node {
 
   /// Atomic commits over several keyspaces.
   public Transactions transactions() {
-    return new ShardedTransactions(
-        env.loop(), hosted.stateMachine(), shards.leases(), transactions);
+    var cluster = hosted.stateMachine();
+    // Permissions are checked first, so nobody can use up the rate limit of another tenant.
+    var charged =
+        new ChargedTransactions(
+            new RequestDispatcher(env.loop()), admission(), cluster::shardMap, transactions);
+    return new ShardedTransactions(env.loop(), cluster, shards.leases(), charged);
   }
 
   /// The nodes and shards of the cluster, and changes of their placement.
@@ -469,6 +474,7 @@ public final class Node {
       return;
     }
     closed = true;
+    admission().close();
     transactions.close();
     upgrade.close();
     splits.close();

@@ -159,6 +159,7 @@ final class ShardMapFollower {
         .filter(this::isMissing)
         .forEach(shard -> unopened.add(shard.id()));
     shards.all().forEach(shard -> limits.follow(shard, map));
+    limits.admission().update(map);
     openNext();
     if (changed || observers.isDue()) {
       observers.tell(published());

@@ -3,6 +3,7 @@ package io.concordkv.node.admission;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.mvcc.Compare;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.RangeQuery;
@@ -18,9 +19,12 @@ import io.concordkv.node.admission.KeyspaceCounts.Count;
 import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.auth.Principal;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.RateLimit;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.transaction.CommitRequest;
+import io.concordkv.txn.Priority;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -99,6 +103,83 @@ final class AdmittedCallsTest {
             Stream.of(Count.READS, Count.WRITES, Count.READ_BYTES, Count.WRITTEN_BYTES)
                 .map(counts::get))
         .containsExactly(1L, 4L, 6L, 6L);
+  }
+
+  private static Operation.GuardedCommit resign(String key, long created) {
+    var span = Span.of(Bytes.of(key));
+    return new Operation.GuardedCommit(
+        List.of(
+            new Compare(span, Compare.Target.CREATE, Compare.Result.EQUAL, created, Bytes.EMPTY)),
+        List.of(delete(key)),
+        List.of());
+  }
+
+  private static Operation.DeleteRange delete(String key) {
+    return new Operation.DeleteRange(Span.of(Bytes.of(key)), false);
+  }
+
+  @Test
+  void only_the_first_release_of_something_that_exists_passes_the_rate_limit() {
+    var team = create("team", KeyspaceSettings.DEFAULT.withRateLimit(new RateLimit(1, false)));
+    nodes.<Result>ask(reply -> team.grantLease(5, 600, reply));
+    for (var key : List.of("leader", "lock")) {
+      var leased = new Operation.Put(Bytes.of(key), Bytes.EMPTY, 5, false, false, false);
+      nodes.<Result>ask(reply -> team.write(leased, reply));
+    }
+    nodes.<Result>ask(reply -> team.write(put("plain"), reply));
+    IntStream.range(0, 20).forEach(_ -> team.write(put("k"), Reply.from(_ -> {}, _ -> {})));
+    var releases =
+        List.<Mutation>of(
+            resign("leader", 2),
+            delete("lock"),
+            new Mutation.Compact(2),
+            new Mutation.RevokeLease(5));
+
+    Stream.<Mutation>of(
+            resign("leader", 3),
+            delete("plain"),
+            delete("absent"),
+            new Mutation.Compact(99),
+            new Mutation.RevokeLease(6))
+        .forEach(each -> team.write(each, noting("ordinary")));
+    releases.forEach(each -> team.write(each, noting("released")));
+    releases.forEach(each -> team.write(each, noting("repeated")));
+    nodes.simulation.runFor(Duration.ofSeconds(8));
+
+    assertThat(answered.subList(0, 9)).containsOnly("TOO_MANY_REQUESTS");
+    assertThat(answered.subList(9, 13)).containsOnly("released");
+  }
+
+  private CommitRequest commit(int number, String... keyspaces) {
+    var map = node().defaultShard().stateMachine().shardMap();
+    var parts =
+        Stream.of(keyspaces)
+            .map(name -> Objects.requireNonNull(map.keyspace(name)).id())
+            .map(id ->
+                new CommitRequest.Part(
+                    id, Principal.NOBODY, List.of(), List.of(), List.of(put("k" + number))))
+            .toList();
+    return new CommitRequest(
+        parts, Priority.NORMAL, null, Bytes.of("%016d".formatted(number)), false, 5000);
+  }
+
+  @Test
+  void a_commit_passes_the_limits_of_all_its_keyspaces_or_has_no_effect() {
+    var settings = KeyspaceSettings.DEFAULT.withTransactions(true);
+    var free = create("free", settings);
+    create("team", settings.withRateLimit(new RateLimit(1, false)));
+    for (int i = 0; i < 10; i++) {
+      node().transactions().commit(commit(i, "free", "team"), noting("commit"));
+    }
+    node().transactions().commit(commit(0, "free", "team").sentAgain(), noting("resent"));
+
+    nodes.simulation.runFor(Duration.ofMillis(1500));
+
+    assertThat(answered)
+        .containsExactly("TOO_MANY_REQUESTS", "TOO_MANY_REQUESTS", "TIMEOUT", "commit", "commit");
+    assertThat(free.stateMachine().store().count(Span.prefix(Bytes.EMPTY))).isEqualTo(2);
+    node().admission().update(ShardMap.EMPTY);
+    assertThat(answered.subList(5, 11)).containsOnly("STOPPED");
   }
 
   @Test
