@@ -45,13 +45,16 @@ public record ValidatorService(
     implements ServerFeature {
   private static final MethodSpec<CreateValidatorRequest, ChangeValidatorResponse> CREATE =
       MethodSpec.writes(ValidatorsGrpc.getCreateMethod(), LATEST_ROOT)
-          .audits("name", "prefix", "plugin");
+          .audits("name", "prefix", "plugin")
+          .that(MethodTrait.CHARGED);
   private static final MethodSpec<DropValidatorRequest, ChangeValidatorResponse> DROP =
       MethodSpec.writes(ValidatorsGrpc.getDropMethod(), LATEST_ROOT).audits("name");
   private static final MethodSpec<ListValidatorsRequest, ListValidatorsResponse> LIST =
-      MethodSpec.reads(ValidatorsGrpc.getListMethod(), LATEST_ROOT);
+      MethodSpec.reads(ValidatorsGrpc.getListMethod(), LATEST_ROOT).that(MethodTrait.CHARGED);
   private static final MethodSpec<CheckValuesRequest, CheckValuesResponse> CHECK =
-      MethodSpec.reads(ValidatorsGrpc.getCheckMethod(), LATEST_ROOT).audits("name");
+      MethodSpec.reads(ValidatorsGrpc.getCheckMethod(), LATEST_ROOT)
+          .audits("name")
+          .that(MethodTrait.CHARGED);
   private static final MethodSpec<CheckValuesRequest, CheckValuesResponse> ADMIT =
       MethodSpec.reads(ValidatorsGrpc.getAdmitMethod(), CONTENT)
           .in(MethodScope.SHARD)

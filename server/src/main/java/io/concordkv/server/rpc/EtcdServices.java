@@ -427,7 +427,14 @@ public final class EtcdServices implements KeyspaceStreams {
 
   private ServiceBuilder service(String name, KeyspaceMemory open) {
     return new ServiceBuilder(
-        name, leaderRule, memberTypeRule, permissionRule, open, slowCalls, limits.receiveBytes());
+            name,
+            leaderRule,
+            memberTypeRule,
+            permissionRule,
+            open,
+            slowCalls,
+            limits.receiveBytes())
+        .chargedTo(node, memory.keyspace());
   }
 
   /// The audit log; null: none.

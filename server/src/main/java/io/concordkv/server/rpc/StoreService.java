@@ -5,6 +5,7 @@ import static io.concordkv.server.auth.CallPermission.ROOT;
 import static io.concordkv.server.spec.MethodScope.CLUSTER;
 import static io.concordkv.server.spec.MethodTrait.CHECKS_KEYS;
 import static io.concordkv.server.spec.MethodTrait.NAMES_KEYSPACES;
+import static io.concordkv.server.spec.MethodTrait.RELEASES;
 import static io.concordkv.server.spec.MethodTrait.RESERVES_ANSWER;
 import static io.concordkv.server.spec.MethodTrait.WAITS;
 
@@ -67,7 +68,7 @@ final class StoreService {
           .that(CHECKS_KEYS, NAMES_KEYSPACES, RESERVES_ANSWER);
 
   private static final MethodSpec<ReleaseRequest, ReleaseResponse> RELEASE =
-      MethodSpec.writes(StoreGrpc.getReleaseMethod(), CONTENT).that(CHECKS_KEYS);
+      MethodSpec.writes(StoreGrpc.getReleaseMethod(), CONTENT).that(RELEASES, CHECKS_KEYS);
 
   /// It shows keys of all keyspaces.
   private static final MethodSpec<ListTransactionsRequest, ListTransactionsResponse>

@@ -5,6 +5,7 @@ import io.grpc.Deadline;
 import io.grpc.ServerCall;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// Detects that a client has ended its call: by cancellation, by a closed connection or by a passed
@@ -27,6 +28,11 @@ public final class CallEnd {
   public CallEnd(ServerCall<?, ?> call) {
     this.call = call;
     deadline = Context.current().getDeadline();
+  }
+
+  /// The time until the deadline; [Long#MAX_VALUE]: there is none.
+  long remainingNanos() {
+    return deadline == null ? Long.MAX_VALUE : deadline.timeRemaining(TimeUnit.NANOSECONDS);
   }
 
   public boolean reached() {

@@ -7,13 +7,19 @@ import io.concordkv.node.auth.Principal;
 import io.concordkv.server.clients.ClientConnection;
 import io.concordkv.server.memory.ShedCalls;
 import io.concordkv.server.wire.StalenessHeader;
+import io.grpc.Context;
+import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /// The client of a stream.
 public final class CallSender extends Caller {
   private final ServerCall<?, ?> call;
   private final Metadata headers;
+  private final @Nullable Deadline deadline = Context.current().getDeadline();
+  private boolean begun;
 
   public CallSender(ServerCall<?, ?> call, Metadata headers) {
     this.call = call;
@@ -35,6 +41,21 @@ public final class CallSender extends Caller {
   @Override
   public long connection() {
     return CallClients.connection(call);
+  }
+
+  @Override
+  public long remainingNanos() {
+    return deadline == null ? Long.MAX_VALUE : deadline.timeRemaining(TimeUnit.NANOSECONDS);
+  }
+
+  @Override
+  public void markBegun() {
+    begun = true;
+  }
+
+  @Override
+  public boolean hasBegun() {
+    return begun;
   }
 
   @Override

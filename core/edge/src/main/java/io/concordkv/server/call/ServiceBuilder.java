@@ -1,6 +1,7 @@
 package io.concordkv.server.call;
 
 import com.google.protobuf.Message;
+import io.concordkv.node.Node;
 import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.spec.MethodSpec;
 import io.concordkv.server.spec.MethodTrait;
@@ -8,6 +9,7 @@ import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerServiceDefinition;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /// Builds a service definition from the description and the handler of each method. A method keeps
 /// its name and the encoding of its answers; [RequestParser] parses its requests.
@@ -19,6 +21,7 @@ public final class ServiceBuilder {
   private final KeyspaceMemory memory;
   private final SlowCalls slowCalls;
   private final int limitBytes;
+  private @Nullable RateRule rateRule;
 
   public ServiceBuilder(
       String name,
@@ -37,6 +40,13 @@ public final class ServiceBuilder {
     this.limitBytes = limitBytes;
   }
 
+  /// Applies the rate limit of `keyspace` to the later methods with [MethodTrait#CHARGED]. A whole
+  /// sharded keyspace leaves that to its shards.
+  public ServiceBuilder chargedTo(Node node, String keyspace) {
+    rateRule = new RateRule(node, keyspace, permissionRule);
+    return this;
+  }
+
   public <Q extends Message, A> ServiceBuilder unary(
       MethodSpec<Q, A> spec, UnaryMethod.Method<Q, A> run) {
     return unary(spec, _ -> {}, run);
@@ -46,10 +56,11 @@ public final class ServiceBuilder {
   /// [io.concordkv.base.ConcordException] to refuse a request before its sender is known.
   public <Q extends Message, A> ServiceBuilder unary(
       MethodSpec<Q, A> spec, Consumer<Q> check, UnaryMethod.Method<Q, A> run) {
+    var limited = rateRule == null ? run : rateRule.guard(spec, run);
     return add(
         spec,
         new UnaryMethod<>(
-            spec, run, leaderRule, memberTypeRule, permissionRule, check, memory, slowCalls));
+            spec, limited, leaderRule, memberTypeRule, permissionRule, check, memory, slowCalls));
   }
 
   public <Q extends Message, A> ServiceBuilder stream(

@@ -46,6 +46,11 @@ public final class UnaryCall<A> extends Caller {
 
   private long maxStalenessNanos;
 
+  final OuterCall outer;
+
+  /// Null unless [RateRule] has counted the call.
+  private volatile @Nullable Consumer<Status> chargedEnd;
+
   UnaryCall(
       ServerCall<?, A> call,
       Metadata headers,
@@ -59,6 +64,7 @@ public final class UnaryCall<A> extends Caller {
     this.headers = measured.trace(call, headers, end);
     this.requestBytes = requestBytes;
     this.end = end;
+    outer = OuterCall.of(call);
     AuditedCalls.name(call, this);
     StalenessHeader.restrict(call, headers);
   }
@@ -73,9 +79,9 @@ public final class UnaryCall<A> extends Caller {
     return call;
   }
 
-  /// The connection of the client.
+  /// The connection of the client, also for inner calls.
   public Attributes attributes() {
-    return call.getAttributes();
+    return outer.addTo(call.getAttributes());
   }
 
   /// The host and port that the client has called; null if they are unknown.
@@ -96,6 +102,31 @@ public final class UnaryCall<A> extends Caller {
   @Override
   public long connection() {
     return CallClients.connection(call);
+  }
+
+  @Override
+  public long remainingNanos() {
+    return end.remainingNanos();
+  }
+
+  @Override
+  public void markBegun() {
+    outer.begun = true;
+  }
+
+  @Override
+  public boolean hasBegun() {
+    return outer.begun;
+  }
+
+  /// Notes that the rate limit has counted the call. `listener` gets its outcome.
+  void charged(Consumer<Status> listener) {
+    chargedEnd = listener;
+  }
+
+  @Override
+  public boolean isCharged() {
+    return chargedEnd != null;
   }
 
   @Override
@@ -201,7 +232,7 @@ public final class UnaryCall<A> extends Caller {
       return;
     }
     measured.answered((MessageLite) message);
-    measured.end(call, Status.OK);
+    report(Status.OK);
     if (call.isCancelled()) {
       return;
     }
@@ -218,9 +249,17 @@ public final class UnaryCall<A> extends Caller {
     if (faulted) {
       return;
     }
-    measured.end(call, status);
+    report(status);
     if (!call.isCancelled()) {
       call.close(status, new Metadata());
+    }
+  }
+
+  private void report(Status outcome) {
+    measured.end(call, outcome);
+    var listener = chargedEnd;
+    if (listener != null) {
+      listener.accept(outcome);
     }
   }
 

@@ -129,6 +129,11 @@ public final class UnaryMethod<Q extends Message, A>
           KeyspaceMemory.CALL_BYTES + KeyspaceMemory.bytes(headers) + copies * requestBytes;
       open = account.open();
       boolean admitted = open.tryAdd(bytes);
+      if (!admitted && unary.outer.releases()) {
+        open.close();
+        open = memory.releases().open();
+        admitted = open.tryAdd(bytes);
+      }
       if (!admitted) {
         unary.fail(ErrorStatuses.of(account.refusal(bytes)));
       }

@@ -14,6 +14,7 @@ import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.spec.MethodSpec;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.concordkv.server.wire.NetworkLimits;
+import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerMethodDefinition;
@@ -22,6 +23,8 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -33,6 +36,9 @@ import org.slf4j.LoggerFactory;
 /// Serves gRPC methods as HTTP requests with JSON bodies. Any thread may call it.
 public final class JsonGateway {
   private static final Logger LOG = LoggerFactory.getLogger(JsonGateway.class);
+
+  private static final Status EXCEEDED =
+      Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
 
   /// Text is longer than the bytes that it stands for.
   private static final long BODY_FACTOR = 2;
@@ -194,14 +200,17 @@ public final class JsonGateway {
     var count = counts.newServerStreamTracer(name, metadata);
     var end = new AtomicBoolean();
     countStreams(request, unary ? 0 : 1);
+    var context = Context.current().withCancellation();
+    Context limited = context;
     try (held;
+        context;
         var answers = new LocalAnswers()) {
       response.whenGone(answers::close);
-      limitTime(answers, CallMetadata.timeout(request));
+      limited = limitTime(context, answers, CallMetadata.timeout(request));
       var type = MethodSpec.of(method.getMethodDescriptor()).getMethodDescriptor().getInputType();
       boolean single = method.getMethodDescriptor().getType().clientSendsOneMessage();
       var first = single ? requests.next(type, admit) : null;
-      answers.start(methods, name, metadata, request.connection());
+      limited.run(() -> answers.start(methods, name, metadata, request.connection()));
       if (single) {
         var message = first == null ? DynamicMessage.getDefaultInstance(type) : first;
         received(count, message);
@@ -224,8 +233,14 @@ public final class JsonGateway {
       ended(end, count, status);
       GatewayErrors.send(response, status);
     } catch (StatusException e) {
-      ended(end, count, e.getStatus());
-      end(unary, e.getStatus(), json, response);
+      // The method may notice the deadline before the timer does.
+      var deadline = limited.getDeadline();
+      var status =
+          deadline != null && deadline.isExpired() && !e.getStatus().isOk()
+              ? EXCEEDED
+              : e.getStatus();
+      ended(end, count, status);
+      end(unary, status, json, response);
     } catch (ConcordException e) {
       var status = ErrorStatuses.of(e);
       ended(end, count, status);
@@ -250,11 +265,14 @@ public final class JsonGateway {
     }
   }
 
-  private void limitTime(LocalAnswers answers, @Nullable Duration timeout) {
-    if (timeout != null) {
-      var exceeded = Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
-      timer.accept(timeout, () -> answers.end(exceeded));
+  /// Returns the context with the deadline, which admission control and forwarded calls read.
+  private Context limitTime(Context context, LocalAnswers answers, @Nullable Duration timeout) {
+    if (timeout == null) {
+      return context;
     }
+    timer.accept(timeout, () -> answers.end(EXCEEDED));
+    var nanos = TimeUnit.NANOSECONDS;
+    return context.withDeadlineAfter(nanos.convert(timeout), nanos, ForkJoinPool.commonPool());
   }
 
   private static void countStreams(GatewayRequest request, int change) {

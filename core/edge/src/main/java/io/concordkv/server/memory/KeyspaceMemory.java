@@ -53,6 +53,11 @@ public final class KeyspaceMemory {
     return requests;
   }
 
+  /// For calls with [MethodTrait#RELEASES] while other calls have exhausted [#requests].
+  public MemoryAccount releases() {
+    return budget.account(MemoryUse.REQUESTS, keyspace + " releases");
+  }
+
   public MemoryAccount answers() {
     return answers;
   }

@@ -52,7 +52,7 @@ final class AdmissionMetrics {
         label);
     out.counter(
         PREFIX + "refused_calls_total",
-        "Calls that waited too long for admission, or found its queue full.",
+        "Calls that could not be admitted in time, or found the queue full.",
         counts.get(Count.REFUSED),
         label);
     out.counter(

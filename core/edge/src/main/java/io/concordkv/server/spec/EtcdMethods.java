@@ -8,6 +8,8 @@ import static io.concordkv.server.spec.MethodScope.CLUSTER;
 import static io.concordkv.server.spec.MethodScope.LEASES;
 import static io.concordkv.server.spec.MethodScope.SHARD;
 import static io.concordkv.server.spec.MethodScope.USERS;
+import static io.concordkv.server.spec.MethodTrait.CHARGED;
+import static io.concordkv.server.spec.MethodTrait.RELEASES;
 import static io.concordkv.server.spec.MethodTrait.RENEWS_LEASES;
 import static io.concordkv.server.spec.MethodTrait.REPORTS_KEYS;
 import static io.concordkv.server.spec.MethodTrait.RESERVES_ANSWER;
@@ -157,7 +159,7 @@ public final class EtcdMethods {
 
   public static final MethodSpec<CompactionRequest, CompactionResponse> COMPACT =
       MethodSpec.writes(KVGrpc.getCompactMethod(), ROOT)
-          .that(RESERVES_ANSWER, REPORTS_KEYS)
+          .that(RELEASES, RESERVES_ANSWER, REPORTS_KEYS)
           .at("/v3/kv/compaction")
           .audits("revision");
 
@@ -178,7 +180,7 @@ public final class EtcdMethods {
   public static final MethodSpec<LeaseRevokeRequest, LeaseRevokeResponse> LEASE_REVOKE =
       MethodSpec.writes(LeaseGrpc.getLeaseRevokeMethod(), USER)
           .in(LEASES)
-          .that(REPORTS_KEYS)
+          .that(RELEASES, REPORTS_KEYS)
           .at("/v3/lease/revoke", "/v3/kv/lease/revoke")
           .audits("ID");
 
@@ -193,14 +195,14 @@ public final class EtcdMethods {
       LEASE_TIME_TO_LIVE =
           MethodSpec.reads(LeaseGrpc.getLeaseTimeToLiveMethod(), CONTENT)
               .in(LEASES)
-              .that(REPORTS_KEYS)
+              .that(CHARGED, REPORTS_KEYS)
               .at("/v3/lease/timetolive", "/v3/kv/lease/timetolive")
               .audits("ID");
 
   public static final MethodSpec<LeaseLeasesRequest, LeaseLeasesResponse> LEASE_LEASES =
       MethodSpec.reads(LeaseGrpc.getLeaseLeasesMethod(), CONTENT)
           .in(LEASES)
-          .that(REPORTS_KEYS)
+          .that(CHARGED, REPORTS_KEYS)
           .at("/v3/lease/leases", "/v3/kv/lease/leases");
 
   public static final MethodSpec<MemberAddRequest, MemberAddResponse> MEMBER_ADD =
@@ -295,16 +297,21 @@ public final class EtcdMethods {
       MethodSpec.writes(AuthGrpc.getUserAddMethod(), CONTENT)
           .in(USERS)
           .at("/v3/auth/user/add")
-          .audits("name");
+          .audits("name")
+          .that(CHARGED);
 
   public static final MethodSpec<AuthUserGetRequest, AuthUserGetResponse> USER_GET =
       MethodSpec.reads(AuthGrpc.getUserGetMethod(), CONTENT)
           .in(USERS)
           .at("/v3/auth/user/get")
-          .audits("name");
+          .audits("name")
+          .that(CHARGED);
 
   public static final MethodSpec<AuthUserListRequest, AuthUserListResponse> USER_LIST =
-      MethodSpec.reads(AuthGrpc.getUserListMethod(), CONTENT).in(USERS).at("/v3/auth/user/list");
+      MethodSpec.reads(AuthGrpc.getUserListMethod(), CONTENT)
+          .in(USERS)
+          .at("/v3/auth/user/list")
+          .that(CHARGED);
 
   public static final MethodSpec<AuthUserDeleteRequest, AuthUserDeleteResponse> USER_DELETE =
       MethodSpec.writes(AuthGrpc.getUserDeleteMethod(), CONTENT)
@@ -317,14 +324,16 @@ public final class EtcdMethods {
           MethodSpec.writes(AuthGrpc.getUserChangePasswordMethod(), CONTENT)
               .in(USERS)
               .at("/v3/auth/user/changepw")
-              .audits("name");
+              .audits("name")
+              .that(CHARGED);
 
   public static final MethodSpec<AuthUserGrantRoleRequest, AuthUserGrantRoleResponse>
       USER_GRANT_ROLE =
           MethodSpec.writes(AuthGrpc.getUserGrantRoleMethod(), CONTENT)
               .in(USERS)
               .at("/v3/auth/user/grant")
-              .audits("user", "role");
+              .audits("user", "role")
+              .that(CHARGED);
 
   public static final MethodSpec<AuthUserRevokeRoleRequest, AuthUserRevokeRoleResponse>
       USER_REVOKE_ROLE =
@@ -337,16 +346,21 @@ public final class EtcdMethods {
       MethodSpec.writes(AuthGrpc.getRoleAddMethod(), CONTENT)
           .in(USERS)
           .at("/v3/auth/role/add")
-          .audits("name");
+          .audits("name")
+          .that(CHARGED);
 
   public static final MethodSpec<AuthRoleGetRequest, AuthRoleGetResponse> ROLE_GET =
       MethodSpec.reads(AuthGrpc.getRoleGetMethod(), CONTENT)
           .in(USERS)
           .at("/v3/auth/role/get")
-          .audits("role");
+          .audits("role")
+          .that(CHARGED);
 
   public static final MethodSpec<AuthRoleListRequest, AuthRoleListResponse> ROLE_LIST =
-      MethodSpec.reads(AuthGrpc.getRoleListMethod(), CONTENT).in(USERS).at("/v3/auth/role/list");
+      MethodSpec.reads(AuthGrpc.getRoleListMethod(), CONTENT)
+          .in(USERS)
+          .at("/v3/auth/role/list")
+          .that(CHARGED);
 
   public static final MethodSpec<AuthRoleDeleteRequest, AuthRoleDeleteResponse> ROLE_DELETE =
       MethodSpec.writes(AuthGrpc.getRoleDeleteMethod(), CONTENT)
@@ -359,7 +373,8 @@ public final class EtcdMethods {
           MethodSpec.writes(AuthGrpc.getRoleGrantPermissionMethod(), CONTENT)
               .in(USERS)
               .at("/v3/auth/role/grant")
-              .audits("name", "permType");
+              .audits("name", "permType")
+              .that(CHARGED);
 
   public static final MethodSpec<AuthRoleRevokePermissionRequest, AuthRoleRevokePermissionResponse>
       ROLE_REVOKE_PERMISSION =
@@ -376,7 +391,10 @@ public final class EtcdMethods {
           .audits("name");
 
   public static final MethodSpec<UnlockRequest, UnlockResponse> UNLOCK =
-      MethodSpec.writes(LockGrpc.getUnlockMethod(), CONTENT).in(LEASES).at("/v3/lock/unlock");
+      MethodSpec.writes(LockGrpc.getUnlockMethod(), CONTENT)
+          .in(LEASES)
+          .at("/v3/lock/unlock")
+          .that(RELEASES);
 
   public static final MethodSpec<CampaignRequest, CampaignResponse> CAMPAIGN =
       MethodSpec.writes(ElectionGrpc.getCampaignMethod(), CONTENT)
@@ -406,7 +424,8 @@ public final class EtcdMethods {
   public static final MethodSpec<ResignRequest, ResignResponse> RESIGN =
       MethodSpec.writes(ElectionGrpc.getResignMethod(), CONTENT)
           .in(LEASES)
-          .at("/v3/election/resign");
+          .at("/v3/election/resign")
+          .that(RELEASES);
 
   private EtcdMethods() {}
 

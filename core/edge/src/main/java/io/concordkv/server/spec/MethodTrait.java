@@ -19,5 +19,13 @@ public enum MethodTrait {
   /// of `concordkv.v1` needs the role `root` in a sharded keyspace.
   CHECKS_KEYS,
   /// The audit log leaves the calls out.
-  NOT_AUDITED
+  NOT_AUDITED,
+
+  /// The rate limit of the keyspace counts a unary call before its handler runs. For handlers whose
+  /// work is not a read or a write of keys in the caller's name, which the node counts itself.
+  CHARGED,
+
+  /// A call only releases something. It and its inner calls get memory although other calls of the
+  /// keyspace have exhausted theirs.
+  RELEASES
 }

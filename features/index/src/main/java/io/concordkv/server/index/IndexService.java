@@ -54,13 +54,18 @@ import java.util.function.Function;
 public final class IndexService implements ServerFeature {
   private static final MethodSpec<CreateIndexRequest, CreateIndexResponse> CREATE =
       MethodSpec.writes(IndexesGrpc.getCreateMethod(), CallPermission.LATEST_ROOT)
-          .audits("name", "prefix");
+          .audits("name", "prefix")
+          .that(MethodTrait.CHARGED);
   private static final MethodSpec<RebuildIndexRequest, RebuildIndexResponse> REBUILD =
-      MethodSpec.writes(IndexesGrpc.getRebuildMethod(), CallPermission.LATEST_ROOT).audits("name");
+      MethodSpec.writes(IndexesGrpc.getRebuildMethod(), CallPermission.LATEST_ROOT)
+          .audits("name")
+          .that(MethodTrait.CHARGED);
   private static final MethodSpec<DropIndexRequest, DropIndexResponse> DROP =
       MethodSpec.writes(IndexesGrpc.getDropMethod(), CallPermission.LATEST_ROOT).audits("name");
   private static final MethodSpec<ListIndexesRequest, ListIndexesResponse> LIST =
-      MethodSpec.reads(IndexesGrpc.getListMethod(), CallPermission.USER).audits("name");
+      MethodSpec.reads(IndexesGrpc.getListMethod(), CallPermission.USER)
+          .audits("name")
+          .that(MethodTrait.CHARGED);
   private static final MethodSpec<SearchRequest, SearchResponse> SEARCH =
       query(IndexesGrpc.getSearchMethod());
   private static final MethodSpec<AggregateRequest, AggregateResponse> AGGREGATE =
@@ -100,7 +105,7 @@ public final class IndexService implements ServerFeature {
   private static <Q extends Message, A> MethodSpec<Q, A> query(MethodDescriptor<Q, A> method) {
     return MethodSpec.reads(method, CallPermission.USER)
         .audits("index", "prefix")
-        .that(MethodTrait.RESERVES_ANSWER);
+        .that(MethodTrait.CHARGED, MethodTrait.RESERVES_ANSWER);
   }
 
   @Override
@@ -230,7 +235,11 @@ public final class IndexService implements ServerFeature {
                 rights,
                 turns);
         if (!room.tryAcquire()) {
-          throw new ConcordException(ErrorCode.TOO_MANY_REQUESTS);
+          throw new ConcordException(
+              ErrorCode.TOO_MANY_REQUESTS,
+              "concordkv: the keyspace has reached its limit of "
+                  + MAX_CALLS
+                  + " running index calls");
         }
         client.attemptAside(() -> {
           try {

@@ -74,7 +74,7 @@ public final class SeriesService implements ServerFeature {
               .in(MethodScope.CLUSTER);
   private static final MethodSpec<AppendSeriesRequest, AppendSeriesResponse> APPEND =
       MethodSpec.writes(SeriesGrpc.getAppendMethod(), CallPermission.CONTENT)
-          .that(MethodTrait.CHECKS_KEYS);
+          .that(MethodTrait.CHARGED, MethodTrait.CHECKS_KEYS);
   private static final MethodSpec<RangeSeriesRequest, RangeSeriesResponse> RANGE =
       MethodSpec.reads(SeriesGrpc.getRangeMethod(), CallPermission.USER)
           .audits("selector")

@@ -50,6 +50,19 @@ final class RateLimitIT {
   }
 
   @Test
+  void a_command_is_rejected_before_its_deadline_and_names_the_limit_also_when_it_is_forwarded() {
+    NODES.ok("keyspace create slow --replicas=1 --rate-limit=1");
+
+    for (int member : new int[] {0, 1}) {
+      var error =
+          Eventually.until(
+              () -> NODES.runAt(member, "--keyspace=slow --command-timeout=400ms put k v").err(),
+              text -> text.contains("too many requests"));
+      assertThat(error).contains("rate limit of 1 ");
+    }
+  }
+
+  @Test
   void a_limit_changes_alone_and_wrong_values_are_refused() {
     NODES.ok("keyspace create orders --shards=2 --rate-limit=500");
     NODES.ok("keyspace alter orders --quota-bytes=99999999");

@@ -18,6 +18,7 @@ import io.concordkv.server.inspection.InspectedKeyspace;
 import io.concordkv.server.inspection.InspectionCalls;
 import io.concordkv.server.spec.MethodScope;
 import io.concordkv.server.spec.MethodSpec;
+import io.concordkv.server.spec.MethodTrait;
 import io.concordkv.server.wire.AnswerHeaders;
 import io.concordkv.server.wire.ByteStrings;
 import io.concordkv.server.wire.ErrorStatuses;
@@ -27,7 +28,9 @@ import java.util.Objects;
 /// remaining times. So each row costs one `LeaseTimeToLive`, which a leader of any release answers.
 public final class LeaseCalls implements InspectionCalls {
   private static final MethodSpec<ListLeasesRequest, ListLeasesResponse> LIST =
-      MethodSpec.reads(InspectionGrpc.getListLeasesMethod(), LATEST_ROOT).in(MethodScope.SHARD);
+      MethodSpec.reads(InspectionGrpc.getListLeasesMethod(), LATEST_ROOT)
+          .in(MethodScope.SHARD)
+          .that(MethodTrait.CHARGED);
 
   private static final int MAX_LEASES = 1000;
 
