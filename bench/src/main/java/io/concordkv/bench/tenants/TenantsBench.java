@@ -12,16 +12,28 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Function;
 
-/// Measures a quiet tenant beside a flood of another one, the cost of admission, and the memory and
-/// CPU time of small control planes.
+/// Measures a quiet tenant beside a flood of another one, the flooding tenant itself, the cost of
+/// admission, and the memory and CPU time of small control planes.
 ///
 /// Environment variables: ETCD (a program to measure beside this build), WORKLOADS (the rows; all
 /// of them if empty), SECONDS_PER (10 for each measurement), PREPARE (10 seconds of load before
 /// it), MEMBERS (1 or 3), COUNT (100 control planes), ETCDS (10 separate etcds), FLAGS, BENCH_DIR.
 public final class TenantsBench {
   private static final List<String> ROWS =
-      List.of("puts", "lists", "watches", "connections", "one-keyspace", "cost", "control-planes");
+      List.of(
+          "puts",
+          "lists",
+          "watches",
+          "connections",
+          "one-keyspace",
+          "cost",
+          "control-planes",
+          "limit-2x",
+          "limit-10x",
+          "capacity-2x",
+          "shares");
 
   private static final int QUIET_RATE = 200;
 
@@ -52,6 +64,10 @@ public final class TenantsBench {
     }
     for (var row : rows) {
       switch (row) {
+        case "limit-2x" -> own.overload(row, load -> load.aboveLimit(2, 1));
+        case "limit-10x" -> own.overload(row, load -> load.aboveLimit(10, 50));
+        case "capacity-2x" -> own.overload(row, OverloadRows::aboveCapacity);
+        case "shares" -> own.overload(row, OverloadRows::shares);
         case "cost" -> own.cost();
         case "control-planes" -> {
           own.controlPlanes(1, BenchVariables.number("COUNT", 100));
@@ -66,14 +82,28 @@ public final class TenantsBench {
   }
 
   private BenchCluster start(int number) {
+    return start(number, nodes);
+  }
+
+  private BenchCluster start(int number, int members) {
     var directory = BenchCluster.directory("tenants").resolve(system + "-" + number);
-    var cluster = BenchCluster.launch(system, binary, directory, nodes, ClusterAccess.OPEN);
+    var cluster = BenchCluster.launch(system, binary, directory, members, ClusterAccess.OPEN);
     try {
       cluster.awaitHealthy();
       return cluster;
     } catch (RuntimeException e) {
       cluster.close();
       throw e;
+    }
+  }
+
+  /// Limits and capacity are those of one member.
+  private void overload(String row, Function<OverloadRows, String> measure) {
+    try (var cluster = start(0, 1)) {
+      print(
+          row,
+          "%s",
+          measure.apply(new OverloadRows(cluster, prepareMillis / 1e3, measuredMillis / 1e3)));
     }
   }
 
