@@ -116,12 +116,16 @@ final class ChargedMethodsIT {
   }
 
   private static long counted() {
+    return counted(Count.READS) + counted(Count.WRITES);
+  }
+
+  private static long counted(Count count) {
     var node = server.node();
     return NodeAnswers.<Long>ofCluster(reply ->
         node.inspect(
             () ->
                 node.admission().counts().values().stream()
-                    .mapToLong(each -> each.get(Count.READS) + each.get(Count.WRITES))
+                    .mapToLong(each -> each.get(count))
                     .sum(),
             reply));
   }
@@ -187,15 +191,18 @@ final class ChargedMethodsIT {
     ok(
         "default",
         "/v3/concordkv/keyspaces/alter",
-        "{'name':'guarded','settings':{'rate_limit':3}}");
+        "{'name':'guarded','settings':{'rate_limit':1}}");
 
-    for (int i = 0; i < 20; i++) {
-      assertThat(post("guarded", "/v3/auth/user/list", "{}", "200m").statusCode())
-          .isNotIn(200, 429);
-      for (var path : List.of("/v3/lease/timetolive", "/v3/auth/user/add", "/v3/auth/role/grant")) {
-        assertThat(post("guarded", path, "{}", "200m").statusCode()).as(path).isNotEqualTo(429);
+    // A long password fails before the permission is checked.
+    var json = "{'password':'" + "x".repeat(100) + "'}";
+    long before = counted(Count.RATE_LIMITED);
+    for (int i = 0; i < 5; i++) {
+      for (var path : List.of("/v3/auth/user/list", "/v3/auth/user/add", "/v3/lease/timetolive")) {
+        var _ = post("guarded", path, json, "1M");
       }
     }
+
+    assertThat(counted(Count.RATE_LIMITED)).isEqualTo(before);
   }
 
   @Test
