@@ -12,6 +12,7 @@ import io.concordkv.node.auth.Principal;
 import io.concordkv.node.requests.AnswerMemory;
 import io.concordkv.server.clients.ClientConnection;
 import io.concordkv.server.clients.ConnectionThread;
+import io.concordkv.server.local.AdmittedCalls;
 import io.concordkv.server.memory.AssembledAnswer;
 import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.memory.ShedCalls;
@@ -111,6 +112,11 @@ public final class UnaryCall<A> extends Caller {
   @Override
   public void delayed(RequestDelay step, long nanos) {
     measured.delayed(step, nanos);
+  }
+
+  @Override
+  public boolean isAdmitted() {
+    return AdmittedCalls.isMarked(call.getAttributes());
   }
 
   @Override

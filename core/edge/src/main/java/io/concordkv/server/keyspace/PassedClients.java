@@ -5,6 +5,7 @@ import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.server.call.CallCredentials;
 import io.concordkv.server.clients.ClientConnection;
+import io.concordkv.server.local.AdmittedCalls;
 import io.concordkv.server.secure.ClientCertificate;
 import io.concordkv.server.secure.PassedClient;
 import io.grpc.Attributes;
@@ -46,6 +47,7 @@ public final class PassedClients implements ServerInterceptor {
         new ByteWriter()
             .text(PassedClient.addressOf(call))
             .text(Objects.requireNonNullElse(ClientCertificate.commonName(call), ""))
+            .u8(AdmittedCalls.isMarked(call.getAttributes()) ? 1 : 0)
             .finish();
     var signature = trust.sign(signed(call, onward, client));
     onward.discardAll(AGENT);
@@ -105,7 +107,9 @@ public final class PassedClients implements ServerInterceptor {
     var sent = headers.get(AGENT);
     var agent =
         sent == null ? "" : ClientConnection.shortened(new String(sent, StandardCharsets.UTF_8));
-    return new PassedClient(fields.text(), agent, member)
-        .replace(call.getAttributes(), fields.text());
+    var attributes =
+        new PassedClient(fields.text(), agent, member).replace(call.getAttributes(), fields.text());
+    // Older releases neither send nor read the last field.
+    return fields.remaining() > 0 && fields.u8() == 1 ? AdmittedCalls.mark(attributes) : attributes;
   }
 }

@@ -47,6 +47,11 @@ public abstract class Caller {
   /// the caller [#isTraced]. Report the steps of a request in the order of their times.
   public void delayed(RequestDelay step, long nanos) {}
 
+  /// Whether the request finishes a call that has passed the admission, such as a waiting lock.
+  public boolean isAdmitted() {
+    return false;
+  }
+
   /// Whether the caller wants the delays of fast requests, too.
   public boolean isTraced() {
     return false;

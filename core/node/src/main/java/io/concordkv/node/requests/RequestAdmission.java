@@ -46,7 +46,14 @@ public final class RequestAdmission implements ShardComponent {
 
   /// Runs `request` in its turn, with the reply that it must end.
   public <T> void inTurn(CallCost cost, Reply<T> reply, Consumer<Reply<T>> request) {
-    queue.admit(cost, reply, request);
+    if (!reply.caller().isAdmitted()) {
+      queue.admit(cost, reply, request);
+    } else if (cost.kind() == CallCost.Kind.READ) {
+      request.accept(reply);
+    } else {
+      queue.admit(
+          new CallCost(CallCost.Kind.CLEANUP, cost.rows(), cost.writtenBytes()), reply, request);
+    }
   }
 
   CallCost cost(RangeQuery query) {
