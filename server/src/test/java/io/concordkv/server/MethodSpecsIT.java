@@ -125,7 +125,8 @@ final class MethodSpecsIT {
     for (var path : List.of("keyspaces/list", "store/listtransactions")) {
       assertThat(post("wide", MethodSpec.OWN_PATHS + path, "{}")).contains("the whole cluster");
     }
-    assertThat(post("wide", "/v3/lock/lock", "{}")).contains("locks and elections need");
+    assertThat(post("wide", "/v3/lock/lock", "{}"))
+        .contains("--by=hash:tag and a name such as {jobs}");
     assertThat(own("store/identify", "{}")).contains("Not Found");
   }
 

@@ -22,6 +22,7 @@ import io.concordkv.proto.etcdserverpb.LeaseGrpc;
 import io.concordkv.proto.etcdserverpb.LeaseKeepAliveRequest;
 import io.concordkv.proto.etcdserverpb.LeaseKeepAliveResponse;
 import io.concordkv.proto.etcdserverpb.PutRequest;
+import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.proto.etcdserverpb.WatchRequest;
@@ -30,6 +31,7 @@ import io.concordkv.proto.v1.CreateKeyspaceRequest;
 import io.concordkv.proto.v1.KeyRange;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.KeyspacesGrpc;
+import io.concordkv.proto.v1.Partitioning;
 import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.proto.v1.WatchRangeRequest;
 import io.concordkv.proto.v1.WatchRangeResponse;
@@ -92,12 +94,15 @@ final class RevokedStreamsIT {
     server = LiveServer.open(directory, NodeConfig.DEFAULT, config -> config.auth(auth));
     channel = channelTo(server.port()).build();
     for (var name : List.of("sharded", "closed", "tenant")) {
+      var request = CreateKeyspaceRequest.newBuilder();
+      if (name.equals("sharded")) {
+        request.setShards(2).getPartitioningBuilder().setInput(Partitioning.Input.TAG);
+      }
       var _ =
           KeyspacesGrpc.newBlockingStub(channel)
               .create(
-                  CreateKeyspaceRequest.newBuilder()
+                  request
                       .setName(name)
-                      .setShards(name.equals("sharded") ? 2 : 0)
                       .setSettings(KeyspaceSettings.newBuilder().setClosed(!name.equals("tenant")))
                       .build());
     }
@@ -132,12 +137,8 @@ final class RevokedStreamsIT {
     var user = as(name, keyspace);
     var root = as("root", keyspace);
     var open = new EnumMap<Call, Runnable>(Call.class);
-    // A sharded keyspace has no locks and elections.
-    for (var call :
-        keyspace.equals("sharded")
-            ? EnumSet.range(Call.WATCH, Call.RENEWAL)
-            : EnumSet.allOf(Call.class)) {
-      open.put(call, open(call, user, root, ByteString.copyFromUtf8(name + call)));
+    for (var call : Call.values()) {
+      open.put(call, open(call, user, root, keyName(name, call)));
     }
 
     var users = AuthGrpc.newBlockingStub(admin);
@@ -169,6 +170,22 @@ final class RevokedStreamsIT {
       }
     });
     assertThat(succeeded).isEqualTo(reduction == Reduction.NONE ? open.keySet() : Set.of());
+    for (var call : List.of(Call.WAITING_LOCK, Call.WAITING_CAMPAIGN)) {
+      var prefix = keyName(name, call);
+      var keys =
+          RangeRequest.newBuilder()
+              .setKey(prefix)
+              .setRangeEnd(prefix.concat(ByteString.copyFromUtf8("0")));
+      assertThat(KVGrpc.newBlockingStub(root).range(keys.build()).getCount())
+          .as("the keys after %s", call)
+          .isEqualTo(succeeded.contains(call) ? 1 : 0);
+    }
+  }
+
+  /// Watches span all shards, and locks and elections need a tag.
+  private static ByteString keyName(String user, Call call) {
+    boolean watches = call == Call.WATCH || call == Call.STORE_WATCH;
+    return ByteString.copyFromUtf8(watches ? user + call : "{" + user + call + "}");
   }
 
   private static long grant(Channel to) {

@@ -85,6 +85,11 @@ public final class EtcdServices implements KeyspaceStreams {
   private final PermissionRule permissionRule;
   private final OpenStreams streams;
 
+  /// The streams of the default keyspace, which stop with the member.
+  private final OpenStreams memberStreams;
+
+  private final LockKeyspace locks;
+
   /// Null in the default keyspace, whose services last as long as their replica.
   private final @Nullable Lifetime lifetime;
 
@@ -198,7 +203,10 @@ public final class EtcdServices implements KeyspaceStreams {
   ///
   /// @param defaults the services of the default keyspace
   private record Tenant(
-      Lifetime lifetime, KeyspaceMembers members, List<ServerServiceDefinition> defaults) {}
+      Lifetime lifetime,
+      KeyspaceMembers members,
+      List<ServerServiceDefinition> defaults,
+      OpenStreams memberStreams) {}
 
   /// @param keyspace empty: the default one, without a `tenant`
   private EtcdServices(
@@ -252,7 +260,14 @@ public final class EtcdServices implements KeyspaceStreams {
                         WatchCall.start(call, headers, store, streams, memory, process, name))
                 .build(),
             new LeaseService(store, streams).bind(service(LeaseGrpc.SERVICE_NAME)));
-    var waits = new WaitingCalls(new LocalMethods(data), streams, memory.watches());
+    memberStreams = tenant == null ? streams : tenant.memberStreams;
+    locks =
+        new LockKeyspace(
+            shared.server,
+            name,
+            memberStreams,
+            new LockKeyspace.LocalServices(store, new LocalMethods(data), streams));
+    var waits = new WaitingCalls(locks, streams, memory.watches());
     var scope =
         new ServiceScope(name, new ServiceScope.OfReplica(store), memory, streams, this::service);
     var etcd =
@@ -367,6 +382,7 @@ public final class EtcdServices implements KeyspaceStreams {
         new ShardedRules(() -> gateway.keyspaces().router(name, router)),
         node.keyspaces(),
         new ShardedCalls(gateway.methods(), name),
+        new LockKeyspace(shared.server, name, streams, null),
         new KeyspaceClusterService(node.defaultShard().membership(), members),
         new StoreService(
             gateway,
@@ -413,7 +429,7 @@ public final class EtcdServices implements KeyspaceStreams {
       Lifetime lifetime, String name, HostedShard store, KeyspaceMembers members, Guard guard) {
     var tokens = auth.ofKeyspace(gateway.keyspaces().tokensOf(name, store));
     return new EtcdServices(
-        shared, store, tokens, new Tenant(lifetime, members, definitions), name, guard);
+        shared, store, tokens, new Tenant(lifetime, members, definitions, streams), name, guard);
   }
 
   /// The memory for the calls to a keyspace, or to a shard of it.
@@ -480,7 +496,11 @@ public final class EtcdServices implements KeyspaceStreams {
 
   @Override
   public void stop() {
-    streams.stop();
+    if (locks.hasMoved()) {
+      streams.stopForMove(memberStreams);
+    } else {
+      streams.stop();
+    }
     if (lifetime != null) {
       lifetime.post(lifetime::end);
     }

@@ -56,6 +56,11 @@ final class ObserveCall extends PacedCall<LeaderRequest, LeaderResponse> {
   }
 
   @Override
+  public boolean followsMoves() {
+    return true;
+  }
+
+  @Override
   protected void ended() {
     super.ended();
     requests.end(ErrorStatuses.of(ErrorCode.CANCELED));

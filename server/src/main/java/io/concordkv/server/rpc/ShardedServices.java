@@ -9,6 +9,8 @@ import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.proto.health.HealthGrpc;
 import io.concordkv.proto.v1.StoreGrpc;
+import io.concordkv.proto.v3electionpb.ElectionGrpc;
+import io.concordkv.proto.v3lockpb.LockGrpc;
 import io.concordkv.server.call.LeaderRule;
 import io.concordkv.server.call.MemberTypeRule;
 import io.concordkv.server.call.OpenStreams;
@@ -16,6 +18,7 @@ import io.concordkv.server.call.PermissionRule;
 import io.concordkv.server.call.ProcessLimits;
 import io.concordkv.server.call.ScopedServices;
 import io.concordkv.server.call.ServiceBuilder;
+import io.concordkv.server.call.WaitingCalls;
 import io.concordkv.server.feature.ServerFeature;
 import io.concordkv.server.feature.ServiceScope;
 import io.concordkv.server.local.LocalMethods;
@@ -59,6 +62,7 @@ public final class ShardedServices implements KeyspaceStreams {
       ShardedRules rules,
       KeyspaceChanges keyspaces,
       ShardedCalls calls,
+      LockKeyspace locks,
       KeyspaceClusterService members,
       StoreService store,
       String name,
@@ -73,6 +77,7 @@ public final class ShardedServices implements KeyspaceStreams {
     var scope =
         new ServiceScope(
             name, new ServiceScope.OfShards(rules, keys), memory, streams, this::service);
+    var waits = new WaitingCalls(locks, streams, memory.watches());
     var own = new ArrayList<ServerServiceDefinition>();
     features.forEach(feature -> own.addAll(feature.services(scope)));
     own.addAll(
@@ -86,6 +91,8 @@ public final class ShardedServices implements KeyspaceStreams {
                 .build(),
             new ShardedLeaseService(rules, calls, keyspaces, streams)
                 .bind(service(LeaseGrpc.SERVICE_NAME)),
+            new LockService(waits).bind(service(LockGrpc.SERVICE_NAME)),
+            new ElectionService(waits).bind(service(ElectionGrpc.SERVICE_NAME)),
             members.bind(service(ClusterGrpc.SERVICE_NAME)),
             store.bind(service(StoreGrpc.SERVICE_NAME)),
             new ShardedMaintenance(rules, calls).bind(service(MaintenanceGrpc.SERVICE_NAME)),

@@ -5,6 +5,7 @@ import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Status;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /// All open streams. Streams that require a leader end after [#LEADERLESS_TICKS] ticks without one.
 /// Endless streams end when the server stops.
@@ -21,12 +22,21 @@ public final class OpenStreams {
       return true;
     }
 
+    /// Whether the stream continues when the replica of its keyspace leaves this member.
+    default boolean followsMoves() {
+      return false;
+    }
+
     void end(Status why);
   }
 
   private final LeaderRule leaderRule;
   private final Set<Stream> streams = ConcurrentHashMap.newKeySet();
   private volatile boolean stopped;
+
+  /// Has the streams that follow a move, after [#stopForMove].
+  private volatile @Nullable OpenStreams successor;
+
   private int leaderlessTicks;
 
   public OpenStreams(LeaderRule leaderRule) {
@@ -36,7 +46,7 @@ public final class OpenStreams {
   public void add(Stream stream) {
     streams.add(stream);
     if (stopped && stream.endless()) {
-      stream.end(ErrorStatuses.of(ErrorCode.STOPPED));
+      release(stream);
     } else if (stream.needsLeader() && !leaderRule.hasLeader()) {
       stream.end(ErrorStatuses.of(ErrorCode.NO_LEADER));
     }
@@ -48,6 +58,10 @@ public final class OpenStreams {
 
   public void remove(Stream stream) {
     streams.remove(stream);
+    var next = successor;
+    if (next != null) {
+      next.remove(stream);
+    }
   }
 
   /// Call it once per election timeout, always on the same thread.
@@ -67,8 +81,31 @@ public final class OpenStreams {
     stopped = true;
     for (var stream : streams) {
       if (stream.endless()) {
-        stream.end(ErrorStatuses.of(ErrorCode.STOPPED));
+        release(stream);
       }
+    }
+  }
+
+  /// As [#stop], but the streams that follow moves stay open until `next` stops.
+  public void stopForMove(OpenStreams next) {
+    successor = next;
+    stop();
+  }
+
+  public boolean isStopped() {
+    return stopped;
+  }
+
+  private void release(Stream stream) {
+    var next = successor;
+    if (next == null || !stream.followsMoves()) {
+      stream.end(ErrorStatuses.of(ErrorCode.STOPPED));
+      return;
+    }
+    next.add(stream);
+    // The stream may have ended meanwhile.
+    if (!streams.contains(stream)) {
+      next.remove(stream);
     }
   }
 }

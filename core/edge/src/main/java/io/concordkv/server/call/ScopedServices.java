@@ -42,10 +42,7 @@ public final class ScopedServices {
   public static Status refusal(MethodScope scope) {
     return switch (scope) {
       case CLUSTER -> RefusedCalls.WHOLE_CLUSTER;
-      case KEYSPACE -> sharded("it does not have this call");
-      case LEASES ->
-          sharded(
-              "locks and elections need one order of all changes. Use an etcd keyspace for them");
+      case KEYSPACE, LEASES -> sharded("it does not have this call");
       case USERS ->
           sharded(
               "it has no users of its own. Add users and roles in the default keyspace, and grant"

@@ -5,9 +5,12 @@ import io.concordkv.base.budget.MemoryAccount;
 import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.server.coordination.CallerRequests;
+import io.concordkv.server.coordination.CandidateRegistry;
+import io.concordkv.server.coordination.CoordinatedKeyspace;
 import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Attributes;
+import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusException;
@@ -22,7 +25,7 @@ public final class WaitingCalls {
     A run(CallerRequests requests) throws StatusException;
   }
 
-  private final LocalMethods methods;
+  private final CandidateRegistry registry;
   private final OpenStreams streams;
   private final MemoryAccount memory;
 
@@ -38,9 +41,16 @@ public final class WaitingCalls {
         MemoryBudget.ofHeap(Runtime.getRuntime().maxMemory()).account(MemoryUse.WATCHES, ""));
   }
 
+  /// @deprecated use the constructor with a keyspace
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public WaitingCalls(LocalMethods methods, OpenStreams streams, MemoryAccount memory) {
+    this(_ -> methods, streams, memory);
+  }
+
+  public WaitingCalls(CoordinatedKeyspace keyspace, OpenStreams streams, MemoryAccount memory) {
     this.memory = memory;
-    this.methods = methods;
+    registry = new CandidateRegistry(keyspace, memory);
     this.streams = streams;
   }
 
@@ -54,7 +64,8 @@ public final class WaitingCalls {
   }
 
   public CallerRequests requests(Metadata headers, Attributes attributes) {
-    return new CallerRequests(methods, headers, attributes);
+    return new CallerRequests(
+        registry, headers, attributes, Context.current().withValue(LongCall.ADMISSION, null));
   }
 
   public <A> void run(UnaryCall<A> call, Work<A> work) {
@@ -78,9 +89,16 @@ public final class WaitingCalls {
         });
   }
 
-  /// The errors of inner requests have the code `UNKNOWN`, as in etcd.
+  /// The status for the failure of an inner request. Overload, unavailability and ConcordKV's own
+  /// errors keep their codes. The others have the code `UNKNOWN`, as in etcd.
   public static Status unknown(StatusException error) {
     var inner = error.getStatus();
+    if (ErrorStatuses.codeOf(inner) == ErrorCode.TOO_MANY_REQUESTS
+        || inner.getCode() == Status.Code.UNAVAILABLE
+        || inner.getCode() == Status.Code.DEADLINE_EXCEEDED
+        || String.valueOf(inner.getDescription()).startsWith("concordkv: ")) {
+      return inner;
+    }
     return Status.UNKNOWN.withDescription(inner.getDescription()).withCause(inner.getCause());
   }
 
@@ -106,6 +124,11 @@ public final class WaitingCalls {
     @Override
     public boolean needsLeader() {
       return false;
+    }
+
+    @Override
+    public boolean followsMoves() {
+      return true;
     }
 
     @Override

@@ -2,6 +2,9 @@ package io.concordkv.server.coordination;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.base.budget.MemoryBudget;
+import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
 import io.concordkv.proto.etcdserverpb.DeleteRangeResponse;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
@@ -13,33 +16,83 @@ import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.proto.etcdserverpb.TxnResponse;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
+import io.concordkv.server.local.AdmittedCalls;
 import io.concordkv.server.local.CallGroup;
+import io.concordkv.server.local.LocalAnswers;
 import io.concordkv.server.local.LocalMethods;
+import io.concordkv.server.memory.KeyspaceMemory;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusException;
+import org.jspecify.annotations.Nullable;
 
 /// Sends requests to the services of this server in the name of a caller: with the metadata and the
 /// connection of its call, so that its permissions and limits hold. The methods block, so use them
 /// on a virtual thread.
+///
+/// Overload may refuse the first request and the first watch. Later ones finish an admitted call:
+/// they pass the rate limit, and are repeated if another limit refuses them. All requests follow a
+/// replica that moves.
 public final class CallerRequests {
   /// Time that etcd's client library gives a lease by default.
   private static final int LEASE_SECONDS = 60;
 
-  private final LocalMethods methods;
+  /// The time for which a request looks for a replica.
+  private static final long PATIENCE_MILLIS = 10_000;
+
+  /// Requests that may run again.
+  interface Attempt<A> {
+    A run() throws StatusException;
+  }
+
+  private final CandidateRegistry registry;
   private final Metadata headers;
   private final Attributes attributes;
+  private final CallGroup calls;
 
-  /// Without the deadline of the caller: the requests of [#afterEnd] run after it.
-  private final CallGroup calls = new CallGroup(Context.ROOT);
+  // Only the thread of the requests uses these fields.
+  private boolean admitted;
+  private boolean watched;
+  private RetryPauses watchPauses = new RetryPauses();
 
+  /// @deprecated use the constructor with a registry
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public CallerRequests(LocalMethods methods, Metadata headers, Attributes attributes) {
-    this.methods = methods;
+    this(
+        new CandidateRegistry(
+            _ -> methods, MemoryBudget.unlimited().account(MemoryUse.WATCHES, "")),
+        headers,
+        attributes,
+        Context.ROOT);
+  }
+
+  /// @param context has the deadline of the caller
+  public CallerRequests(
+      CandidateRegistry registry, Metadata headers, Attributes attributes, Context context) {
+    this.registry = registry;
     this.headers = headers;
     this.attributes = attributes;
+    calls = new CallGroup(context);
+  }
+
+  CandidateRegistry registry() {
+    return registry;
+  }
+
+  long headerBytes() {
+    return KeyspaceMemory.bytes(headers);
+  }
+
+  /// Fails after [#end].
+  void checkOpen() throws StatusException {
+    if (calls.ended()) {
+      throw ErrorStatuses.of(ErrorCode.CANCELED).asException();
+    }
   }
 
   /// Ends the pending request, and lets all further ones fail with `why`. Any thread may call it.
@@ -47,9 +100,11 @@ public final class CallerRequests {
     calls.end(why);
   }
 
-  /// Returns requests of the same caller that [#end] does not affect. They clean up after it.
+  /// Returns requests of the same caller that neither [#end] nor its deadline affects.
   CallerRequests afterEnd() {
-    return new CallerRequests(methods, headers, attributes);
+    var next = new CallerRequests(registry, headers, attributes, Context.ROOT);
+    next.admitted = admitted;
+    return next;
   }
 
   /// Returns `lease`, or a new lease if it is 0.
@@ -71,19 +126,77 @@ public final class CallerRequests {
   }
 
   DeleteRangeResponse delete(ByteString key) throws StatusException {
-    return call(KVGrpc.getDeleteRangeMethod(), DeleteRangeRequest.newBuilder().setKey(key).build());
+    // A late first attempt could delete the key of the caller's next lock.
+    return callOnce(
+        KVGrpc.getDeleteRangeMethod(), DeleteRangeRequest.newBuilder().setKey(key).build());
+  }
+
+  /// As [#txn], in a single attempt.
+  TxnResponse txnOnce(TxnRequest request) throws StatusException {
+    return callOnce(KVGrpc.getTxnMethod(), request);
   }
 
   /// Opens a watch stream. Close it before the next request.
   WatchedEvents watch(WatchCreateRequest request) throws StatusException {
-    return new WatchedEvents(
-        calls.open(methods, WatchGrpc.getWatchMethod(), headers, attributes, null), request);
+    return new WatchedEvents(this, repeat(() -> open(WatchGrpc.getWatchMethod(), null)), request);
+  }
+
+  void watchStarted() {
+    watched = true;
+    watchPauses = new RetryPauses();
+  }
+
+  /// Waits before the next watch, or throws `failure` if there is to be none.
+  void watchFailed(StatusException failure) throws StatusException {
+    pause(failure, watched, watchPauses);
+  }
+
+  /// Runs `attempt` again after the failures that the caller need not see.
+  <A> A repeat(Attempt<A> attempt) throws StatusException {
+    var pauses = new RetryPauses();
+    while (true) {
+      try {
+        return attempt.run();
+      } catch (StatusException e) {
+        pause(e, admitted, pauses);
+      }
+    }
+  }
+
+  private void pause(StatusException failure, boolean outlastsOverload, RetryPauses pauses)
+      throws StatusException {
+    boolean again =
+        switch (ErrorStatuses.codeOf(failure.getStatus())) {
+          case TOO_MANY_REQUESTS -> outlastsOverload;
+          case STOPPED, NO_REPLICA_HERE, LEADER_CHANGED -> pauses.totalMillis() < PATIENCE_MILLIS;
+          case null, default -> false;
+        };
+    if (!again || calls.ended() || registry.keyspace.isStopping()) {
+      throw failure;
+    }
+    pauses.await();
   }
 
   private <Q extends MessageLite, A> A call(MethodDescriptor<Q, A> method, Q request)
       throws StatusException {
-    try (var answers = calls.open(methods, method, headers, attributes, request)) {
-      return answers.next(method);
+    return repeat(() -> callOnce(method, request));
+  }
+
+  private <Q extends MessageLite, A> A callOnce(MethodDescriptor<Q, A> method, Q request)
+      throws StatusException {
+    try (var answers = open(method, request)) {
+      var answer = answers.next(method);
+      admitted = true;
+      return answer;
     }
+  }
+
+  private LocalAnswers open(MethodDescriptor<?, ?> method, @Nullable MessageLite request)
+      throws StatusException {
+    var sent = new Metadata();
+    sent.merge(headers);
+    var methods = registry.keyspace.methods(sent);
+    return calls.open(
+        methods, method, sent, admitted ? AdmittedCalls.mark(attributes) : attributes, request);
   }
 }

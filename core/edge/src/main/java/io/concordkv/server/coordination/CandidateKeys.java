@@ -78,14 +78,13 @@ final class CandidateKeys {
     }
   }
 
-  /// Deletes the key of a candidate whose wait has failed with `why`.
-  void leave(ByteString key, long created, StatusException why) {
-    try {
-      var _ = requests.afterEnd().txn(deletion(key, created));
-    } catch (StatusException e) {
-      // The key goes with its lease.
-      why.addSuppressed(e);
-    }
+  static Compare modifiedAt(ByteString key, long revision) {
+    return Compare.newBuilder()
+        .setKey(key)
+        .setTarget(Compare.CompareTarget.MOD)
+        .setResult(Compare.CompareResult.EQUAL)
+        .setModRevision(revision)
+        .build();
   }
 
   static Compare createdAt(ByteString key, long revision) {
@@ -103,11 +102,12 @@ final class CandidateKeys {
         .build();
   }
 
-  /// Deletes `key` if it was created at the revision `created`.
-  static TxnRequest deletion(ByteString key, long created) {
-    var delete =
-        RequestOp.newBuilder().setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key));
-    return TxnRequest.newBuilder().addCompare(createdAt(key, created)).addSuccess(delete).build();
+  /// Deletes the key of `condition` if that is true.
+  static TxnRequest.Builder deletion(Compare condition) {
+    var delete = DeleteRangeRequest.newBuilder().setKey(condition.getKey());
+    return TxnRequest.newBuilder()
+        .addCompare(condition)
+        .addSuccess(RequestOp.newBuilder().setRequestDeleteRange(delete));
   }
 
   static RequestOp get(ByteString key) {

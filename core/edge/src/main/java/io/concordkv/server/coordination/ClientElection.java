@@ -11,12 +11,15 @@ import io.concordkv.proto.v3electionpb.LeaderKey;
 import io.concordkv.proto.v3electionpb.LeaderResponse;
 import io.grpc.Status;
 import io.grpc.StatusException;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /// An election of a leader among clients. The value of a candidate's key is its proclamation.
 public final class ClientElection {
   private static final Status NOT_LEADER = Status.UNKNOWN.withDescription("election: not leader");
   private static final Status NO_LEADER = Status.UNKNOWN.withDescription("election: no leader");
+  private static final Status EXPIRED =
+      Status.UNKNOWN.withDescription("election: session is expired");
 
   /// Gets the values of the leaders, in order.
   public interface Observer {
@@ -38,32 +41,15 @@ public final class ClientElection {
   ///
   /// @param lease 0: a new lease of 60 seconds
   public CampaignResponse campaign(long lease, ByteString value) throws StatusException {
-    long owner = requests.leaseOrNew(lease);
-    var key = candidates.key(owner);
-    var entered =
-        requests.txn(
-            TxnRequest.newBuilder()
-                .addCompare(CandidateKeys.createdAt(key, 0))
-                .addSuccess(CandidateKeys.put(key, value, owner))
-                .addFailure(CandidateKeys.get(key))
-                .build());
-    var leader = LeaderKey.newBuilder().setName(name).setKey(key).setLease(owner);
-    if (entered.getSucceeded()) {
-      leader.setRev(entered.getHeader().getRevision());
-    } else {
-      var before = entered.getResponses(0).getResponseRange().getKvs(0);
-      leader.setRev(before.getCreateRevision());
-      if (!before.getValue().equals(value)) {
-        proclaim(requests, leader.build(), value);
-      }
-    }
-    try {
-      candidates.awaitOlder(leader.getRev());
-    } catch (StatusException e) {
-      candidates.leave(key, leader.getRev(), e);
-      throw e;
-    }
-    return CampaignResponse.newBuilder().setHeader(entered.getHeader()).setLeader(leader).build();
+    var won = new CandidateWait(requests, name, lease).await(value, EXPIRED);
+    var own = won.own();
+    var leader =
+        LeaderKey.newBuilder()
+            .setName(name)
+            .setKey(own.getKey())
+            .setLease(own.getLease())
+            .setRev(own.getCreateRevision());
+    return CampaignResponse.newBuilder().setHeader(won.entered()).setLeader(leader).build();
   }
 
   /// Gives the leader a new value.
@@ -85,11 +71,13 @@ public final class ClientElection {
   /// Deletes the key of the leader, if it still exists.
   public static ResponseHeader resign(CallerRequests requests, LeaderKey leader)
       throws StatusException {
-    return requests.txn(CandidateKeys.deletion(leader.getKey(), leader.getRev())).getHeader();
+    var same = CandidateKeys.createdAt(leader.getKey(), leader.getRev());
+    return requests.txn(CandidateKeys.deletion(same).build()).getHeader();
   }
 
   /// Returns the leader, or fails if there is none.
   public LeaderResponse leader() throws StatusException {
+    requests.registry().keyspace.checkName(name);
     var found = requests.range(candidates.winner().build());
     if (found.getKvsCount() == 0) {
       throw NO_LEADER.asException();
@@ -100,6 +88,16 @@ public final class ClientElection {
   /// Reports the leader, and then each change of it or its value, until the caller ends. Changes
   /// that follow each other fast may be skipped, but never the last one.
   public void observe(Observer observer) throws StatusException {
+    requests.registry().keyspace.checkName(name);
+    var last = new AtomicLong();
+    // The leader is read again after each interruption of its watch.
+    Observer once =
+        leader -> {
+          long revision = leader.getKv().getModRevision();
+          if (last.getAndSet(revision) != revision) {
+            observer.changed(leader);
+          }
+        };
     while (true) {
       var found = requests.range(candidates.winner().build());
       var leader =
@@ -107,8 +105,8 @@ public final class ClientElection {
               ? answer(found.getHeader(), found.getKvs(0))
               : firstCandidate(found.getHeader().getRevision());
       if (leader != null) {
-        observer.changed(leader);
-        follow(leader, observer);
+        once.changed(leader);
+        follow(leader, once);
       }
     }
   }

@@ -1,10 +1,13 @@
 package io.concordkv.server.coordination;
 
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.proto.etcdserverpb.WatchRequest;
 import io.concordkv.proto.etcdserverpb.WatchResponse;
 import io.concordkv.server.local.LocalAnswers;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Status;
 import io.grpc.StatusException;
 
@@ -12,23 +15,38 @@ import io.grpc.StatusException;
 final class WatchedEvents implements AutoCloseable {
   private final LocalAnswers answers;
 
-  WatchedEvents(LocalAnswers answers, WatchCreateRequest request) {
+  private final CallerRequests requests;
+
+  WatchedEvents(CallerRequests requests, LocalAnswers answers, WatchCreateRequest request) {
+    this.requests = requests;
     this.answers = answers;
     answers.send(WatchRequest.newBuilder().setCreateRequest(request).build());
   }
 
-  /// Waits for events. An answer without events means that the requested revision is compacted: the
-  /// caller must read the keys again.
+  /// Waits for events. An answer without events means that the watch was interrupted, or its
+  /// revision is compacted: the caller must read the keys again.
   WatchResponse next() throws StatusException {
-    while (true) {
-      var answer = answers.next(WatchGrpc.getWatchMethod());
-      if (answer.getEventsCount() > 0 || answer.getCompactRevision() > 0) {
-        return answer;
+    try {
+      while (true) {
+        var answer = answers.next(WatchGrpc.getWatchMethod());
+        if (answer.getEventsCount() > 0 || answer.getCompactRevision() > 0) {
+          return answer;
+        } else if (answer.getCanceled()) {
+          throw statusOf(answer.getCancelReason()).asException();
+        }
+        requests.watchStarted();
       }
-      if (answer.getCanceled()) {
-        throw Status.UNKNOWN.withDescription(answer.getCancelReason()).asException();
-      }
+    } catch (StatusException e) {
+      close();
+      requests.watchFailed(e);
+      return WatchResponse.getDefaultInstance();
     }
+  }
+
+  private static Status statusOf(String reason) {
+    return reason.startsWith(ErrorCode.MEMORY_LIMIT.message())
+        ? ErrorStatuses.of(new ConcordException(ErrorCode.TOO_MANY_REQUESTS, reason))
+        : Status.UNKNOWN.withDescription(reason);
   }
 
   @Override

@@ -37,6 +37,14 @@ public final class SelectedKeyspace extends ServerStreamTracer.Factory {
     headers.put(HEADER, keyspace);
   }
 
+  /// Prepares the headers of a call for a new request to its whole keyspace, which this member may
+  /// forward even if the call has used up its hops.
+  public static void reselect(Metadata headers) {
+    headers.discardAll(ShardName.KEY);
+    headers.discardAll(RequestProxy.PASSED);
+    headers.discardAll(RequestProxy.PASSED_TWICE);
+  }
+
   /// The value of the header for shards; null if there is none.
   public static @Nullable String shard(Metadata headers) {
     return value(headers, ShardName.KEY);

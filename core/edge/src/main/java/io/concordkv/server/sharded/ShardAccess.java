@@ -9,11 +9,14 @@ import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.LeaseGrpc;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.proto.health.HealthGrpc;
+import io.concordkv.proto.v3electionpb.ElectionGrpc;
+import io.concordkv.proto.v3lockpb.LockGrpc;
 import io.concordkv.server.auth.CallPermission;
 import io.concordkv.server.call.PermissionRule;
 import io.concordkv.server.call.ReceivedMessage;
 import io.concordkv.server.call.RefusedCalls;
 import io.concordkv.server.call.ScopedServices;
+import io.concordkv.server.spec.EtcdMethods;
 import io.concordkv.server.spec.MethodScope;
 import io.concordkv.server.spec.MethodSpec;
 import io.concordkv.server.spec.MethodTrait;
@@ -45,7 +48,12 @@ public final class ShardAccess {
 
   /// The services of etcd whose keys the node checks.
   private static final Set<String> CHECKED =
-      Set.of(KVGrpc.SERVICE_NAME, WatchGrpc.SERVICE_NAME, LeaseGrpc.SERVICE_NAME);
+      Set.of(
+          KVGrpc.SERVICE_NAME,
+          WatchGrpc.SERVICE_NAME,
+          LeaseGrpc.SERVICE_NAME,
+          LockGrpc.SERVICE_NAME,
+          ElectionGrpc.SERVICE_NAME);
 
   private final PermissionRule permissions;
   private final ServerServiceDefinition logins;
@@ -125,7 +133,10 @@ public final class ShardAccess {
       if (known == null || !isForUsers(spec)) {
         return permissions.guardFor(CallPermission.ROOT, handler).startCall(call, headers);
       }
-      boolean writes = spec.scope() == MethodScope.LEASES;
+      boolean writes =
+          spec.scope() == MethodScope.LEASES
+              && !spec.equals(EtcdMethods.LEADER)
+              && !spec.equals(EtcdMethods.OBSERVE);
       return permissions
           .guardWith(
               (reply, start) -> known.requirePermissionIn(keyspace, writes, reply, start), handler)

@@ -4,7 +4,7 @@ package io.concordkv.server.spec;
 public enum MethodScope {
   /// All keyspaces.
   KEYSPACE,
-  /// Leases, locks and elections. Of these, sharded keyspaces serve only the service `Lease`.
+  /// Leases, locks and elections. All keyspaces serve them.
   LEASES,
   /// Keyspaces with users of their own: all but the sharded ones.
   USERS,
