@@ -122,6 +122,10 @@ final class LeaseCheckpoints {
     return false;
   }
 
+  boolean isRemoving() {
+    return removing;
+  }
+
   /// One removal is under way at a time. Later renewals share the next one.
   private void removeTimes() {
     if (removing || renewing.isEmpty()) {

@@ -134,6 +134,11 @@ public final class LeaseQueries implements ShardComponent {
     checkpoints = new LeaseCheckpoints(config, clock, shard, replica, writes, readers);
   }
 
+  /// Whether renewals wait for this leader's first entry, or for the removal of a checkpoint.
+  boolean renewalsNeedLog() {
+    return !checkpoints.tracks() || checkpoints.isRemoving();
+  }
+
   public int size() {
     return asked.size();
   }

@@ -34,7 +34,7 @@ public final class ShardLeases {
             shard.replica(),
             shard.transport(),
             writes);
-    time = new LeaseTimeKeeper(shard);
+    time = new LeaseTimeKeeper(shard, queries::renewalsNeedLog);
     expiry = new LeaseExpiry(env, shard.state(), writes);
     var grants = new LeaseGrants(env, shard.config(), shard.state().store(), writes, quota);
     requests =

@@ -7,6 +7,7 @@ import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Result;
 import io.concordkv.node.TestNodes;
 import io.concordkv.node.TestNodes.One;
+import io.concordkv.node.api.BackgroundLimits;
 import io.concordkv.node.api.LeaderRules;
 import io.concordkv.node.api.MemberCondition;
 import io.concordkv.node.api.MemberCondition.Kind;
@@ -155,7 +156,8 @@ class StalledMemberTest {
     }
     work(nodes, leader, 60, true);
     assertThat(lives(leader)).isTrue();
-    work(nodes, leader, 120, false);
+    // The revocation waits for the current sync, and then for its own.
+    work(nodes, leader, 3 + 2 + 3 * syncMillis / 1000, false);
     assertThat(lives(leader)).isFalse();
     assertThat(term(leader)).as("only while one disk was slow alone").isLessThanOrEqualTo(term + 1);
   }
@@ -221,17 +223,56 @@ class StalledMemberTest {
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void the_time_of_a_lease_stops_while_a_single_member_hangs_or_is_paused(boolean paused) {
+  @ValueSource(booleans = {false, true})
+  void a_log_that_hangs_prolongs_only_a_renewed_lease(boolean renews) {
     var nodes = TestNodes.found(1, NodeConfig.DEFAULT);
     var only = nodes.leader();
     grant(nodes, 5);
-    if (paused) {
-      only.env().pause(Duration.ofSeconds(30));
-    } else {
-      only.env().stallLog(Duration.ofSeconds(30));
-      send(only, "k", 1);
-    }
+    only.env().stallLog(Duration.ofSeconds(30));
+
+    work(nodes, only, 32, renews);
+
+    assertThat(lives(only)).isEqualTo(renews);
+  }
+
+  @Test
+  void the_time_of_a_lease_stops_while_a_single_member_cannot_apply() {
+    var lsm = LsmOptions.of(Map.of("memtable-bytes", "16384", "max-memtables", "2"));
+    var nodes = TestNodes.found(1, NodeConfig.DEFAULT.toBuilder().lsm(lsm).build());
+    var only = nodes.leader();
+    grant(nodes, 15);
+    only.env().stallBackground(HOUR);
+    fillMemtables(nodes, only);
+    nodes.simulation.runFor(Duration.ofSeconds(30));
+    only.env().resume();
+
+    work(nodes, only, 4, false);
+    assertThat(lives(only)).isTrue();
+    work(nodes, only, 12, false);
+    assertThat(lives(only)).isFalse();
+  }
+
+  @Test
+  void a_lease_lives_while_its_renewal_waits_for_the_removal_of_its_checkpoint() {
+    var checkpoints = BackgroundLimits.builder().leaseCheckpoints(true).build();
+    var nodes = TestNodes.found(1, NodeConfig.builder().background(checkpoints).build());
+    var only = nodes.leader();
+    grant(nodes, 500);
+    nodes.simulation.runFor(Duration.ofSeconds(490));
+    only.env().stallLog(Duration.ofSeconds(30));
+
+    work(nodes, only, 35, true);
+
+    assertThat(lives(only)).isTrue();
+  }
+
+  @Test
+  void the_time_of_a_lease_stops_while_a_single_member_is_paused() {
+    var nodes = TestNodes.found(1, NodeConfig.DEFAULT);
+    var only = nodes.leader();
+    grant(nodes, 5);
+    only.env().pause(Duration.ofSeconds(30));
+
     nodes.simulation.runFor(Duration.ofSeconds(33));
     assertThat(lives(only)).isTrue();
     nodes.simulation.runFor(Duration.ofSeconds(3));

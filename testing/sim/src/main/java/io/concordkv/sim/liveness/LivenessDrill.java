@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// 3. For twice the time of the lease, clients of the healthy members renew it and write to each
 ///    shard.
 /// 4. Then each shard with a healthy majority must accept a write, and have a healthy leader.
+/// 5. In half of the runs, [SlowDiskLeases] follows.
 public final class LivenessDrill {
   /// A shard with a healthy majority accepts writes.
   public static final String WRITES = "liveness.writes";
@@ -114,6 +115,11 @@ public final class LivenessDrill {
     shards.forEach(shard -> expectLeader(failure, shard, before.get(shard), after.get(shard)));
     failure.end().run();
     simulation.runFor(swarm.config().requestTimeout());
+    if (chance.nextBoolean()
+        && cluster.sound().size() == cluster.members().size()
+        && await.test(this::isCalm)) {
+      new SlowDiskLeases(simulation, cluster, clients, await).run(swarm, ttl.toSeconds());
+    }
   }
 
   private void expectWrites(PartialFailure.Active failure, List<SimNode> nodes, Set<Long> waiting) {

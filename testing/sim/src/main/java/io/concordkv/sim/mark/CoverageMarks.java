@@ -21,6 +21,7 @@ public final class CoverageMarks {
           "fault/wal/small-group",
           "fault/watch/lag",
           "liveness/drill",
+          "liveness/slow-disks",
           "lsm/checkpoint",
           "lsm/compacted",
           "lsm/compaction-in-vain",
