@@ -204,6 +204,7 @@ final class LeaseMessenger {
     var code = named(ErrorCode.values(), error);
     if (code == null
         || code == ErrorCode.SHARD_IS_SPLIT
+        || (code == ErrorCode.TOO_MANY_REQUESTS && call.request.task == Task.REVOKE)
         || code.kind() == ErrorCode.Kind.UNAVAILABLE) {
       call.resendNanos = clock.nanos();
     } else {

@@ -219,11 +219,20 @@ public final class ShardedLeases {
 
   private void revoke(
       LocalReplica home, ShardDescriptor shard, long lease, Reply<Answer<Result>> reply) {
+    Consumer<Runnable> endCopies =
+        then -> send(shard, Task.REVOKE, lease, RequestStep.of(reply, _ -> then.run()));
     Reply<Answer<Result>> ended =
-        RequestStep.of(
+        new RequestStep<>(
             reply,
-            answer ->
-                send(shard, Task.REVOKE, lease, RequestStep.of(reply, _ -> reply.done(answer))));
+            answer -> endCopies.accept(() -> reply.done(answer)),
+            why -> {
+              if (why.code() == ErrorCode.LEASE_NOT_FOUND) {
+                // An earlier revocation may have failed after it ended the original.
+                endCopies.accept(() -> reply.failed(why));
+              } else {
+                reply.failed(why);
+              }
+            });
     Runnable end = () -> home.keys().write(new Mutation.RevokeLease(lease), ended);
     if (cluster.get().auth().rootRefusal(reply.caller().principal()) == null) {
       end.run();

@@ -29,6 +29,7 @@ import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardRouter;
 import io.concordkv.node.cluster.ShardedLeaseIds;
 import io.concordkv.node.cluster.SplitPlans;
+import io.concordkv.node.command.Command;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -140,6 +141,49 @@ final class GrowingShardsTest {
     assertThat(keys()).isEqualTo(20);
     nodes.simulation.runFor(Duration.ofSeconds(2));
     assertThat(keys()).isZero();
+  }
+
+  /// Returns a long lease with keys in two shards. Its home is the first one.
+  private long spreadLease() {
+    create(2);
+    long lease = ShardedLeaseIds.of(0);
+    nodes.<Result>ask(reply -> replica(FIRST).grantLease(lease, 600, reply));
+    IntStream.range(0, 8).forEach(i -> put("key" + i, lease));
+    nodes.simulation.runFor(Duration.ofSeconds(15));
+    return lease;
+  }
+
+  @Test
+  void a_repeated_revocation_ends_the_copies_that_the_first_one_has_missed() {
+    var revoke = new Mutation.RevokeLease(spreadLease());
+    nodes.one("n0").env().stallLog(Duration.ofSeconds(10));
+    assertThatThrownBy(() -> nodes.<Result>ask(reply -> replica(FIRST).write(revoke, reply)))
+        .hasMessageContaining("timed out");
+    nodes.simulation.runFor(Duration.ofSeconds(5));
+
+    assertThatThrownBy(() -> nodes.<Result>ask(reply -> replica(FIRST).write(revoke, reply)))
+        .hasMessageContaining("lease not found");
+
+    assertThat(keys()).isZero();
+  }
+
+  @Test
+  void a_revocation_waits_for_an_overloaded_shard_with_a_copy() {
+    nodes = TestNodes.found(1, NodeConfig.builder().maxPending(4).build());
+    var revoke = new Mutation.RevokeLease(spreadLease());
+    var busy = replica(FIRST + 1);
+    nodes.one("n0").env().slowLog(Duration.ofMillis(50));
+    IntStream.range(0, 4).forEach(_ -> occupy(busy, 10));
+
+    nodes.<Result>ask(reply -> replica(FIRST).write(revoke, reply));
+
+    assertThat(keys()).isZero();
+  }
+
+  private static void occupy(HostedShard shard, int writes) {
+    if (writes > 0) {
+      shard.submit(new Command.SetDowngrade(""), () -> occupy(shard, writes - 1), _ -> {});
+    }
   }
 
   @Test
