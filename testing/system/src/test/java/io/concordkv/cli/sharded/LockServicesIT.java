@@ -35,6 +35,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -73,6 +74,7 @@ final class LockServicesIT {
 
   @ParameterizedTest
   @CsvSource({"moved, --closed", "moved-shard, --shards=1 --by=hash:tag"})
+  @Tag("long")
   void waiters_and_observers_continue_across_moves(String name, String options) throws Exception {
     create(name, "--replicas=1 " + options);
     moveTo(0);
@@ -148,6 +150,7 @@ final class LockServicesIT {
   /// The shard is on the other member, so the inner requests are forwarded.
   @ParameterizedTest
   @CsvSource({"limited, 0, --closed", "limited-shard, 1, --shards=1 --by=hash:tag"})
+  @Tag("long")
   void a_rate_limit_stops_neither_a_cleanup_nor_an_admitted_wait(
       String name, int member, String options) throws Exception {
     create(name, "--replicas=1 " + options);
