@@ -168,6 +168,14 @@ groups:
           summary: "Keyspace {{ $labels.keyspace }} has the alarm {{ $labels.alarm }} and refuses writes."
           description: "Remove the cause, then run: concord --keyspace={{ $labels.keyspace }} alarm disarm"
 
+      - alert: ConcordKeyspaceMemoryNearlyUsed
+        expr: concordkv_keyspace_memory_used_ratio > 0.8
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The keyspace {{ $labels.keyspace }} uses {{ $value | humanizePercentage }} of its memory for {{ $labels.use }} on {{ $labels.instance }}."
+          description: "At the limit, its new keys, leases or watches are rejected. Reduce them, or set a larger heap with CONCORD_JAVA_OPTS=-Xmx..."
       - alert: ConcordMemoryLimitNearlyUsed
         expr: >-
           concordkv_memory_used_bytes{use!~"caches|memtables"}

@@ -28,6 +28,7 @@ import io.concordkv.node.health.ClockWatch;
 import io.concordkv.node.health.ConditionLog;
 import io.concordkv.node.health.DiskWatch;
 import io.concordkv.node.health.WatchedEnv;
+import io.concordkv.node.limits.MemoryShare;
 import io.concordkv.node.limits.NodeSizes;
 import io.concordkv.node.maintenance.LogLossHorizon;
 import io.concordkv.node.members.ClusterUpgrade;
@@ -211,6 +212,11 @@ public final class Node {
   /// The files of this node, which are encrypted if its data is. Any thread may use them.
   public FileSystem files() {
     return env.files();
+  }
+
+  /// The memory of each keyspace on this member. Internal. On the loop.
+  public List<MemoryShare> memoryShares() {
+    return shards.limits().memoryShares(hosted.stateMachine().shardMap());
   }
 
   /// The free space on the disk that the log and the compactions need. On the loop.

@@ -1,6 +1,7 @@
 package io.concordkv.node;
 
 import io.concordkv.node.admission.FairAdmission;
+import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.SplitPlans;
 import io.concordkv.node.limits.NodeLimits;
@@ -17,7 +18,11 @@ record ShardLimits(NodeLimits node, FairAdmission admission, long quotaBytes) {
     var parts =
         new NodeLimits.Parts(
             shard.stateMachine(), shard.replica(), maintenance.files(), maintenance.quota());
-    int keyspace = descriptor == null ? 0 : descriptor.keyspace();
+    // The map of a cluster without further keyspaces is empty.
+    int keyspace =
+        shard.id() == Node.GROUP
+            ? KeyspaceDescriptor.DEFAULT.id()
+            : descriptor == null ? 0 : descriptor.keyspace();
     node.add(shard.id(), keyspace, parts);
     shard.parts.conditions.followSpace(() -> node.diskCondition(keyspace));
   }

@@ -6,6 +6,9 @@ import io.concordkv.node.HostedShard;
 import io.concordkv.node.Node;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.command.Alarm;
+import io.concordkv.node.limits.MemoryShare;
+import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -16,6 +19,7 @@ final class KeyspaceMetrics {
   private static final Span ALL_KEYS = Span.prefix(Bytes.EMPTY);
 
   private final Map<String, Replicas> keyspaces = new TreeMap<>();
+  private final List<MemoryShare> shares;
 
   /// The replicas of one keyspace.
   private static final class Replicas {
@@ -50,6 +54,7 @@ final class KeyspaceMetrics {
 
   /// Reads the replicas. Call it on the loop of the node.
   KeyspaceMetrics(Node node) {
+    shares = node.memoryShares();
     of(KeyspaceDescriptor.DEFAULT.name()).add(node.defaultShard());
     var map = node.defaultShard().stateMachine().shardMap();
     for (var shard : map.shards()) {
@@ -86,6 +91,22 @@ final class KeyspaceMetrics {
       out.flag(of + "alarm", help, each.corrupt, "keyspace", name, "alarm", "CORRUPT");
       out.flag(of + "alarm", help, each.noSpace, "keyspace", name, "alarm", "NOSPACE");
     });
+    for (var share : shares) {
+      var labels =
+          new String[] {
+            "keyspace", share.keyspace(), "use", share.use().name().toLowerCase(Locale.ROOT)
+          };
+      out.gauge(
+          "concordkv_keyspace_memory_bytes",
+          "Memory for data (state) or watches.",
+          share.heldBytes(),
+          labels);
+      out.gauge(
+          "concordkv_keyspace_memory_used_ratio",
+          "Utilization of the memory that the keyspace can get; at 1, it cannot grow.",
+          share.usedRatio(),
+          labels);
+    }
   }
 
   private void total(MetricSamples out, String name, String help, ToLongFunction<Replicas> value) {

@@ -18,6 +18,11 @@ abstract sealed class GrowthLimit permits StateMemory, DiskReserve {
   /// reached.
   abstract long marginBytes();
 
+  /// The margin for a keyspace that has `heldBytes`.
+  long toleratedBytes(long heldBytes) {
+    return marginBytes();
+  }
+
   /// The error for a change without room. It names the limit and the next step.
   abstract ConcordException refusal(long heldBytes);
 
@@ -30,6 +35,6 @@ abstract sealed class GrowthLimit permits StateMemory, DiskReserve {
       return false;
     }
     excessBytes += grownBytes;
-    return excessBytes > marginBytes();
+    return excessBytes > toleratedBytes(heldBytes);
   }
 }

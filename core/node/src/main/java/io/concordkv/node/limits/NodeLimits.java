@@ -7,6 +7,8 @@ import io.concordkv.base.env.Env;
 import io.concordkv.mvcc.store.RecentPairs;
 import io.concordkv.node.api.MemberCondition;
 import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.cluster.KeyspaceDescriptor;
+import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.limits.ShardAccount.KeyspaceSums;
 import io.concordkv.node.maintenance.ReplicatedMaintenance;
 import io.concordkv.node.maintenance.StorageQuota;
@@ -15,6 +17,8 @@ import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.replica.Replica;
 import io.concordkv.replica.ReplicaHost;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
@@ -89,6 +93,27 @@ public final class NodeLimits {
   /// The number of replicas that this node can hold, including the present ones.
   public long maxReplicas() {
     return state.maxReplicas();
+  }
+
+  /// The shares of the memory for data and for watches, of each keyspace that uses this node.
+  public List<MemoryShare> memoryShares(ShardMap map) {
+    var shares = new ArrayList<MemoryShare>();
+    var all = map.keyspaces().isEmpty() ? List.of(KeyspaceDescriptor.DEFAULT) : map.keyspaces();
+    for (var keyspace : all) {
+      var name = keyspace.name();
+      var sums = keyspaces.get(keyspace.id());
+      if (sums != null) {
+        shares.add(
+            new MemoryShare(
+                name, MemoryUse.STATE, sums.stateBytes, state.availableBytes(sums.stateBytes)));
+      }
+      var watches = env.memory().account(MemoryUse.WATCHES, name);
+      if (sums != null || watches.heldBytes() > 0) {
+        shares.add(
+            new MemoryShare(name, MemoryUse.WATCHES, watches.heldBytes(), watches.freeBytes()));
+      }
+    }
+    return shares;
   }
 
   /// Reports to `next` the id of a keyspace that has reached a limit, and a text about it.

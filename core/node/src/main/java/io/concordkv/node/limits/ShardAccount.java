@@ -158,7 +158,7 @@ final class ShardAccount implements ApplyPace.Account, MemberLimits {
     if (cost > node.disk.roomBytes(sums.diskBytes)) {
       return refusal(node.disk, sums.diskBytes);
     }
-    long room = node.state.isCrowdedOut() ? 0 : Math.max(0, node.state.roomBytes(sums.stateBytes));
+    long room = node.state.availableBytes(sums.stateBytes);
     // The exact growth needs a search for each key.
     return room < 5 * cost && memoryBytes.getAsLong() > room
         ? refusal(node.state, sums.stateBytes)

@@ -2,31 +2,33 @@ package io.concordkv.node.limits;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.budget.DynamicThreshold;
 import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryCharge;
 import io.concordkv.base.budget.MemoryUse;
 import org.jspecify.annotations.Nullable;
 
 /// Keeps the replicas of a node, with their live keys, leases, users and unfinished transactions,
-/// within [MemoryUse#STATE].
+/// within [MemoryUse#STATE]. Each keyspace stops at its [DynamicThreshold].
 ///
 /// | part of the limit | for |
 /// |---|---|
 /// | 3/4 | at most for the replicas themselves |
-/// | 7/8 | the point at which large keyspaces stop |
+/// | about 7/8 | the point at which a single keyspace stops |
 /// | 15/16 | the point at which no replica is added |
 /// | 1/32 | at most for the users and roles of a keyspace |
-/// | 1/64 | the size from which a keyspace is large |
+/// | 1/32 | the spare memory of the threshold |
 final class StateMemory extends GrowthLimit {
   /// The memory of a replica without data, including the services of its keyspace.
   static final long REPLICA_BYTES = 72 << 10;
 
   private static final int USERS_SHARE = 32;
-  private static final int LARGE_SHARE = 64;
+  private static final int SPARE_SHARE = 32;
 
   private final MemoryBudget budget;
   private final MemoryCharge charge;
   private final long limitBytes;
+  private final DynamicThreshold threshold;
   private long dataBytes;
   private long replicas;
 
@@ -37,6 +39,7 @@ final class StateMemory extends GrowthLimit {
     this.budget = budget;
     charge = new MemoryCharge(budget, MemoryUse.STATE);
     limitBytes = budget.limitBytes(MemoryUse.STATE);
+    threshold = new DynamicThreshold(limitBytes / SPARE_SHARE, limitBytes);
   }
 
   /// Adds the differences of one shard.
@@ -56,17 +59,28 @@ final class StateMemory extends GrowthLimit {
   }
 
   private long limitBytes(long heldBytes) {
-    return heldBytes < limitBytes / LARGE_SHARE ? limitBytes : limitBytes / 8 * 7;
+    return limitBytes - threshold.reserveBytes(heldBytes);
   }
 
   @Override
   long roomBytes(long heldBytes) {
-    return limitBytes(heldBytes) - usedBytes();
+    return threshold.roomBytes(Math.min(heldBytes, dataBytes), limitBytes - usedBytes());
   }
 
-  /// Whether other uses have left nothing of the whole budget. That passes, so it raises no alarm.
-  boolean isCrowdedOut() {
-    return usedBytes() > budget.guaranteedBytes(MemoryUse.STATE) && budget.unusedBytes() <= 0;
+  /// As [#roomBytes], but 0 if other uses have left nothing of the whole budget. That passes, so it
+  /// raises no alarm. Small keyspaces may overdraw the budget by the margin.
+  long availableBytes(long heldBytes) {
+    long overdraftBytes = heldBytes < marginBytes() ? marginBytes() : 0;
+    boolean crowdedOut =
+        usedBytes() > budget.guaranteedBytes(MemoryUse.STATE)
+            && budget.unusedBytes() + overdraftBytes <= 0;
+    return crowdedOut ? 0 : Math.max(0, roomBytes(heldBytes));
+  }
+
+  /// Writes through other members must not use up the reserve of a large keyspace.
+  @Override
+  long toleratedBytes(long heldBytes) {
+    return Math.max(marginBytes(), threshold.reserveBytes(heldBytes)) / 2;
   }
 
   /// The error for users and roles of `heldBytes` that would grow too much; null if they fit. Each

@@ -207,6 +207,47 @@ final class NodeLimitsTest {
   }
 
   @Test
+  void the_largest_keyspace_is_refused_first() {
+    nodes.heaps.put("n0", 2 * SMALL_HEAP);
+    restart("n0");
+    var large = shard("n0", create("large"));
+    var medium = shard("n0", create("medium"));
+    var small = shard("n0", create("small"));
+    IntStream.range(0, 50).forEach(i -> put(medium, mediumKey(i), 1));
+
+    assertThat(firstRefusal(i -> put(large, mediumKey(i), 1)).code())
+        .isEqualTo(ErrorCode.MEMORY_LIMIT);
+    assertThat(node("n0").memoryShares())
+        .filteredOn(share -> share.usedRatio() > 0.8)
+        .extracting(MemoryShare::keyspace)
+        .containsExactly("large");
+    nodes.<Result>ask(reply -> medium.grantLease(0, 600, reply));
+    assertThat(firstRefusal(i -> put(medium, mediumKey(50 + i), 1)).code())
+        .isEqualTo(ErrorCode.MEMORY_LIMIT);
+
+    assertThat(count(medium)).isGreaterThan(100);
+    IntStream.range(0, 10).forEach(i -> put(small, mediumKey(i), 1));
+  }
+
+  @Test
+  void a_small_keyspace_grows_while_the_calls_of_a_large_one_fill_the_budget() {
+    shrink("n0");
+    var large = shard("n0", create("large"));
+    var small = shard("n0", create("small"));
+    IntStream.range(0, 150).forEach(i -> put(large, mediumKey(i), 1));
+    nodes.simulation.runFor(Duration.ofSeconds(5));
+    var memory = node("n0").memory();
+    memory.charge(MemoryUse.WATCHES, memory.unusedBytes() + 1000);
+
+    assertThatThrownBy(() -> put(large, "new", 1)).hasMessageContaining("no memory");
+    put(small, "new", 1);
+  }
+
+  private static String mediumKey(int number) {
+    return "k" + number + "-".repeat(2000);
+  }
+
+  @Test
   void versions_of_a_long_key_are_refused_until_a_compaction_frees_their_memory() {
     nodes.heaps.put("n0", 2 * SMALL_HEAP);
     restart("n0");
@@ -218,6 +259,10 @@ final class NodeLimitsTest {
     assertThat(refusal)
         .hasMessageContaining("limit for keys, leases, users and replicas")
         .hasMessageContaining("compact the history");
+    assertThat(full.memoryShares())
+        .filteredOn(share -> share.usedRatio() > 0.8)
+        .extracting(MemoryShare::keyspace)
+        .containsExactly("default");
     var memory = node("n0").memory();
     long used = memory.usedBytes(MemoryUse.STATE);
     long revision = full.defaultShard().stateMachine().store().revision();

@@ -5,8 +5,9 @@ import io.concordkv.base.ErrorCode;
 
 /// The memory of one owner, usually a keyspace, for one [MemoryUse]. Any thread may call it.
 ///
-/// An owner leaves as much memory free as it holds, up to a quarter of the guarantee of the use. So
-/// small calls of other owners continue while one is at the limit.
+/// An owner leaves as much memory free as it holds, up to a quarter of the guarantee of the use. It
+/// also leaves a tenth of its memory free, up to the amount that all others hold. So smaller owners
+/// continue while the largest one is at its [DynamicThreshold].
 public final class MemoryAccount {
   final MemoryAccounts all;
   final String owner;

@@ -20,6 +20,8 @@ final class MemoryAccounts {
   /// Only owners with bytes.
   private final Map<String, Long> held = new HashMap<>();
 
+  private long totalBytes;
+
   /// Each owner has a queue, so that it delays no other one.
   private final LinkedHashMap<String, LinkedHashSet<MemoryReservation>> waiting =
       new LinkedHashMap<>();
@@ -46,8 +48,9 @@ final class MemoryAccounts {
   }
 
   long freeBytes(String owner) {
-    long free = budget.freeBytes(use);
-    return Math.max(0, Math.max(free - spareBytes(), (free - heldBytes(owner)) / 2));
+    long own = heldBytes(owner);
+    var threshold = new DynamicThreshold(spareBytes(), totalBytes - own);
+    return Math.max(0, threshold.roomBytes(own, budget.freeBytes(use)));
   }
 
   boolean isWaiting(String owner) {
@@ -61,6 +64,7 @@ final class MemoryAccounts {
     } else {
       budget.release(use, -bytes);
     }
+    totalBytes += bytes;
     if (held.merge(owner, bytes, Long::sum) == 0) {
       held.remove(owner);
     }

@@ -129,6 +129,7 @@ public final class LocalReport {
       report.addConditionsBuilder().setKind(ConditionChecks.SLOW_WITNESS).setText(slowWitnesses);
     }
     OverloadChecks.report(node, report);
+    MemoryChecks.report(node.memoryShares(), report);
     if (withSettings) {
       settings.forEach(setting -> report.addSettings(message(setting)));
     }

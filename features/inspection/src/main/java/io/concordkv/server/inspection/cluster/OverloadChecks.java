@@ -76,7 +76,7 @@ final class OverloadChecks {
 
   /// @param summary has a place for the member
   /// @param remedy has a place for the keyspace
-  private static Stream<Finding.Builder> of(
+  static Stream<Finding.Builder> of(
       ClusterFacts facts, String kind, Severity severity, String summary, String remedy) {
     return facts
         .reporting()

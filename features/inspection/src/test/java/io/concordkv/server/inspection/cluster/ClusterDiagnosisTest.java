@@ -5,6 +5,8 @@ import static io.concordkv.proto.v1.Finding.Severity.SERIOUS;
 import static io.concordkv.proto.v1.Finding.Severity.WARNING;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.base.budget.MemoryUse;
+import io.concordkv.node.limits.MemoryShare;
 import io.concordkv.proto.v1.CertificateExpiry;
 import io.concordkv.proto.v1.DiagnoseResponse.Health;
 import io.concordkv.proto.v1.Finding;
@@ -274,6 +276,19 @@ class ClusterDiagnosisTest {
     assertThat(finding.getKeyspace()).isEqualTo("team");
     assertThat(finding.getCause()).isEqualTo("The problem is: no one: 5%s.");
     assertThat(finding.getCommand()).isEqualTo("concord --keyspace=team shadow status");
+  }
+
+  @Test
+  void a_keyspace_is_named_before_it_reaches_its_memory_limit() {
+    assertThat(kinds(withMemory(79))).isEmpty();
+    assertThat(only(withMemory(80), "memory-low", WARNING).getKeyspace()).isEqualTo("team");
+    assertThat(only(withMemory(99), "memory-full", SERIOUS).getSummary())
+        .isEqualTo("The keyspace team has reached its memory limit at n2");
+  }
+
+  private ReportedCluster withMemory(int percent) {
+    var share = new MemoryShare("team", MemoryUse.STATE, percent, 100 - percent);
+    return three.report(2, report -> MemoryChecks.report(List.of(share), report.clearConditions()));
   }
 
   @Test
