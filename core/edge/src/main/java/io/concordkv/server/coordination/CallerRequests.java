@@ -131,6 +131,11 @@ public final class CallerRequests {
         KVGrpc.getDeleteRangeMethod(), DeleteRangeRequest.newBuilder().setKey(key).build());
   }
 
+  /// As [#range], in a single attempt.
+  RangeResponse rangeOnce(RangeRequest request) throws StatusException {
+    return callOnce(KVGrpc.getRangeMethod(), request);
+  }
+
   /// As [#txn], in a single attempt.
   TxnResponse txnOnce(TxnRequest request) throws StatusException {
     return callOnce(KVGrpc.getTxnMethod(), request);

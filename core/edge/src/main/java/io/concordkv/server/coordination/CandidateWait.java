@@ -75,7 +75,7 @@ final class CandidateWait {
         return new Won(place.own, place.header, place.header);
       }
       candidates.awaitOlder(place.own.getCreateRevision());
-      var now = readOwn();
+      var now = requests.repeat(this::readOwn);
       if (now.getKvsCount() == 0) {
         written = 0;
         throw expired.asException();
@@ -86,7 +86,7 @@ final class CandidateWait {
   }
 
   private RangeResponse readOwn() throws StatusException {
-    return requests.range(RangeRequest.newBuilder().setKey(key).build());
+    return requests.rangeOnce(RangeRequest.newBuilder().setKey(key).build());
   }
 
   private Place enter(@Nullable ByteString value) throws StatusException {
