@@ -24,7 +24,7 @@ endif()
 set(proto_dir "${CMAKE_CURRENT_SOURCE_DIR}/../../proto/src/main/protobuf")
 set(proto_out "${CMAKE_CURRENT_BINARY_DIR}/proto")
 set(proto_sources "")
-foreach(name etcd/kv etcd/auth etcd/rpc grpc/health concord/store)
+foreach(name etcd/kv etcd/auth etcd/rpc grpc/health concord/keyspaces concord/store)
   add_custom_command(
     OUTPUT "${proto_out}/${name}.pb.cc" "${proto_out}/${name}.pb.h"
     COMMAND ${CMAKE_COMMAND} -E make_directory "${proto_out}"
@@ -37,6 +37,7 @@ endforeach()
 set_source_files_properties(${proto_sources} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 add_library(concordkv
+  src/buckets.cpp
   src/call_route.cpp
   src/candidacy.cpp
   src/channels.cpp
@@ -54,6 +55,8 @@ add_library(concordkv
   src/member_search.cpp
   src/messages.cpp
   src/proxy.cpp
+  src/revocations.cpp
+  src/shard_routes.cpp
   src/store_run.cpp
   src/tls_files.cpp
   src/transaction.cpp

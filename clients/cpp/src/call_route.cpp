@@ -1,7 +1,9 @@
 #include "call_route.hpp"
 
 #include <algorithm>
+#include <utility>
 
+#include "backoff.hpp"
 #include "failure.hpp"
 
 namespace concordkv::detail {
@@ -21,7 +23,7 @@ bool contains(const std::vector<Member*>& members, const Member* member) {
 }  // namespace
 
 CallRoute::CallRoute(Core& core, const Method& method, const MessageLite& request, const MessageLite& answer,
-                     Headers headers, Limit limit)
+                     Headers headers, Limit limit, ShardTarget target)
     : core_(core),
       method_(method),
       request_(request),
@@ -29,10 +31,11 @@ CallRoute::CallRoute(Core& core, const Method& method, const MessageLite& reques
       headers_(std::move(headers)),
       deadline_(limit.deadline),
       stop_(std::move(limit.stop)),
+      target_(std::move(target)),
       known_(core.members()) {
   members_.reserve(known_.size());
   for (const auto& member : known_) {
-    members_.push_back(member.get());
+    members_.insert(member == target_.member ? members_.begin() : members_.end(), member.get());
   }
   headers_.needs_leader = method.kind.needs_leader;
 }
@@ -79,6 +82,11 @@ Result<std::unique_ptr<MessageLite>> CallRoute::run(std::string* history) {
 }
 
 void CallRoute::send(Member& member) {
+  const bool routed = &member == target_.member.get();
+  if (target_.member && !routed) {
+    target_.member->avoid();  // it is silent
+  }
+  headers_.shard = routed ? target_.shard : 0;
   copies_.push_back(
       {&member, member.connections().call(method_.path, request_, answer_, headers_, deadline_, signal_)});
   const bool alone = !method_.kind.repeatable || copies_.size() == members_.size();
@@ -110,7 +118,7 @@ void CallRoute::step_search(TimePoint now) {
   search_->step(now);
   if (auto* member = search_->found()) {
     search_.reset();
-    if (members_.size() > 1) {
+    if (members_.size() > 1 && member != target_.member.get()) {
       core_.prefer(*member);
     }
     send(*member);
@@ -125,12 +133,24 @@ void CallRoute::step_search(TimePoint now) {
 
 std::optional<Result<std::unique_ptr<MessageLite>>> CallRoute::finish(Copy& copy) {
   const Status& status = copy.call->status();
+  const auto target = copy.member == target_.member.get() ? std::exchange(target_, {}) : ShardTarget();
   if (status.code == Code::ok) {
     copy.member->served();
     if (headers_.keyspace == core_.options().keyspace) {
-      core_.note_answer(status.sharded);
+      core_.note_answer(status.member.has_value());
     }
-    return copy.call->take_answer();
+    auto answer = copy.call->take_answer();
+    if (target.member) {
+      core_.routes().learn(target, status, *answer);
+    }
+    return answer;
+  }
+  if (target.member && (status.code == Code::failed_precondition || status.code == Code::unavailable)) {
+    core_.routes().invalidate();
+    if (status.code == Code::failed_precondition) {  // the shard has not executed the call
+      send(*copy.member);
+      return std::nullopt;
+    }
   }
   const bool repeatable = method_.kind.repeatable;
   if (status.code == Code::deadline_exceeded && !status.answered) {
@@ -165,7 +185,7 @@ void CallRoute::search_after(Member& member, const Status& status) {
   const bool again = std::erase(failed_, &member) > 0;
   failed_.push_back(&member);
   if (!search_) {
-    search_at_ = again ? Clock::now() + MemberSearch::pause : Clock::now();
+    search_at_ = again ? Clock::now() + backoff(pauses_[&member]++, deadline_) : Clock::now();
   }
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -7,6 +8,7 @@
 
 #include "core.hpp"
 #include "member_search.hpp"
+#include "shard_routes.hpp"
 
 namespace concordkv::detail {
 
@@ -22,8 +24,9 @@ namespace concordkv::detail {
 class CallRoute {
  public:
   /// @param answer an empty message of the type of the answer
+  /// @param target replaces the preferred member until it fails this call
   CallRoute(Core& core, const Method& method, const MessageLite& request, const MessageLite& answer, Headers headers,
-            Limit limit);
+            Limit limit, ShardTarget target = {});
 
   /// @param history gets the header `concord-history` of the answer
   Result<std::unique_ptr<MessageLite>> run(std::string* history = nullptr);
@@ -49,13 +52,16 @@ class CallRoute {
   Headers headers_;
   TimePoint deadline_;
   std::stop_token stop_;
+  ShardTarget target_;
   std::shared_ptr<Signal> signal_ = std::make_shared<Signal>();
   /// Keeps the members alive while the endpoints change.
   Members known_;
   std::vector<Member*> members_;
   std::vector<Copy> copies_;
-  /// Members that failed this call, the latest one last. Before their next attempt there is a pause.
+  /// Members that failed this call, the latest one last.
   std::vector<Member*> failed_;
+  /// The number of pauses that the failures of each member have caused.
+  std::map<const Member*, int> pauses_;
   std::optional<MemberSearch> search_;
   /// The time of the next search.
   TimePoint search_at_;

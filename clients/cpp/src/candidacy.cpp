@@ -3,15 +3,17 @@
 #include <array>
 #include <charconv>
 
+#include "backoff.hpp"
+#include "buckets.hpp"
 #include "failure.hpp"
 #include "messages.hpp"
+#include "shard_routes.hpp"
 #include "watch_state.hpp"
 
 namespace concordkv::detail {
 
 namespace {
 
-constexpr std::chrono::milliseconds retry_pause{100};
 /// A shorter hold costs no watch.
 constexpr std::chrono::milliseconds watch_own_key_after{100};
 
@@ -46,6 +48,7 @@ Result<std::shared_ptr<WatchState>> watch_deletion(const std::shared_ptr<Core>& 
 std::optional<Error> await_loss(const std::shared_ptr<Core>& core, const std::string& key, std::int64_t create_revision,
                                 std::int64_t seen, const std::stop_token& stop) {
   const auto timeout = core->options().call_timeout;
+  int retries = 0;
   for (auto delay = watch_own_key_after; sleep_unless_stopped(delay, stop);) {
     const auto watch = watch_deletion(core, key, seen, Limit::of(timeout, stop));
     if (watch && (*watch)->next({TimePoint::max(), stop})) {
@@ -60,12 +63,36 @@ std::optional<Error> await_loss(const std::shared_ptr<Core>& core, const std::st
       return candidate_lost("the key " + key + " cannot be read: " + confirmed.error().cause);
     }
     // A member that refuses the watch, but serves the read, is asked less and less often.
-    delay = watch ? retry_pause : std::min(2 * delay, std::chrono::milliseconds(std::chrono::seconds(1)));
+    retries = watch ? 1 : retries + 1;
+    delay = backoff(retries);
   }
   return std::nullopt;
 }
 
 }  // namespace
+
+Result<void> check_lock_name(Core& core, std::string_view name, const Limit& limit) {
+  const auto sharded = core.sharded(limit);
+  if (!sharded) {
+    return unexpected(sharded.error());
+  }
+  if (!*sharded || core.options().keyspace.empty()) {
+    return {};
+  }
+  const auto keyspace = describe_keyspace(core, limit);
+  if (!keyspace) {
+    // Members reject the queue themselves once it spans shards.
+    return keyspace.error().kind == ErrorKind::rejected ? Result<void>() : unexpected(keyspace.error());
+  }
+  const auto advice = lock_name_advice(keyspace->partitioning(), std::string(name));
+  if (!keyspace->has_partitioning() || !advice) {
+    return {};
+  }
+  return unexpected(Error{.call = "lock",
+                          .cause = "the keys of \"" + std::string(name) + "\" can be in several shards",
+                          .next_step = *advice,
+                          .name = "KEYSPACE_IS_SHARDED"});
+}
 
 Candidacy::Candidacy(std::shared_ptr<Core> core, std::chrono::milliseconds timeout, const LeaseState& lease,
                      std::string_view name, Limit limit)
@@ -83,13 +110,8 @@ Candidacy::Candidacy(std::shared_ptr<Core> core, std::chrono::milliseconds timeo
 Result<Candidacy::Victory> Candidacy::win(const std::shared_ptr<Core>& core, std::chrono::milliseconds timeout,
                                           std::string_view name, std::string_view value, const LockOptions& options) {
   const auto deadline = after(Clock::now(), options.wait.value_or(std::chrono::milliseconds::max()));
-  const auto sharded = core->sharded(Limit::of(timeout, options.stop));
-  if (!sharded) {
-    return unexpected(sharded.error());
-  }
-  if (*sharded) {  // the revisions of several shards give the queue no order
-    return unexpected(Error{
-        .call = "lock", .cause = "a sharded keyspace has no locks and elections", .next_step = "use another keyspace"});
+  if (const auto checked = check_lock_name(*core, name, Limit::of(timeout, options.stop)); !checked) {
+    return unexpected(checked.error());
   }
   auto granted = LeaseState::grant(core, options.ttl, timeout, options.stop);
   if (!granted) {
@@ -189,7 +211,8 @@ Result<bool> Candidacy::wait_for_turn() {
 
 Result<bool> Candidacy::try_again(const Error& error) {
   const bool final = is_lasting(error) || error.kind == ErrorKind::lease_lost || error.kind == ErrorKind::invalid;
-  if (final || Clock::now() + retry_pause >= limit_.deadline || !sleep_unless_stopped(retry_pause, limit_.stop)) {
+  const auto delay = backoff(retries_++, limit_.deadline);
+  if (final || Clock::now() + delay >= limit_.deadline || !sleep_unless_stopped(delay, limit_.stop)) {
     return unexpected(error);
   }
   return false;

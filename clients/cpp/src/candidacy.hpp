@@ -9,6 +9,9 @@
 
 namespace concordkv::detail {
 
+/// Rejects a lock or an election whose keys can span shards: their revisions would give the queue no order.
+Result<void> check_lock_name(Core& core, std::string_view name, const Limit& limit);
+
 /// A key in the queue for a lock or a leadership.
 ///
 /// Each candidate writes the key `NAME/LEASE`, with its lease in hex digits and attached to that lease. The
@@ -22,7 +25,7 @@ class Candidacy {
     std::int64_t create_revision;
   };
 
-  /// Waits until this client is the owner. After an error, the lease is revoked or at least no longer renewed.
+  /// Waits until this client is the owner. After an error, the lease is revoked, if necessary in the background.
   /// @param timeout the limit of each call
   static Result<Victory> win(const std::shared_ptr<Core>& core, std::chrono::milliseconds timeout,
                              std::string_view name, std::string_view value, const LockOptions& options);
@@ -51,6 +54,7 @@ class Candidacy {
   std::int64_t create_revision_ = 0;
   /// The last revision at which the key was seen.
   std::int64_t seen_ = 0;
+  int retries_ = 0;
 };
 
 }  // namespace concordkv::detail

@@ -60,10 +60,16 @@ Result<void> Leadership::proclaim(std::string_view value) {
 }
 
 Result<std::optional<KeyValue>> Client::leader(std::string_view name) const {
+  if (const auto checked = detail::check_lock_name(*core_, name, detail::Limit::of(timeout_)); !checked) {
+    return unexpected(checked.error());
+  }
   return first_candidate(*core_, std::string(name) + "/", after(Clock::now(), timeout_));
 }
 
 Result<LeaderObserver> Client::observe(std::string_view name) const {
+  if (const auto checked = detail::check_lock_name(*core_, name, detail::Limit::of(timeout_)); !checked) {
+    return unexpected(checked.error());
+  }
   const std::string prefix = std::string(name) + "/";
   return watch(KeyRange::prefix(prefix)).transform([&](Watch&& watch) {
     return LeaderObserver(core_, prefix, std::move(watch));

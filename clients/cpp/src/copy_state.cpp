@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "backoff.hpp"
 #include "messages.hpp"
 
 namespace concordkv::detail {
@@ -112,7 +113,7 @@ void CopyState::run() {
   for (Error reason = follow(); !stop_.stop_requested();) {
     watch_.reset();
     set_stale(reason);
-    if (!sleep_unless_stopped(delay, stop_.get_token())) {
+    if (!sleep_unless_stopped(jitter(delay), stop_.get_token())) {
       break;
     }
     if (const auto loaded = load()) {

@@ -25,11 +25,27 @@ bool Member::fresh() const {
   return Clock::now() - served < fresh_for && connections_->connected();
 }
 
+Member::Identity Member::identity() const {
+  const std::lock_guard lock(mutex_);
+  return identity_;
+}
+
+void Member::identify(const Status& check) {
+  const std::lock_guard lock(mutex_);
+  identity_ = {check.member.value_or(0), check.generation, check.datacenter};
+}
+
+void Member::avoid() {
+  const std::lock_guard lock(mutex_);
+  identity_.id = 0;
+}
+
 Core::Core(Options options, std::vector<Endpoint> given, Dialing dialing)
     : options_(std::move(options)),
       given_(std::move(given)),
       dialing_(std::move(dialing)),
-      login_(*this, options_.keyspace, {options_.user, options_.password, options_.password_supplier}) {
+      login_(*this, options_.keyspace, {options_.user, options_.password, options_.password_supplier}),
+      routes_(std::make_unique<ShardRoutes>(*this)) {
   for (const auto& [keyspace, user] : options_.keyspace_users) {
     other_logins_.try_emplace(keyspace, *this, keyspace, user);
   }
@@ -40,6 +56,8 @@ Core::Core(Options options, std::vector<Endpoint> given, Dialing dialing)
     follower_ = std::jthread([this](const std::stop_token& stop) { follow_members(*this, stop); });
   }
 }
+
+Core::~Core() = default;
 
 void Core::set_listed(const std::vector<Endpoint>& listed) {
   const auto has = [](const std::vector<Endpoint>& endpoints, const Member& member) {
@@ -94,7 +112,9 @@ Result<std::unique_ptr<MessageLite>> Core::exchange(const Method& method, const 
     if (!headers) {
       return unexpected(std::move(headers).error());
     }
-    auto result = CallRoute(*this, method, request, answer, *headers, limit).run(history);
+    const bool routed = sharded_ && !options_.keyspace.empty() && !method.in_default && history == nullptr;
+    auto target = routed ? routes_->find(request, !method.kind.needs_leader) : ShardTarget();
+    auto result = CallRoute(*this, method, request, answer, *headers, limit, std::move(target)).run(history);
     if (result || login == Login::max_logins + other_logins_.size() || result.error().kind != ErrorKind::rejected ||
         !renews(*headers, result.error())) {
       return result;
@@ -107,7 +127,7 @@ Result<Headers> Core::log_in(const Method& method, const Limit& limit) {
   if (!own) {
     return unexpected(std::move(own).error());
   }
-  Headers headers{.token = std::move(*own), .keyspace = options_.keyspace};
+  Headers headers{.token = std::move(*own), .keyspace = method.in_default ? "default" : options_.keyspace};
   if (method.across) {
     for (auto& [keyspace, other] : other_logins_) {
       auto token = other.token(limit);

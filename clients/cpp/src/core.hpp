@@ -12,6 +12,7 @@
 #include "concordkv/error.hpp"
 #include "concordkv/options.hpp"
 #include "login.hpp"
+#include "revocations.hpp"
 #include "transport.hpp"
 
 namespace concordkv::detail {
@@ -35,6 +36,8 @@ struct Method {
   CallKind kind;
   /// Whether the call carries the tokens of all keyspaces.
   bool across = false;
+  /// Whether the call selects the keyspace `default` instead of the client's.
+  bool in_default = false;
 
   /// The last part of the path.
   [[nodiscard]] std::string name() const;
@@ -43,6 +46,14 @@ struct Method {
 /// One endpoint, its connections, and the known state of its member.
 class Member : public std::enable_shared_from_this<Member> {
  public:
+  /// The result of the last successful check.
+  struct Identity {
+    /// 0 while routes to shards avoid the member, and unless the keyspace is sharded.
+    std::uint64_t id = 0;
+    std::int64_t generation = 0;
+    std::string datacenter = {};
+  };
+
   Member(Endpoint endpoint, const Dialing& dialing)
       : endpoint_(std::move(endpoint)),
         name_(endpoint_.address()),
@@ -60,23 +71,35 @@ class Member : public std::enable_shared_from_this<Member> {
   /// Call it after each answer of a member that can serve.
   void served() noexcept { served_.store(Clock::now().time_since_epoch().count(), std::memory_order_relaxed); }
 
+  [[nodiscard]] Identity identity() const;
+  void identify(const Status& check);
+  /// Keeps routes away from the member until it passes a check.
+  void avoid();
+
  private:
   Endpoint endpoint_;
   std::string name_;
   std::string proxy_;
   std::unique_ptr<Connections> connections_;
   std::atomic<Clock::rep> served_ = 0;
+  mutable std::mutex mutex_;
+  Identity identity_;
 };
 
 using Members = std::vector<std::shared_ptr<Member>>;
+
+class ShardRoutes;
 
 /// The state that a client shares with its leases, watches and locks. Thread safe.
 class Core {
  public:
   Core(Options options, std::vector<Endpoint> given, Dialing dialing);
+  ~Core();
 
   [[nodiscard]] const Options& options() const noexcept { return options_; }
   [[nodiscard]] Login& login() noexcept { return login_; }
+  [[nodiscard]] ShardRoutes& routes() noexcept { return *routes_; }
+  [[nodiscard]] Revocations& revocations() noexcept { return revocations_; }
 
   /// The endpoints of the options.
   [[nodiscard]] const std::vector<Endpoint>& given() const noexcept { return given_; }
@@ -96,7 +119,7 @@ class Core {
   void note_answer(bool from_shards) noexcept;
 
   /// Sends a request to a member that can serve it, with the token of the user.
-  /// @param history gets the header `concord-history` of the answer
+  /// @param history gets the header `concord-history` of the whole keyspace, so the call selects no shard
   template <class Answer>
   Result<Answer> call(const Method& method, const MessageLite& request, const Limit& limit,
                       std::string* history = nullptr) {
@@ -125,7 +148,9 @@ class Core {
   std::atomic<bool> answered_ = false;
   Login login_;
   std::map<std::string, Login> other_logins_;
-  /// The last member, since it uses the others.
+  /// The last members have threads that use the earlier ones.
+  std::unique_ptr<ShardRoutes> routes_;
+  Revocations revocations_{*this};
   std::jthread follower_;
 };
 

@@ -70,7 +70,8 @@ Error describe(ErrorKind kind, const std::string& call, const Member& member, co
               .endpoint = member.name(),
               .cause = status.text,
               .code = status.code,
-              .name = status.name};
+              .name = status.name,
+              .limit = status.limit};
   if (status.answered) {
     const auto* remedy =
         std::find_if(remedies.begin(), remedies.end(), [&](const Remedy& each) { return each.name == status.name; });
@@ -182,6 +183,7 @@ std::string Error::message() const {
   std::string text = call;
   text += endpoint.empty() ? "" : " at " + endpoint;
   text += ": " + cause;
+  text += limit.empty() ? "" : " (" + limit + ")";
   text += next_step.empty() ? "" : "; " + next_step;
   return text;
 }

@@ -5,6 +5,7 @@
 #include <random>
 #include <utility>
 
+#include "backoff.hpp"
 #include "concordkv/lease.hpp"
 #include "etcd/rpc.pb.h"
 
@@ -20,7 +21,6 @@ constexpr Method keep_alive_method{"/etcdserverpb.Lease/LeaseKeepAlive", repeata
 /// Number of renewals in the time to live, if all succeed.
 constexpr int renewals = 3;
 constexpr std::chrono::milliseconds max_renewal_time{2000};
-constexpr std::chrono::milliseconds pause_after_failure{100};
 constexpr std::chrono::milliseconds max_margin{1000};
 
 Error lease_lost(const std::string& cause) {
@@ -132,6 +132,7 @@ std::optional<Error> LeaseState::failure() const {
 void LeaseState::keep() {
   std::unique_lock lock(mutex_);
   auto next = renewed_ + std::chrono::milliseconds(ttl_) / renewals;
+  int failures = 0;
   while (!ended_ && Clock::now() < deadline_) {
     if (changed_.wait_until(lock, std::min(next, deadline_), [this] { return ended_; })) {
       return;
@@ -148,7 +149,9 @@ void LeaseState::keep() {
     if (!exists) {
       break;
     }
-    next = renewed_ == now ? now + std::chrono::milliseconds(ttl_) / renewals : Clock::now() + pause_after_failure;
+    failures = renewed_ == now ? 0 : failures + 1;
+    next =
+        failures == 0 ? now + std::chrono::milliseconds(ttl_) / renewals : Clock::now() + backoff(failures, deadline_);
   }
   if (ended_) {
     return;
@@ -208,7 +211,7 @@ void LeaseState::abandon(Error reason) {
   const bool exists = std::exchange(abandoned_, false);
   lock.unlock();
   if (exists) {
-    (void)revoke_lease(*core_, id_, Limit::of(timeout_));  // after a failure, it expires
+    (void)core_->revocations().revoke(id_, Limit::of(timeout_));
   }
 }
 
@@ -230,7 +233,7 @@ Result<void> LeaseState::revoke() {
   std::unique_lock lock(mutex_);
   const bool exists = std::exchange(abandoned_, false) || was_alive;
   lock.unlock();
-  return exists ? revoke_lease(*core_, id_, Limit::of(timeout_)) : Result<void>();
+  return exists ? core_->revocations().revoke(id_, Limit::of(timeout_)) : Result<void>();
 }
 
 }  // namespace concordkv::detail

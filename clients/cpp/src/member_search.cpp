@@ -31,6 +31,9 @@ void MemberSearch::begin(Check& check) {
 
 void MemberSearch::collect(Check& check, TimePoint now) {
   Status status = check.call->status();
+  if (status.code == Code::ok) {
+    check.member->identify(status);
+  }
   if (core_.is_outdated(status.generation)) {
     status = {.code = Code::unavailable, .text = "another cluster has become the primary"};
   }

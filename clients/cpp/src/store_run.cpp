@@ -4,6 +4,7 @@
 #include <random>
 #include <thread>
 
+#include "backoff.hpp"
 #include "messages.hpp"
 
 namespace concordkv::detail {
@@ -15,7 +16,6 @@ constexpr Method store_commit{"/concordkv.v1.Store/Commit", change, true};
 constexpr std::int64_t max_scanned_keys = 10'000;
 /// Members remember the key of a commit for 15 minutes.
 constexpr std::chrono::minutes resend_limit{2};
-constexpr std::chrono::milliseconds resend_pause{100};
 
 std::string new_commit_key() {
   std::random_device random;
@@ -115,8 +115,12 @@ Result<v1::CommitResponse> StoreRun::send() {
   commit_.set_idempotency_key(new_commit_key());
   auto first = attempt(false);
   // Whatever happens to a copy, the first request may still take effect.
-  while (!first && first.error().may_be_applied() && Clock::now() + resend_pause < limit) {
-    std::this_thread::sleep_for(resend_pause);
+  for (int retries = 1; !first && first.error().may_be_applied(); retries++) {
+    const auto next = Clock::now() + backoff(retries, limit);
+    if (next >= limit) {
+      break;
+    }
+    std::this_thread::sleep_until(next);
     auto copy = attempt(true);
     if (copy) {
       return copy;

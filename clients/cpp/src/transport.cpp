@@ -41,6 +41,10 @@ void set_headers(grpc::ClientContext& context, const Headers& headers) {
   if (!headers.keyspace.empty()) {
     context.AddMetadata("concord-keyspace", headers.keyspace);
   }
+  if (headers.shard != 0) {
+    context.AddMetadata("concord-shard", std::to_string(headers.shard));
+    context.AddMetadata("concord-splits", "true");
+  }
   for (const auto& [keyspace, token] : headers.other_tokens) {
     if (!token.empty()) {
       context.AddMetadata("concord-token-" + keyspace, token);
@@ -70,6 +74,12 @@ std::string value_in(const std::multimap<grpc::string_ref, grpc::string_ref>& me
   return found == metadata.end() ? std::string() : std::string(found->second.begin(), found->second.end());
 }
 
+std::optional<std::uint64_t> parse_id(const std::string& text) {
+  std::uint64_t id = 0;
+  return std::from_chars(text.data(), text.data() + text.size(), id).ec == std::errc() ? std::optional(id)
+                                                                                       : std::nullopt;
+}
+
 Status convert(const grpc::Status& status, const grpc::ClientContext& context) {
   if (status.ok()) {
     return {.answered = true};
@@ -80,6 +90,7 @@ Status convert(const grpc::Status& status, const grpc::ClientContext& context) {
       .code = status.error_code(),
       .text = text,
       .name = error_name(trailer, text),
+      .limit = value_in(context.GetServerTrailingMetadata(), "concord-limit"),
       .named = !trailer.empty(),
       .answered = !trailer.empty() || sent_by_server(status),
       .unsent = trailer.empty() && status.error_code() == grpc::UNAVAILABLE &&
@@ -192,7 +203,9 @@ class Exchange {
     status_ = convert(grpc_status_, context_);
     if (grpc_status_.ok()) {
       const auto& headers = context_.GetServerInitialMetadata();
-      status_.sharded = headers.contains("concord-member");
+      status_.member = parse_id(value_in(headers, "concord-member"));
+      status_.leader = parse_id(value_in(headers, "concord-leader"));
+      status_.datacenter = value_in(headers, "concord-datacenter-bin");
       status_.history = value_in(headers, "concord-history");
       status_.generation = -1;
       if (const auto found = headers.find("concord-generation"); found != headers.end()) {

@@ -44,14 +44,19 @@ struct Status {
   std::string text = {};
   /// As `error_name`.
   std::string name = {};
+  /// The trailer `concord-limit`.
+  std::string limit = {};
   /// Whether the server sent the name.
   bool named = false;
   /// Whether the server sent this status. Otherwise, the connection failed.
   bool answered = false;
   /// Whether the request certainly never left this machine.
   bool unsent = false;
-  /// Whether a successful answer comes from a sharded keyspace.
-  bool sharded = false;
+  /// The headers `concord-member` and `concord-leader` of a successful answer. Only sharded keyspaces send the first.
+  std::optional<std::uint64_t> member = {};
+  std::optional<std::uint64_t> leader = {};
+  /// The datacenter in the answer to a health check.
+  std::string datacenter = {};
   /// Positive in the answer to a health check if it comes from the primary of a pair; -1: the answer has none.
   std::int64_t generation = 0;
   /// The header `concord-history` of a successful answer; empty: none.
@@ -65,6 +70,8 @@ struct Headers {
   std::string token = {};
   /// Empty: none.
   std::string keyspace = {};
+  /// The selected shard; 0: none.
+  std::uint64_t shard = 0;
   /// The tokens for other keyspaces, by their names.
   std::map<std::string, std::string> other_tokens = {};
 };

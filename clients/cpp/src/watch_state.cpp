@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "backoff.hpp"
 #include "failure.hpp"
 #include "messages.hpp"
 
@@ -21,8 +22,6 @@ constexpr std::chrono::milliseconds check_patience{1000};
 constexpr std::chrono::seconds search_time{2};
 /// The search lasts longer by the patience for each further member, up to this number.
 constexpr int max_awaited_members = 4;
-/// Pause between two connections.
-constexpr std::chrono::milliseconds connect_pause{100};
 
 Error other_history() {
   return {.kind = ErrorKind::compacted,
@@ -46,7 +45,7 @@ Result<std::shared_ptr<WatchState>> WatchState::open(std::shared_ptr<Core> core,
     return unexpected(sharded.error());
   }
   auto state = std::make_shared<WatchState>(std::move(core), range, options, *sharded);
-  state->note_revision(reported);
+  state->note_revision(*sharded ? 0 : reported);
   const std::stop_callback wake(limit.stop, [watch = state.get()] { watch->cancel(); });
   while (true) {
     const auto now = Clock::now();
@@ -175,7 +174,7 @@ void WatchState::step_search(TimePoint now) {
     member = stream_ ? nullptr : search_->leaderless();
   }
   search_.reset();
-  search_at_ = now + (stream_ ? check_period() : connect_pause);
+  search_at_ = now + (stream_ ? check_period() : backoff(member == nullptr ? ++failures_ : failures_));
   if (stream_ && member == member_.get()) {
     if (registered_) {
       interrupt(std::nullopt);
@@ -229,6 +228,7 @@ std::vector<Event> WatchState::accept(MessageLite& message, TimePoint now) {
   registered_ = true;
   created_ = true;
   refused_tokens_ = 0;
+  failures_ = 0;
   active_ = now;
   auto events = cursor_.advance(message);
   if (first || !events.empty()) {
@@ -249,7 +249,7 @@ std::vector<Event> WatchState::accept(MessageLite& message, TimePoint now) {
 void WatchState::disconnected(const Status& status) {
   stream_.reset();
   search_.reset();
-  search_at_ = Clock::now() + connect_pause;
+  search_at_ = Clock::now() + backoff(++failures_);
   Error reason = rejected(watch_call, *member_, status);
   if (refused_tokens_ < Login::max_logins && core_->login().renews(token_, status.name)) {
     refused_tokens_++;
@@ -316,7 +316,7 @@ void WatchState::finish_call() {
     end(call_result_.error());
   } else {
     interrupt(call_result_.error());
-    search_at_ = Clock::now() + connect_pause;
+    search_at_ = Clock::now() + backoff(++failures_);
   }
 }
 

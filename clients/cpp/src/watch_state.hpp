@@ -88,6 +88,8 @@ class WatchState {
   Members searched_;
   std::optional<MemberSearch> search_;
   TimePoint search_at_;
+  /// The number of failures since the last message.
+  int failures_ = 0;
   TimePoint search_limit_;
   /// The names of members with a role that excludes watches, such as learners.
   std::set<std::string> wrong_;

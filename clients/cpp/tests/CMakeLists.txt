@@ -9,6 +9,7 @@ foreach(name ttl transaction options lock_and_watch guard copy keyspaces)
 endforeach()
 
 add_executable(concordkv_tests
+  buckets_test.cpp
   cluster.cpp
   coordination_test.cpp
   failure_test.cpp
@@ -20,6 +21,8 @@ add_executable(concordkv_tests
   standby_test.cpp)
 target_include_directories(concordkv_tests PRIVATE ../src)
 target_include_directories(concordkv_tests SYSTEM PRIVATE "${proto_out}" "${CMAKE_CURRENT_BINARY_DIR}")
+target_compile_definitions(concordkv_tests PRIVATE
+  CONCORDKV_BUCKET_VECTORS="${PROJECT_SOURCE_DIR}/../contract/buckets.tsv")
 target_link_libraries(concordkv_tests PRIVATE concordkv::concordkv protobuf::libprotobuf GTest::gtest_main)
 
 add_executable(concordkv_driver driver.cpp)

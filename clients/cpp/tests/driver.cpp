@@ -220,6 +220,10 @@ class Driver {
         options.ttl = ttl_of(words[4]);
       }
       (void)client.put(subject, words.at(3), options).value();
+    } else if (command == "observe") {
+      auto leaders = client.observe(subject).value();
+      while (leaders.next().value().value != words.at(3)) {
+      }
     } else if (command == "interrupt") {
       interrupt(client, words);
     } else {

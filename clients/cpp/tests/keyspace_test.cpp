@@ -83,7 +83,7 @@ TEST_F(Keyspace, pages_watches_and_transactions_span_shards) {
 
   ASSERT_TRUE(succeeded(client.remove("7")));
   EXPECT_EQ(removals.next().value().at(0).previous.value().key, "7");
-  EXPECT_EQ(client.lock("jobs").error().cause, "a sharded keyspace has no locks and elections");
+  EXPECT_EQ(client.lock("jobs").error().name, "KEYSPACE_IS_SHARDED");
 }
 
 }  // namespace

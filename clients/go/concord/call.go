@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
+	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -16,6 +16,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"concordkv.invalid/concordkv.git/clients/go/internal/backoff"
 )
 
 // The routing of a request:
@@ -27,6 +29,8 @@ import (
 //  3. A repeatable request also moves on after an unclear failure, and a second member gets it if
 //     the first one is silent for a while. The first answer counts.
 //  4. A change that left this process without a clear answer ends with ErrOutcomeUnknown.
+//  5. A second failure at one member, and each rejection for overload, is followed by a growing pause.
+//     Retries after overload also need the budget of the client.
 
 const (
 	// hedgeDelay is the time without an answer after which a second member gets a repeatable request.
@@ -35,15 +39,15 @@ const (
 	// patience is the time without an answer after which the next member is checked, too.
 	patience = 100 * time.Millisecond
 
-	// retryPause is the shortest pause before a member gets a request again that it has failed.
+	// retryPause is the pause between two checks of a member that cannot serve.
 	retryPause = 25 * time.Millisecond
 
 	// firstLimit limits the first attempts of a small repeatable change. A member may have passed it to a
 	// leader that has just died. Each later attempt gets twice the time, since the cluster may be slow.
 	firstLimit = time.Second
 
-	// lastAttempt is the time that must be left to ask a standby, or a member without a replica, again. An
-	// attempt that the deadline interrupts would turn a clear refusal into an unknown outcome.
+	// lastAttempt is the time that must be left to retry after an overload, or at a member that has referred
+	// to others. An attempt that the deadline interrupts would turn a clear refusal into an unknown outcome.
 	lastAttempt = 500 * time.Millisecond
 
 	// maxLogins limits the logins of a request whose tokens are refused.
@@ -72,6 +76,12 @@ type request struct {
 
 	// local says that a member without a leader can serve the call.
 	local bool
+
+	// vital exempts the call from the retry budget.
+	vital bool
+
+	// first, if it is set, replaces the preferred member until it fails the call.
+	first *member
 }
 
 // trace records how far a request got.
@@ -79,11 +89,30 @@ type trace struct {
 	sent     atomic.Bool // it was handed to a connection
 	answered atomic.Bool // the server has sent headers
 
-	// name is the trailer concord-error.
-	name atomic.Pointer[string]
+	// name and limit are the trailers concord-error and concord-limit.
+	name, limit atomic.Pointer[string]
+
+	// leader is the header concord-leader.
+	leader atomic.Pointer[uint64]
 
 	// status is the failure before clientv3 converts it.
 	status atomic.Pointer[status.Status]
+}
+
+// reset prepares the trace of a rejected request for the next one.
+func (t *trace) reset() {
+	t.sent.Store(false)
+	t.answered.Store(false)
+	t.name.Store(nil)
+}
+
+// idIn returns the member ID in a header, or 0.
+func idIn(headers metadata.MD, name string) (id uint64, found bool) {
+	for _, value := range headers[name] {
+		id, err := strconv.ParseUint(value, 10, 64)
+		return id, err == nil
+	}
+	return 0, false
 }
 
 type traceKey struct{}
@@ -106,10 +135,16 @@ func (h traceHandler) HandleRPC(ctx context.Context, event stats.RPCStats) {
 	case *stats.OutPayload:
 		t.sent.Store(true)
 	case *stats.InHeader:
+		if leader, found := idIn(event.Header, "concord-leader"); found {
+			t.leader.Store(&leader)
+		}
 		h.answered(t, event.Header)
 	case *stats.InTrailer:
 		if names := event.Trailer["concord-error"]; len(names) > 0 {
 			t.name.Store(&names[0])
+		}
+		if limits := event.Trailer["concord-limit"]; len(limits) > 0 {
+			t.limit.Store(&limits[0])
 		}
 		h.answered(t, event.Trailer)
 	}
@@ -183,19 +218,20 @@ func call[T any](
 	results := make(chan attempt[T], size)
 	excluded := &memberSet{}
 	var (
-		open   int // attempts without a result
-		begun  int
-		logins int
-		old    *session // the last one that was refused
-		failed memberSet
-		last   attempt[T]
-		doubt  bool // whether an attempt without a clear answer may have changed the store
+		open      int // attempts without a result
+		begun     int
+		logins    int
+		old       *session // the last one that was refused
+		failed    = map[*member]int{}
+		overloads int
+		last      attempt[T]
+		doubt     bool // whether an attempt without a clear answer may have changed the store
 	)
 	fail := func() (T, error) {
 		return none, c.failure(ctx, r, last.member, last.err, r.change && (doubt || open > 0))
 	}
 	begin := func(pause time.Duration) {
-		limit, old := firstLimit<<min(begun/size, 10), old
+		limit, old, r := firstLimit<<min(begun/size, 10), old, r
 		open++
 		begun++
 		c.spawn(func() {
@@ -205,11 +241,12 @@ func call[T any](
 	}
 	begin(0)
 	var hedge <-chan time.Time
-	if r.repeatable && !r.patient && size > 1 {
-		ticker := time.NewTicker(hedgeDelay)
-		defer ticker.Stop()
-		hedge = ticker.C
+	hedgeAfter := func(pause time.Duration) {
+		if r.repeatable && !r.patient && size > 1 {
+			hedge = time.After(pause + hedgeDelay)
+		}
 	}
+	hedgeAfter(0)
 	for {
 		previous := last
 		select {
@@ -217,12 +254,18 @@ func call[T any](
 			if open < size {
 				begin(0)
 			}
+			hedgeAfter(0)
 			continue
 		case last = <-results:
 			open--
 		}
+		overloaded := isNamed(last.err, "TOO_MANY_REQUESTS")
+		if last.member == r.first && last.verdict != relogin && !overloaded {
+			r.first = nil
+		}
 		switch last.verdict {
 		case served:
+			c.budget.Succeeded()
 			if r.doubt != nil {
 				*r.doubt = doubt
 			}
@@ -248,7 +291,14 @@ func call[T any](
 			doubt = true
 		case moveOn:
 			deadline, _ := ctx.Deadline()
-			if open == 0 && servedElsewhere(last.err) && failed.has(last.member) && time.Until(deadline) < lastAttempt {
+			late := time.Until(deadline) < lastAttempt
+			hopeless := late && servedElsewhere(last.err) && failed[last.member] > 0
+			if overloaded {
+				overloads++
+				hedge = nil
+				hopeless = !r.vital && (!c.budget.Rejected() || late)
+			}
+			if open == 0 && hopeless {
 				return fail()
 			}
 		}
@@ -257,11 +307,12 @@ func call[T any](
 		}
 		if open == 0 {
 			var pause time.Duration
-			if failed.has(last.member) {
-				pause = retryPause + rand.N(retryPause)
+			if failures := max(failed[last.member], overloads); failures > 0 {
+				pause = backoff.Pause(ctx, failures-1)
 			}
-			failed.add(last.member)
+			failed[last.member]++
 			begin(pause)
+			hedgeAfter(pause)
 		}
 	}
 }
@@ -275,6 +326,9 @@ func try[T any](
 	m, err := c.pick(ctx, r, excluded)
 	if err != nil {
 		return attempt[T]{err: err, verdict: noMember}
+	}
+	if r.first != nil && m != r.first {
+		r.first.routeID.Store(0) // it is silent, so routes avoid it until it passes a check
 	}
 	if r.repeatable && r.brief {
 		var cancel context.CancelFunc
@@ -349,9 +403,9 @@ func judge(r request, t *trace, err error) verdict {
 
 // failure describes the end of a call. The context is that of the call, which also ends with the client.
 func (c *Client) failure(ctx context.Context, r request, m *member, cause error, unclear bool) error {
-	name := nameOf(cause)
+	name, limit := nameOf(cause), ""
 	if e, ok := cause.(*statusError); ok {
-		cause = e.err
+		cause, limit = e.err, e.limit
 	}
 	switch {
 	case c.ctx.Err() != nil:
@@ -362,7 +416,7 @@ func (c *Client) failure(ctx context.Context, r request, m *member, cause error,
 	default:
 		cause = fmt.Errorf("%w: %w", ctx.Err(), cause)
 	}
-	e := &Error{Op: r.op, Name: name, MayHaveApplied: unclear, Err: cause, Next: nextStep(cause)}
+	e := &Error{Op: r.op, Name: name, Limit: limit, MayHaveApplied: unclear, Err: cause, Next: nextStep(cause)}
 	if m != nil {
 		e.Endpoint = m.endpoint
 	}

@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"concordkv.invalid/concordkv.git/clients/go/internal/backoff"
 )
 
 // Client calls one cluster. It is safe for concurrent use. Open one for a cluster, and close it at the end.
@@ -23,6 +25,11 @@ type Client struct {
 
 	// sharded tells whether the answers come from a sharded keyspace. Open gets the first one.
 	sharded atomic.Bool
+
+	routes shardRoutes
+
+	// budget limits the retries after rejections for overload.
+	budget backoff.Budget
 
 	// generation is that of the newest primary that a check has found.
 	generation atomic.Int64
@@ -50,6 +57,7 @@ func Open(ctx context.Context, cfg Config) (*Client, error) {
 		c.others = append(c.others, newLogin(keyspace, user))
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
+	c.routes = shardRoutes{client: c, seed: rand.Uint64(), stale: true}
 	var members []*member
 	c.memberList.Store(&members)
 	for _, endpoint := range cfg.Endpoints {
@@ -127,6 +135,14 @@ func (c *Client) spawn(f func()) {
 		defer c.work.Done()
 		f()
 	}()
+}
+
+// background is spawn for any caller. A closed client does not run f.
+func (c *Client) background(f func()) {
+	if c.enter() {
+		defer c.work.Done()
+		c.spawn(f)
+	}
 }
 
 // withDeadline returns a context that has a deadline and ends when the client is closed.

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"concordkv.invalid/concordkv.git/clients/go/internal/backoff"
 )
 
 const (
@@ -144,7 +146,7 @@ func (l *LocalCopy) follow(watcher *Watcher) {
 		}
 		for ; err != nil && l.ctx.Err() == nil; pause = min(2*pause, maxReloadPause) {
 			l.update(func() { l.failure = err })
-			sleep(l.ctx, pause)
+			sleep(l.ctx, backoff.Jitter(pause))
 			watcher, err = l.load(l.ctx)
 		}
 	}

@@ -68,6 +68,9 @@ type Error struct {
 	// Name is the name that the member gave its error, such as "NO_SPACE", or empty. Compare it instead of
 	// the message.
 	Name string
+
+	// Limit describes the limit of the member that has caused "too many requests", or is empty.
+	Limit string
 }
 
 // Temporary tells whether the cause can end by itself, as an election or an overload does.
@@ -81,6 +84,9 @@ func (e *Error) Error() string {
 		text.WriteString(" at " + e.Endpoint)
 	}
 	text.WriteString(": " + plain(e.Err))
+	if e.Limit != "" {
+		text.WriteString(" (" + e.Limit + ")")
+	}
 	if e.MayHaveApplied {
 		text.WriteString("; " + ErrOutcomeUnknown.Error())
 	}

@@ -12,7 +12,8 @@ import (
 
 var errOutdated = errors.New("another cluster has become the primary")
 
-// checkGeneration asks for the generation of a member's cluster. It fails if the member is outdated or silent.
+// checkGeneration asks for the ID of a member and the generation of its cluster. It fails if the member is
+// outdated or silent.
 func (c *Client) checkGeneration(ctx context.Context, m *member) error {
 	var headers metadata.MD
 	t := &trace{}
@@ -29,6 +30,8 @@ func (c *Client) checkGeneration(ctx context.Context, m *member) error {
 		generation = -1
 	}
 	m.generation.Store(generation)
+	id, _ := idIn(headers, "concord-member")
+	m.routeID.Store(id)
 	for newest := c.generation.Load(); newest < generation; newest = c.generation.Load() {
 		c.generation.CompareAndSwap(newest, generation)
 	}

@@ -17,6 +17,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"concordkv.invalid/concordkv.git/clients/go/internal/backoff"
 	"concordkv.invalid/concordkv.git/clients/go/internal/storepb"
 )
 
@@ -154,14 +155,14 @@ func (k *Keyspaces) commit(commit *storepb.CommitRequest) (*storepb.CommitRespon
 		return answer, first
 	}
 	commit.Resent = true
-	for pause := retryPause; ctx.Err() == nil; pause = min(2*pause, time.Second) {
+	for retries := 0; ctx.Err() == nil; retries++ {
 		// Whatever happens to a copy, the first request may still take effect.
 		if answer, err := send(); err == nil {
 			return answer, nil
 		} else if isNamed(err, "KEYSPACE_NOT_FOUND", "KEYSPACE_CLOSING") {
 			break
 		}
-		sleep(ctx, pause)
+		backoff.Wait(ctx, retries)
 	}
 	return nil, first
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -76,7 +77,7 @@ func (c *Client) Put(ctx context.Context, key string, value []byte, options ...P
 	answer, err := c.do(ctx, r, clientv3.OpPut(key, string(value), s.etcd()...))
 	if err != nil {
 		if s.ttl != nil && !errors.Is(err, ErrOutcomeUnknown) && !errors.Is(err, ErrUnavailable) {
-			_ = c.revoke(ctx, s.lease) // otherwise the lease expires
+			_ = c.revoke(ctx, s.lease, false) // otherwise the lease expires
 		}
 		return 0, err
 	}
@@ -128,7 +129,12 @@ func getOp(keys KeyRange, s *readSettings) clientv3.Op {
 }
 
 func (c *Client) do(ctx context.Context, r request, op clientv3.Op) (clientv3.OpResponse, error) {
+	first, shard := c.routes.find(op, r.local)
+	r.first = first
 	return call(ctx, c, r, func(ctx context.Context, etcd *clientv3.Client) (clientv3.OpResponse, error) {
+		if first != nil && slices.Contains(first.etcd, etcd) {
+			return c.routes.send(ctx, etcd, first, shard, op)
+		}
 		return etcd.Do(ctx, op)
 	})
 }

@@ -2,12 +2,16 @@ package concord
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
+	"sync"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"concordkv.invalid/concordkv.git/clients/go/internal/backoff"
 )
 
 // LeaseID identifies a lease.
@@ -25,6 +29,8 @@ type Lease struct {
 	stop   context.CancelFunc
 	ctx    context.Context // ends with the lease; its cause says why
 	end    context.CancelCauseFunc
+
+	repetition sync.Once // of a failed revocation
 }
 
 // Grant creates a lease and renews it in the background. The context limits only Grant. The ttl is
@@ -99,15 +105,34 @@ func (l *Lease) Context(parent context.Context) (context.Context, context.Cancel
 	}
 }
 
-// Revoke ends the lease and deletes its keys. It returns nil if the lease had already ended.
+// Revoke ends the lease and deletes its keys. It returns nil if the lease had already ended. After a
+// temporary failure, the client keeps trying in the background until the lease is gone or the client is closed.
 func (l *Lease) Revoke(ctx context.Context) error {
 	l.end(ErrLeaseRevoked)
 	l.stop()
-	return l.client.revoke(ctx, l.id)
+	err := l.client.revoke(ctx, l.id, true)
+	if mayRevokeLater(err) {
+		l.repetition.Do(func() { l.client.background(l.repeatRevocation) })
+	}
+	return err
 }
 
-func (c *Client) revoke(ctx context.Context, id LeaseID) error {
-	r := request{op: "revoke a lease", repeatable: true, brief: true}
+func (l *Lease) repeatRevocation() {
+	c := l.client
+	for retries := 0; backoff.Wait(c.ctx, retries); retries++ {
+		if !mayRevokeLater(c.revoke(c.ctx, l.id, true)) {
+			return
+		}
+	}
+}
+
+func mayRevokeLater(err error) bool {
+	return temporary(err) || errors.Is(err, context.Canceled) || isNamed(err, "MEMORY_LIMIT")
+}
+
+// revoke ends a lease. This is vital if it may have keys.
+func (c *Client) revoke(ctx context.Context, id LeaseID, vital bool) error {
+	r := request{op: "revoke a lease", repeatable: true, brief: true, vital: vital}
 	_, err := call(ctx, c, r, func(ctx context.Context, etcd *clientv3.Client) (struct{}, error) {
 		request := &pb.LeaseRevokeRequest{ID: int64(id)}
 		_, err := pb.NewLeaseClient(etcd.ActiveConnection()).LeaseRevoke(ctx, request)
@@ -142,7 +167,7 @@ func (l *Lease) renew(ctx context.Context, begun time.Time) error {
 
 // renewal renews the lease at any member, and returns as renewOnce.
 func (l *Lease) renewal(ctx context.Context) (int64, error) {
-	r := request{op: "renew a lease", repeatable: true, brief: true}
+	r := request{op: "renew a lease", repeatable: true, brief: true, vital: true}
 	return call(ctx, l.client, r, func(ctx context.Context, etcd *clientv3.Client) (int64, error) {
 		return renewOnce(ctx, etcd, l.id)
 	})

@@ -26,6 +26,9 @@ type session struct{ token string }
 // anonymousKey marks the context of the login itself, which must not have a token. Its value is the keyspace.
 type anonymousKey struct{}
 
+// keyspaceKey marks the context of a request for another keyspace. Its value is the name.
+type keyspaceKey struct{}
+
 func newLogin(keyspace string, user User) *login {
 	return &login{keyspace: keyspace, user: user, turn: make(chan struct{}, 1)}
 }
@@ -34,7 +37,8 @@ func newLogin(keyspace string, user User) *login {
 func (l *login) GetRequestMetadata(ctx context.Context, _ ...string) (map[string]string, error) {
 	headers := map[string]string{}
 	keyspace, anonymous := ctx.Value(anonymousKey{}).(string)
-	if keyspace = cmp.Or(keyspace, l.keyspace); keyspace != "" {
+	other, _ := ctx.Value(keyspaceKey{}).(string)
+	if keyspace = cmp.Or(keyspace, other, l.keyspace); keyspace != "" {
 		headers["concord-keyspace"] = keyspace
 	}
 	if s := l.session.Load(); s != nil && s.token != "" && !anonymous {

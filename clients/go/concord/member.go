@@ -60,6 +60,9 @@ type member struct {
 	// id is the id of the member in its cluster, or 0 before the first check.
 	id atomic.Uint64
 
+	// routeID is the ID for routes to shards. It is 0 while they avoid the member.
+	routeID atomic.Uint64
+
 	// generation is positive if the last check has found the primary of a pair, and -1 if its answer had none.
 	generation atomic.Int64
 

@@ -1,6 +1,7 @@
 package concord
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -40,7 +41,7 @@ func (s *memberSet) remove(m *member) {
 
 // pick returns a member that can serve a request, and adds it to excluded.
 func (c *Client) pick(ctx context.Context, r request, excluded *memberSet) (*member, error) {
-	m := c.preferred.Load()
+	m := cmp.Or(r.first, c.preferred.Load())
 	if (m.silence() < freshness || r.repeatable && m.answered.Load() != 0) && !c.isOutdated(m) && excluded.add(m) {
 		return m, nil
 	}
@@ -73,6 +74,9 @@ func (c *Client) find(ctx context.Context, r request, excluded *memberSet) (*mem
 		if m := members[(first+i)%len(members)]; !excluded.has(m) {
 			candidates = append(candidates, m)
 		}
+	}
+	if i := slices.Index(candidates, r.first); i > 0 {
+		candidates = slices.Insert(slices.Delete(candidates, i, i+1), 0, r.first)
 	}
 	if len(candidates) == 0 {
 		return nil, errNoCandidate
@@ -128,7 +132,9 @@ func (c *Client) find(ctx context.Context, r request, excluded *memberSet) (*mem
 				health, err = leaderless, errDeposed
 			}
 			if (health == serving || health == leaderless && r.local) && excluded.add(m) {
-				c.preferred.Store(m)
+				if m != r.first {
+					c.preferred.Store(m)
+				}
 				return m, nil
 			}
 			if health != unreachable {

@@ -59,8 +59,9 @@ var (
 
 // statusError is the status with which a member has ended a call.
 type statusError struct {
-	name string
-	code codes.Code
+	name  string
+	code  codes.Code
+	limit string
 
 	// trailer tells whether the member itself has named the error.
 	trailer bool
@@ -87,6 +88,9 @@ func named(ctx context.Context, err error) error {
 		return err
 	}
 	e := &statusError{code: status.Code(original), err: rpctypes.Error(err)}
+	if limit := t.limit.Load(); limit != nil {
+		e.limit = *limit
+	}
 	if name := t.name.Load(); name != nil {
 		e.name, e.trailer = *name, true
 		return e

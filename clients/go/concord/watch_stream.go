@@ -7,7 +7,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -16,11 +15,9 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"concordkv.invalid/concordkv.git/clients/go/internal/backoff"
 	"concordkv.invalid/concordkv.git/clients/go/internal/storepb"
 )
-
-// maxWatchPause is the longest pause between two attempts to resume a watch.
-const maxWatchPause = 500 * time.Millisecond
 
 // run keeps a stream open at some member until the watch ends, and returns the reason.
 func (w *Watcher) run() error {
@@ -75,7 +72,9 @@ func (w *Watcher) run() error {
 		if err != errDoubted {
 			m.hasFailed()
 		}
-		sleep(w.ctx, min(time.Duration(failures)*retryPause, maxWatchPause))
+		if failures > 0 || isNamed(err, "TOO_MANY_REQUESTS") {
+			backoff.Wait(w.ctx, failures)
+		}
 		failures++
 	}
 }

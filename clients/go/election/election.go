@@ -95,6 +95,9 @@ func (l *Leadership) Resign(ctx context.Context) error { return l.place.Leave(ct
 
 // Current returns the leader, or [ErrNoLeader].
 func Current(ctx context.Context, client *concord.Client, name string) (Leader, error) {
+	if err := client.CheckLockName(ctx, name); err != nil {
+		return Leader{}, err
+	}
 	for kv, err := range client.Scan(ctx, concord.Prefix(name+"/"), concord.ByCreation(), concord.Limit(1)) {
 		return Leader{kv.Value, kv.CreateRevision}, err
 	}
@@ -105,6 +108,10 @@ func Current(ctx context.Context, client *concord.Client, name string) (Leader, 
 // the loop.
 func Observe(ctx context.Context, client *concord.Client, name string) iter.Seq2[Leader, error] {
 	return func(yield func(Leader, error) bool) {
+		if err := client.CheckLockName(ctx, name); err != nil {
+			yield(Leader{}, err)
+			return
+		}
 		o := observer{ctx: ctx, client: client, keys: concord.Prefix(name + "/"), yield: yield}
 		for {
 			err := o.follow()
@@ -131,18 +138,19 @@ type observer struct {
 
 // follow returns nil when the receiver has ended the loop.
 func (o *observer) follow() error {
-	revision, err := o.client.Revision(o.ctx)
+	// In a sharded keyspace, only a read of these keys has the revision of their shard.
+	first, err := o.client.Batch(o.ctx, concord.OpScan(o.keys, concord.Limit(1), concord.KeysOnly()))
 	if err != nil {
 		return err
 	}
 	o.candidates = map[string]concord.KeyValue{}
-	for kv, err := range o.client.Scan(o.ctx, o.keys, concord.AtRevision(revision)) {
+	for kv, err := range o.client.Scan(o.ctx, o.keys, concord.AtRevision(first.Revision)) {
 		if err != nil {
 			return err
 		}
 		o.candidates[kv.Key] = kv
 	}
-	watcher, err := o.client.Watch(o.ctx, o.keys, concord.FromRevision(revision+1))
+	watcher, err := o.client.Watch(o.ctx, o.keys, concord.FromRevision(first.Revision+1))
 	if err != nil {
 		return err
 	}

@@ -75,5 +75,5 @@ func (l *Lock) Context(parent context.Context) (context.Context, context.CancelF
 }
 
 // Release frees the lock. It works also after the end of ctx, and takes 5 s at most. If it fails, the
-// lock becomes free after the time of its lease.
+// client keeps trying in the background until the lease of the lock is gone.
 func (l *Lock) Release(ctx context.Context) error { return l.place.Leave(ctx) }

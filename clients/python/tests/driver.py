@@ -113,6 +113,9 @@ class Commands:
     def leader(self, client: str, name: str) -> object:
         return (pair := self.handles[client].leader(name)) and pair.text
 
+    def observe(self, client: str, name: str, value: str) -> None:
+        next(pair for pair in self.handles[client].observe(name) if pair.text == value)
+
     def contend(self, client: str, name: str, workers: str, rounds: str, limit: str) -> int:
         inside = threading.Lock()
 

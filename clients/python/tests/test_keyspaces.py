@@ -69,7 +69,7 @@ async def test_scans_watches_and_transactions_span_shards(client: AsyncClient, e
                 events += await anext(resumed)
         assert sorted(event.pair.key for event in events) == keys
         assert [pair.key async for pair in wide.scan(ALL_KEYS, page_size=7)] == keys
-        with pytest.raises(RejectedError, match="no locks"):
+        with pytest.raises(RejectedError, match="hash:tag"):
             await wide.lock("jobs")
 
 

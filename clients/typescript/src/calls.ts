@@ -10,12 +10,23 @@ import { type Endpoint, parseEndpoints } from "./endpoints.js";
 import { ignoreFailure, isNamed, OverdueError, type RejectedError } from "./errors.js";
 import { followMembers } from "./following.js";
 import { toBuffer } from "./keys.js";
-import { Generations, type Headers, historyOf, Member, NEEDS_LEADER, type Request, type Stream } from "./member.js";
+import {
+  Generations,
+  type Headers,
+  historyOf,
+  idIn,
+  Member,
+  NEEDS_LEADER,
+  type Request,
+  type Stream,
+} from "./member.js";
 import { type CallOptions, type ClientOptions, checkOptions, loadTls, type User } from "./options.js";
+import { type Keyspace, Keyspaces } from "./proto/concord/keyspaces_pb.js";
 import { Store } from "./proto/concord/store_pb.js";
 import { Auth, Cluster, Watch } from "./proto/etcd/rpc_pb.js";
 import { selectProxies } from "./proxy.js";
 import { type CallKind, type Limits, Router } from "./router.js";
+import { ShardRoutes, type Target } from "./shards.js";
 import { keyspaceOf } from "./texts.js";
 import { positive, Scope, settles } from "./waiting.js";
 
@@ -45,6 +56,7 @@ export class Calls {
   readonly router: Router;
   /** It is aborted when the client is closed. */
   readonly life = new Scope();
+  readonly #shards: ShardRoutes;
   readonly #timeoutMillis: number;
   readonly #headers: Headers;
   readonly #own: Login[];
@@ -64,6 +76,7 @@ export class Calls {
     const connect = (endpoint: Endpoint) =>
       new Member(endpoint, tls, proxyOf(endpoint), selection, this.life.signal, generations);
     this.router = new Router(parseEndpoints(options.endpoints, Boolean(options.tls)).map(connect));
+    this.#shards = new ShardRoutes(this.router, () => this.describe({}), this.life.signal);
     this.#headers = { ...selection, token: token.trim() };
     this.#own = user && password ? [{ keyspace, header: "token", user, password }] : [];
     this.#others = Object.entries(keyspaceUsers).map(([name, each]) => ({
@@ -88,21 +101,38 @@ export class Calls {
     input: Input<M>,
     options: CallOptions,
   ): Promise<Output<M>> {
-    return (await this.exchange(kind, method, input, options)).answer;
+    const message = create<M["input"]>(method.input, input);
+    const target = this.keyspace ? this.#shards.find(message, kind === "local read") : {};
+    return (await this.exchange(kind, method, message as Input<M>, options, target)).answer;
   }
 
-  /** As `send`, with the history of the answer. */
+  /** Reads the partitioning and the shards of the keyspace, as one member knows them. */
+  async describe(options: CallOptions): Promise<Keyspace | undefined> {
+    const request = { name: this.keyspace, routesOnly: true };
+    const { answer } = await this.exchange("local read", Keyspaces.method.list, request, options, {}, "default");
+    return answer.keyspaces[0];
+  }
+
+  /** As `send`, with the history of the answer. Without a target, this is the history of the whole keyspace. */
   async exchange<M extends DescMethod>(
     kind: CallKind,
     method: M,
     input: Input<M>,
     options: CallOptions,
+    target: Target = {},
+    keyspace = this.keyspace,
   ): Promise<Exchange<Output<M>>> {
     using scope = this.scope(options);
     const limits = this.#limits(options, scope.signal);
     const request = encode(method, input); // at once, since the caller may reuse its buffers
     return await this.#withTokens(method, limits, (headers) =>
-      this.#unary(kind, method.name, { ...request, headers }, limits),
+      this.#unary(
+        kind,
+        method.name,
+        { ...request, headers: { ...headers, "concord-keyspace": keyspace } },
+        limits,
+        target,
+      ),
     );
   }
 
@@ -155,16 +185,28 @@ export class Calls {
     return { deadline: performance.now() + positive("timeoutMillis", timeoutMillis), signal };
   }
 
-  #unary<A>(kind: CallKind, name: string, request: Request<A>, limits: Limits): Promise<Exchange<A>> {
-    const sent = kind === "local read" ? request : { ...request, headers: { ...request.headers, ...NEEDS_LEADER } };
-    const send = async (member: Member, millis: number, signal: AbortSignal) => {
-      let history = "";
-      const answer = await member.unary(sent, millis, signal, (headers) => {
-        history = historyOf(headers);
-      });
-      return { answer, history };
+  #unary<A>(
+    kind: CallKind,
+    name: string,
+    request: Request<A>,
+    limits: Limits,
+    { first, shard }: Target = {},
+  ): Promise<Exchange<A>> {
+    const headers = kind === "local read" ? request.headers : { ...request.headers, ...NEEDS_LEADER };
+    const send = (member: Member, _: number, signal: AbortSignal) => {
+      const call = async (more: Headers) => {
+        let history = "";
+        let leader: bigint | undefined;
+        const sent = { ...request, headers: { ...headers, ...more } };
+        const answer = await member.unary(sent, limits.deadline - performance.now(), signal, (received) => {
+          history = historyOf(received);
+          leader = idIn(received, "concord-leader");
+        });
+        return { answer, history, leader };
+      };
+      return shard && member === first ? this.#shards.send(member, shard, call) : call({});
     };
-    return this.router.hedge({ ...limits, name, kind, send });
+    return this.router.hedge({ ...limits, name, kind, first, send });
   }
 
   /** A member that refuses a token has not executed the call. So even a write is repeated after a login. */

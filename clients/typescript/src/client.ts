@@ -10,7 +10,7 @@ import {
   readPages,
 } from "./batch.js";
 import { Calls, type Input, type Output } from "./calls.js";
-import { acquire, type Lock, observe, readQueue, tryAcquire } from "./coordination.js";
+import { acquire, checkName, type Lock, observe, readQueue, tryAcquire } from "./coordination.js";
 import { LocalCopy, type LocalCopyOptions } from "./copy.js";
 import { ClosedError, RejectedError } from "./errors.js";
 import { type Data, type KeyRange, type Keys, type KeyValue, toBuffer, toRange } from "./keys.js";
@@ -162,6 +162,7 @@ export class Client implements Disposable {
 
   async leader(name: string, options: CallOptions = {}): Promise<KeyValue | undefined> {
     checkCall(options);
+    await checkName(this.#calls, name, options);
     return (await readQueue(this.#calls, name, options)).pairs[0];
   }
 

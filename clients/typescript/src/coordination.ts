@@ -2,7 +2,9 @@
 // is the owner. Each other candidate waits for the deletion of the key before its own, so a release wakes one of them.
 
 import { status } from "@grpc/grpc-js";
+import { backoff } from "./backoff.js";
 import { type Condition, compare, execute, missing, type Page, readPage } from "./batch.js";
+import { lockNameAdvice } from "./buckets.js";
 import type { Calls } from "./calls.js";
 import { CompactedError, isNamed, isTemporary, LeaseLostError, OverdueError, RejectedError } from "./errors.js";
 import { type Data, type Keys, type KeyValue, prefix, toRange } from "./keys.js";
@@ -12,7 +14,6 @@ import { RangeRequest_SortOrder as Order, RangeRequest_SortTarget as Target } fr
 import { notNegative, Scope, settles, sleep } from "./waiting.js";
 import { Watch } from "./watch.js";
 
-const RETRY_MILLIS = 200;
 /** A shorter hold costs no watch. */
 const WATCH_DELAY_MILLIS = 100;
 /** The time for which a failed wait awaits its removal from the queue. The removal continues after it. */
@@ -69,7 +70,7 @@ export class Lock implements AsyncDisposable {
     throw new LeaseLostError(`this client no longer holds ${this.key}`);
   }
 
-  /** Releases the lock. If no member answers, it is released when its lease expires. */
+  /** Releases the lock. After a failure, the client keeps trying in the background. */
   close(): Promise<void> {
     return this.#lease.close();
   }
@@ -88,7 +89,7 @@ export class Lock implements AsyncDisposable {
   async #awaitDeletion(won: bigint): Promise<void> {
     const [calls, keys, { signal }] = [this.#calls, toRange(this.key), this];
     await sleep(WATCH_DELAY_MILLIS, signal);
-    for (let after = won; ; ) {
+    for (let after = won, retries = 0; ; retries++) {
       try {
         for await (const events of await Watch.open(calls, keys, { signal, after })) {
           if (events.some((event) => event.type === "delete")) return;
@@ -99,7 +100,7 @@ export class Lock implements AsyncDisposable {
       const { pairs, revision } = await untilAnswered(() => readPage(calls, keys, { signal }), signal);
       if (pairs[0]?.createRevision !== this.fencingToken) return;
       after = revision;
-      await sleep(RETRY_MILLIS, signal);
+      await sleep(backoff(retries), signal);
     }
   }
 }
@@ -142,6 +143,18 @@ export async function tryAcquire(
   }).catch((error) => (error === BUSY ? undefined : Promise.reject(error)));
 }
 
+/** Rejects a queue that can span shards: their revisions would give it no order. */
+export async function checkName(calls: Calls, name: string, options: CallOptions): Promise<void> {
+  if (!calls.keyspace || !(await calls.sharded(options))) return;
+  const keyspace = await calls.describe(options).catch((error): undefined => {
+    if (!(error instanceof RejectedError)) throw error; // members reject the queue themselves once it spans shards
+  });
+  const advice = keyspace?.partitioning && lockNameAdvice(keyspace.partitioning, name);
+  if (!advice) return;
+  const reason = `the keys of the lock or election "${name}" can be in several shards: ${advice}`;
+  throw new RejectedError(reason, status.FAILED_PRECONDITION, "", "", "KEYSPACE_IS_SHARDED");
+}
+
 /** Runs `win` with a new lease, which ends unless the caller gets the lock. */
 async function compete(
   calls: Calls,
@@ -149,10 +162,7 @@ async function compete(
   given: LeaseOptions,
   win: (key: string, lease: bigint, options: CallOptions & { signal: AbortSignal }) => Promise<Victory>,
 ): Promise<Lock> {
-  if (await calls.sharded(given)) {
-    // The revisions of several shards give the queue no order.
-    throw new RejectedError("a sharded keyspace has no locks and elections: use another one", status.UNIMPLEMENTED);
-  }
+  await checkName(calls, name, given);
   const lease = await grant(calls, given);
   using scope = new Scope(lease.signal, given.signal);
   try {
@@ -202,6 +212,7 @@ export function readQueue(calls: Calls, name: string, options: CallOptions, unti
 export async function* observe(calls: Calls, name: string, options: CallOptions): AsyncGenerator<KeyValue> {
   checkCall(options);
   using scope = calls.scope(options);
+  await untilAnswered(() => checkName(calls, name, options), scope.signal);
   let last = 0n;
   const nextLeader = async (): Promise<KeyValue> => {
     for (;;) {
@@ -228,12 +239,12 @@ async function awaitChange(calls: Calls, keys: Keys, after: bigint, options: Cal
 
 /** The queue outlives elections and restarts, and so does a waiting candidate. */
 async function untilAnswered<T>(step: () => Promise<T>, signal: AbortSignal): Promise<T> {
-  for (;;) {
+  for (let retries = 0; ; retries++) {
     try {
       return await step();
     } catch (error) {
       if (!isTemporary(error) || error instanceof LeaseLostError) throw error;
     }
-    await sleep(RETRY_MILLIS, signal);
+    await sleep(backoff(retries), signal);
   }
 }

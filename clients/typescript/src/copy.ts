@@ -1,4 +1,5 @@
 import { create } from "@bufbuild/protobuf";
+import { jitter } from "./backoff.js";
 import { readPages } from "./batch.js";
 import type { Calls } from "./calls.js";
 import { ClosedError, CompactedError } from "./errors.js";
@@ -117,7 +118,7 @@ export class LocalCopy implements Disposable {
         this.#notify([]);
       }
       if (performance.now() - followedSince > MAX_PAUSE_MILLIS) pauseMillis = MIN_PAUSE_MILLIS;
-      await sleep(pauseMillis, this.#life.signal);
+      await sleep(jitter(pauseMillis), this.#life.signal);
       pauseMillis = Math.min(2 * pauseMillis, MAX_PAUSE_MILLIS);
     }
   }

@@ -1,7 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { status } from "@grpc/grpc-js";
+import { backoff } from "./backoff.js";
 import type { Calls } from "./calls.js";
-import { ignoreFailure, isNamed, LeaseLostError, RejectedError } from "./errors.js";
+import { ignoreFailure, isNamed, isTemporary, LeaseLostError, RejectedError } from "./errors.js";
 import type { CallOptions } from "./options.js";
 import { Lease as Leases } from "./proto/etcd/rpc_pb.js";
 import { positive, type Scope, sleep } from "./waiting.js";
@@ -55,15 +56,25 @@ export class Lease implements AsyncDisposable {
     return this.#life.signal;
   }
 
-  /** Revokes the lease, which deletes its keys. If no member does so, the lease expires. */
+  /** Revokes the lease, which deletes its keys. After a failure, the client keeps trying in the background. */
   async close(): Promise<void> {
     this.#life.abort(new LeaseLostError("the lease was closed"));
-    this.#closing ??= revoke(this.#calls, this.id, {});
+    this.#closing ??= revoke(this.#calls, this.id, {}).then((final) => {
+      if (!final) this.#repeatRevocation().catch(() => {}); // the lease expires
+    });
     await this.#closing;
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  /** Continues until the lease is gone, the client is closed, or the process has no other work. */
+  async #repeatRevocation(): Promise<void> {
+    for (let retries = 0; ; retries++) {
+      await sleep(backoff(retries), this.#calls.life.signal, { keepsProcess: false });
+      if (await revoke(this.#calls, this.id, {})) return;
+    }
   }
 
   async #keep(): Promise<void> {
@@ -101,9 +112,15 @@ async function renewOnce(calls: Calls, ID: bigint, options: CallOptions): Promis
   throw new LeaseLostError("the cluster no longer has the lease");
 }
 
-/** If no member revokes the lease, it expires. */
-export async function revoke(calls: Calls, ID: bigint, options: CallOptions): Promise<void> {
-  await calls.send("read", Leases.method.leaseRevoke, { ID }, options).catch(ignoreFailure);
+/** Makes one attempt, and returns whether its result is final. After a permanent failure, the lease expires. */
+export async function revoke(calls: Calls, ID: bigint, options: CallOptions): Promise<boolean> {
+  try {
+    await calls.send("read", Leases.method.leaseRevoke, { ID }, options);
+    return true;
+  } catch (error) {
+    ignoreFailure(error);
+    return !isTemporary(error) && !isNamed(error, "MEMORY_LIMIT");
+  }
 }
 
 /** Grants a lease without renewal. `TTL` is 0 if the answer to an earlier attempt was lost. */

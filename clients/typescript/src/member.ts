@@ -52,6 +52,10 @@ export class Generations {
 export class Member {
   /** Whether the keyspace of the client is sharded, as of the last successful check. */
   sharded?: boolean;
+  /** The ID from that check. It is 0 while routes avoid the member, and unless the keyspace is sharded. */
+  id = 0n;
+  generation = "";
+  datacenter = "";
   /** The end of a sentence about a failed connection: it names the proxy, if there is one. */
   readonly via: string;
   readonly #client: grpc.Client;
@@ -188,6 +192,9 @@ export class Member {
       await this.unary(request, CHECK_MILLIS, this.closed, (answer) => {
         this.sharded = answer.get("concord-member").length > 0;
         outdated = this.generations.isOutdated(answer);
+        this.id = idIn(answer, "concord-member") ?? 0n;
+        this.generation = answer.get("concord-generation").join();
+        this.datacenter = answer.get("concord-datacenter-bin").join();
       });
     } catch (error) {
       if (!(error instanceof RejectedError)) throw error;
@@ -259,6 +266,11 @@ export class Stream<A> {
 
 export function historyOf(headers: grpc.Metadata): string {
   return headers.get("concord-history").join();
+}
+
+export function idIn(headers: grpc.Metadata, name: string): bigint | undefined {
+  const text = headers.get(name).join();
+  return /^\d+$/.test(text) ? BigInt(text) : undefined;
 }
 
 function toMetadata(headers: Headers): grpc.Metadata {

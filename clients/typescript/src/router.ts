@@ -1,4 +1,5 @@
 import { status } from "@grpc/grpc-js";
+import { backoff } from "./backoff.js";
 import {
   CompactedError,
   type ConcordError,
@@ -36,6 +37,8 @@ export interface Limits {
 export interface Route<T> extends Limits {
   name: string;
   kind: CallKind;
+  /** Replaces the preferred member until it fails this call. */
+  first?: Member;
   send: (member: Member, millis: number, signal: AbortSignal) => Promise<T>;
 }
 
@@ -68,10 +71,11 @@ export class Router {
 
   /** @param excluded the members that have the request now, or whose role excludes it */
   async send<T>(route: Route<T>, excluded = new Set<Member>()): Promise<T> {
-    const failed = new Set<Member>();
+    const failed = new Map<Member, number>();
     let refusal: RejectedError | undefined;
     for (;;) {
-      const candidates = this.members.filter((member) => !excluded.has(member));
+      const { first } = route;
+      const candidates = (first ? this.withFirst(first) : this.members).filter((member) => !excluded.has(member));
       const member = candidates[0]?.fresh
         ? candidates[0]
         : await this.find(candidates, route, route.kind !== "local read").catch((error) => {
@@ -82,7 +86,10 @@ export class Router {
       // An attempt that the deadline interrupts would turn a clear refusal into an unknown outcome.
       if (failed.has(member) && millis < HEDGE_MILLIS) throw refusal;
       excluded.add(member);
-      this.members = this.withFirst(member);
+      if (member !== first) {
+        this.members = this.withFirst(member);
+        if (first) first.id = 0n; // it is silent, so routes avoid it until it passes a check
+      }
       try {
         return await route.send(member, millis, route.signal);
       } catch (error) {
@@ -96,8 +103,10 @@ export class Router {
         if (final) throw final;
       }
       this.members = this.members.toSorted((a, b) => Number(a === member) - Number(b === member));
-      if (failed.has(member)) await sleep(PAUSE_MILLIS, route.signal);
-      failed.add(member);
+      if (member === first) route.first = undefined;
+      const failures = failed.get(member) ?? 0;
+      if (failures) await sleep(backoff(failures - 1, route.deadline - performance.now()), route.signal);
+      failed.set(member, failures + 1);
     }
   }
 

@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
 import { create } from "@bufbuild/protobuf";
 import { status } from "@grpc/grpc-js";
+import { backoff } from "./backoff.js";
 import { choose } from "./batch.js";
 import type { Calls } from "./calls.js";
 import { ClosedError, ignoreFailure, isNamed, OutcomeUnknownError, RejectedError } from "./errors.js";
@@ -116,14 +117,14 @@ export class StoreProtocol implements Protocol {
     } catch (unknown) {
       if (!(unknown instanceof OutcomeUnknownError) || unknown.errorName === "NO_SPACE") throw unknown;
       const deadline = performance.now() + RESEND_MILLIS;
-      for (let pause = 20; performance.now() < deadline; pause = Math.min(1000, 2 * pause)) {
+      for (let retries = 0; performance.now() < deadline; retries++) {
         try {
           return await this.calls.send("write", commit, { ...request, resent: true }, this.options);
         } catch (error) {
           // The first request may still take effect.
           if (error instanceof ClosedError || this.options.signal?.aborted || isNamed(error, ...DROPPED)) break;
         }
-        await setTimeout(pause);
+        await setTimeout(backoff(retries));
       }
       throw unknown;
     }

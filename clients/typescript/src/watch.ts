@@ -1,4 +1,5 @@
 import { status } from "@grpc/grpc-js";
+import { backoff } from "./backoff.js";
 import { type Calls, refusesToken } from "./calls.js";
 import { Cursor, type Progress } from "./cursor.js";
 import {
@@ -22,7 +23,6 @@ import { Notifier, notNegative, Scope, sleep } from "./waiting.js";
 /** The time without a message after which the member is checked. */
 const QUIET_MILLIS = 3000;
 const PATIENCE_MILLIS = 1000;
-const PAUSE_MILLIS = 100;
 const CLOSED = Symbol("the watch is closed");
 
 export interface WatchOptions extends CallOptions {
@@ -63,6 +63,7 @@ export class Watch implements AsyncIterable<WatchEvent[]>, Disposable {
   readonly #taken = new Notifier();
   #unread?: Step;
   #endReported = false;
+  #retries = 0;
   #fragments: Event[][] = [];
   #stream?: Stream<WatchResponse> | Stream<WatchRangeResponse>;
 
@@ -195,8 +196,9 @@ export class Watch implements AsyncIterable<WatchEvent[]>, Disposable {
         this.#disconnect();
         this.#interrupt(new UnreachableError(`${member.endpoint.text} no longer serves the watch`));
       }
-      await sleep(PAUSE_MILLIS, signal);
+      await sleep(backoff(++this.#retries), signal);
       await this.#reconnect();
+      this.#retries = 0;
     } catch (error) {
       signal.throwIfAborted();
       if (!isTemporary(error)) throw error;

@@ -1,4 +1,5 @@
 // All tests run in one process, so they share their servers.
+import "./buckets.js";
 import "./keys.js";
 import "./coordination.js";
 import "./copies.js";

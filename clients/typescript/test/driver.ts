@@ -88,6 +88,9 @@ const commands: Record<string, (...words: string[]) => unknown> = {
     return (await handle(client).batch([{ put, value }], { when: [handle<Lock>(name).guard] })).succeeded;
   },
   leader: async (client, name) => (await handle(client).leader(name))?.text,
+  async observe(client, name, value) {
+    for await (const leader of handle(client).observe(name)) if (leader.text === value) return;
+  },
   async contend(client, name, workers, rounds, limit) {
     let [successes, holders] = [0, 0];
     const work = async () => {

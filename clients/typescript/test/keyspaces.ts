@@ -54,7 +54,7 @@ test("scans, watches and transactions span shards", onlyConcordKv, async () => {
   assert.deepEqual(events.map((event) => event.pair.text).sort(), keys);
   const scanned = (await collect(wide.scan(ALL_KEYS, { pageSize: 7 }))).map((pair) => pair.text);
   assert.deepEqual(scanned, keys);
-  await assert.rejects(wide.lock("jobs"), /no locks/);
+  await assert.rejects(wide.lock("jobs"), /hash:tag/);
 });
 
 test("each keyspace checks its own user", onlyConcordKv, async () => {

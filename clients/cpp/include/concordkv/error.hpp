@@ -44,6 +44,8 @@ struct [[nodiscard]] Error {
   std::int64_t compact_revision = 0;
   /// The name of the error of a member, such as `NO_SPACE`; empty if there is none. Compare it instead of the cause.
   std::string name = {};
+  /// The limit of the member that has caused `too many requests`; empty if it names none.
+  std::string limit = {};
 
   /// Whether the cluster may have executed a change. If not, the change can be repeated safely.
   [[nodiscard]] bool may_be_applied() const noexcept { return kind == ErrorKind::outcome_unknown; }

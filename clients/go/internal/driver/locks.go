@@ -65,6 +65,12 @@ func coordinate(client *concord.Client, command string, words []string) (_ []str
 			return nil, nil
 		}
 		return one(string(leader.Value)), err
+	case "observe":
+		for leader, err := range election.Observe(ctx, client, words[0]) {
+			if err != nil || string(leader.Value) == words[1] {
+				return nil, err
+			}
+		}
 	case "contend":
 		return contend(client, words[0], number(words[1]), number(words[2]), millis(words[3]))
 	case "interrupt":

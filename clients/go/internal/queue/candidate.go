@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"concordkv.invalid/concordkv.git/clients/go/concord"
+	"concordkv.invalid/concordkv.git/clients/go/internal/backoff"
 )
 
 const (
@@ -43,12 +44,25 @@ type candidate struct {
 func Acquire(ctx context.Context, client *concord.Client, name string, value []byte, ttl time.Duration) (*Holder, error) {
 	return compete(ctx, client, name, ttl, func(ctx context.Context, c *candidate) (int64, error) {
 		// If the key exists, an earlier attempt of the same request has succeeded.
-		won, err := c.join(ctx, value, concord.Missing(c.key))
+		won, err := despiteOverload(ctx, func() (int64, error) { return c.join(ctx, value, concord.Missing(c.key)) })
 		for won == 0 && err == nil {
-			won, err = c.advance(ctx)
+			won, err = despiteOverload(ctx, func() (int64, error) { return c.advance(ctx) })
 		}
 		return won, err
 	})
+}
+
+// despiteOverload repeats a step that members reject for overload, so that a candidate keeps its place.
+func despiteOverload(ctx context.Context, step func() (int64, error)) (int64, error) {
+	for retries := 0; ; retries++ {
+		won, err := step()
+		if e := (*concord.Error)(nil); !errors.As(err, &e) || e.Name != "TOO_MANY_REQUESTS" {
+			return won, err
+		}
+		if !backoff.Wait(ctx, retries) {
+			return 0, fmt.Errorf("%w: %w", ctx.Err(), err)
+		}
+	}
 }
 
 // Try joins the queue only if it is empty, so a failed try delays nobody.
@@ -71,6 +85,9 @@ func compete(
 ) (*Holder, error) {
 	if name == "" {
 		return nil, errors.New("concord: the name of a lock or an election must not be empty")
+	}
+	if err := client.CheckLockName(ctx, name); err != nil {
+		return nil, err
 	}
 	lease, err := client.Grant(ctx, ttl)
 	if err != nil {

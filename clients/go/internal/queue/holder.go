@@ -7,14 +7,11 @@ import (
 	"time"
 
 	"concordkv.invalid/concordkv.git/clients/go/concord"
+	"concordkv.invalid/concordkv.git/clients/go/internal/backoff"
 )
 
-const (
-	// watchDelay is the time after which a holder watches its key. A shorter hold costs no watch.
-	watchDelay = 100 * time.Millisecond
-
-	retryPause = 200 * time.Millisecond
-)
+// watchDelay is the time after which a holder watches its key. A shorter hold costs no watch.
+const watchDelay = 100 * time.Millisecond
 
 // Holder is the first candidate of a queue, until it leaves or loses its lease or its key.
 type Holder struct {
@@ -41,7 +38,7 @@ func hold(c *candidate, won int64) *Holder {
 
 // awaitLoss returns the reason when the key is gone or can no longer be read, or ctx ends.
 func (h *Holder) awaitLoss(ctx context.Context, after int64) error {
-	for pause := watchDelay; ; pause = retryPause {
+	for pause, retries := watchDelay, 0; ; pause, retries = backoff.Pause(ctx, retries), retries+1 {
 		select {
 		case <-time.After(pause):
 		case <-ctx.Done():

@@ -1,5 +1,5 @@
-// Package storepb has the fields of concord/store.proto that the client uses. The generator of Go cannot
-// write them, since the embedded messages of etcd 3.6 come from another generator.
+// Package storepb has the fields of store.proto and keyspaces.proto that the client uses. The generator of Go
+// cannot write them, since the embedded messages of etcd 3.6 come from another generator.
 package storepb
 
 import (

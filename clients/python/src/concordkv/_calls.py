@@ -12,12 +12,15 @@ from dataclasses import dataclass, field
 from ._dial import Dialer
 from ._errors import OverdueError, RejectedError, refuses_token
 from ._http2 import Headers
-from ._member import NEEDS_LEADER, Generations, Stream
+from ._member import NEEDS_LEADER, Generations, Member, Stream
 from ._membership import follow_members
 from ._method import A, Method, Q
 from ._options import Options, Password, check_options, parse_endpoints
 from ._process import T, in_thread
 from ._router import Route, Router
+from ._shards import ShardRoutes
+from .proto.concord.keyspaces import Keyspaces
+from .proto.concord.keyspaces_pb2 import Keyspace, ListKeyspacesRequest
 from .proto.etcd.rpc import Auth, Cluster
 from .proto.etcd.rpc_pb2 import AuthenticateRequest, MemberListRequest
 
@@ -57,6 +60,7 @@ class Calls:
         selection = _selection(self.keyspace)
         given = parse_endpoints(endpoints, bool(options.get("tls")))
         self._routers: list[Router] = _Routers([Router(given, Dialer(options), selection, Generations())])
+        self._shards: dict[Router, ShardRoutes] = {}
         self._background_timeout = self.timeout
         self._headers = [*selection, ("token", options["token"].strip())] if options.get("token") else selection
         self._own = (
@@ -79,15 +83,21 @@ class Calls:
 
     async def read(self, method: Method[Q, A], request: Q, *, local: bool = False) -> A:
         """Sends a request that several members may execute. A `local` one needs no leader."""
-        return (await self.read_with_headers(method, request, local))[0]
+        return (await self._with_tokens(method, lambda h, end: self._unary(method, request, h, end, True, local)))[0]
 
-    async def read_with_headers(
-        self, method: Method[Q, A], request: Q, local: bool = False
-    ) -> tuple[A, dict[str, str]]:
-        return await self._with_tokens(method, lambda h, end: self._unary(method, request, h, end, True, local))
+    async def read_with_headers(self, method: Method[Q, A], request: Q) -> tuple[A, dict[str, str]]:
+        """Selects no shard, so the headers are those of the whole keyspace."""
+        return await self._with_tokens(method, lambda h, end: self._unary(method, request, h, end, True, routed=False))
 
     async def write(self, method: Method[Q, A], request: Q) -> A:
-        return (await self._with_tokens(method, lambda h, end: self._unary(method, request, h, end, False, False)))[0]
+        return (await self._with_tokens(method, lambda h, end: self._unary(method, request, h, end, False)))[0]
+
+    async def describe(self) -> Keyspace:
+        """Reads the partitioning and the shards of the keyspace, as one member knows them."""
+        default = copy.copy(self)
+        default._headers = [*dict([*self._headers, *_selection("default")]).items()]
+        request = ListKeyspacesRequest(name=self.keyspace, routes_only=True)
+        return next(iter((await default.read(Keyspaces.List, request, local=True)).keyspaces), Keyspace())
 
     async def open(self, method: Method[Q, A], request: Q, check: Callable[[A], None] = lambda _: None) -> Stream[A]:
         """Opens a stream. `check` may turn its first answer into a refusal."""
@@ -131,22 +141,38 @@ class Calls:
         router.require_open()
         if router.loop is None:
             router.loop = asyncio.get_running_loop()
+            calls = self.with_timeout(self._background_timeout)
+            calls._routers = [router]  # background work keeps no forgotten client open
+            self._shards[router] = ShardRoutes(router, calls.describe)
             if self._follow_seconds:
-                calls, request = self.with_timeout(self._background_timeout), MemberListRequest(linearizable=True)
-                calls._routers = [router]  # this work keeps no forgotten client open
+                request = MemberListRequest(linearizable=True)
                 router.spawn(
                     follow_members(router, lambda: calls.read(Cluster.MemberList, request), self._follow_seconds)
                 )
         return router
 
     async def _unary(
-        self, method: Method[Q, A], request: Q, headers: Headers, deadline: float, repeatable: bool, local: bool
+        self,
+        method: Method[Q, A],
+        request: Q,
+        headers: Headers,
+        deadline: float,
+        repeatable: bool,
+        local: bool = False,
+        routed: bool = True,
     ) -> tuple[A, dict[str, str]]:
         sent = headers if local else [*headers, NEEDS_LEADER]
-        route = Route(
-            method.name, lambda to, left: to.unary(method, request, sent, left), deadline, repeatable, not local
-        )
-        return await self.router.hedge(route)
+        shards = self._shards[self.router]
+        first, shard = shards.find(request, local) if routed and self.keyspace else (None, None)
+
+        def send(to: Member, left: float) -> Awaitable[tuple[A, dict[str, str]]]:
+            if not shard or to is not first:
+                return to.unary(method, request, sent, left)
+            return shards.send(
+                to, shard, lambda more: to.unary(method, request, [*sent, *more], deadline - time.monotonic())
+            )
+
+        return await self.router.hedge(Route(method.name, send, deadline, repeatable, not local, first))
 
     async def _with_tokens(self, method: Method[Q, A], call: Callable[[Headers, float], Awaitable[T]]) -> T:
         """A member that refuses a token has not executed the call. So even a write is repeated after a login."""
@@ -186,7 +212,7 @@ class Calls:
     async def _log_in(self, login: _Login, deadline: float) -> str:
         request = AuthenticateRequest(name=login.user, password=await _password(login, deadline))
         try:
-            answer, _ = await self._unary(Auth.Authenticate, request, _selection(login.keyspace), deadline, True, False)
+            answer, _ = await self._unary(Auth.Authenticate, request, _selection(login.keyspace), deadline, True)
         except RejectedError as error:
             if error.name != "AUTH_NOT_ENABLED":
                 raise

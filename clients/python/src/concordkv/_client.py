@@ -7,7 +7,7 @@ from typing import Generic, Self, Unpack
 
 from ._batch import BatchResult, Condition, Delete, Operation, Put, execute, to_request
 from ._calls import Calls
-from ._coordination import AsyncLock, acquire, observe, read_queue
+from ._coordination import AsyncLock, acquire, check_name, observe, read_queue
 from ._copy import MAX_COPY_BYTES, AsyncLocalCopy, open_copy
 from ._index import AsyncIndex
 from ._keys import Data, KeyRange, Keys, KeyValue, Page, scanned_range, to_bytes, to_page, to_range
@@ -141,6 +141,7 @@ class AsyncClient(Resource):
         return Opening(acquire(self._calls, name, value, ttl, timeout))
 
     async def leader(self, name: str) -> KeyValue | None:
+        await check_name(self._calls, name)
         page = await read_queue(self._calls, name)
         return page.pairs[0] if page.pairs else None
 

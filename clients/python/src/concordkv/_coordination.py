@@ -6,6 +6,7 @@ before its own, so a release wakes one of them. The owner watches its own key.
 
 import asyncio
 import functools
+import itertools
 import math
 import time
 from collections.abc import AsyncGenerator, Awaitable, Callable
@@ -13,7 +14,9 @@ from contextlib import suppress
 
 from grpc import StatusCode
 
+from ._backoff import backoff
 from ._batch import Condition, Get, Put, compare, execute, missing
+from ._buckets import lock_name_advice
 from ._calls import Calls
 from ._errors import ClosedError, CompactedError, ConcordError, LeaseLostError, RejectedError
 from ._keys import Data, KeyRange, KeyValue, Page, prefix, to_bytes, to_page
@@ -25,8 +28,6 @@ from ._watch import open_watch
 from .proto.etcd.rpc import KV
 from .proto.etcd.rpc_pb2 import RangeRequest
 
-_RETRY_SECONDS = 0.2
-_MAX_RETRY_SECONDS = 2
 # A shorter hold costs no watch.
 _UNWATCHED_SECONDS = 0.1
 
@@ -61,7 +62,7 @@ class AsyncLock(Resource):
             raise LeaseLostError(f"this client no longer holds {self.key!r}")
 
     async def close(self) -> None:
-        """Releases the lock. If no member answers, it is released when its lease expires."""
+        """Releases the lock. After a failure, the client keeps trying in the background."""
         await self._lease.close()
 
     async def _end_with_key(self, revision: int) -> None:
@@ -74,8 +75,7 @@ class AsyncLock(Resource):
 
     async def _await_deletion(self, revision: int) -> None:
         """The key has existed at `revision`."""
-        pause = _RETRY_SECONDS
-        while True:
+        for retries in itertools.count():
             with suppress(ConcordError):
                 async with await open_watch(self._calls, KeyRange(self.key), revision - 1, reported=revision) as watch:
                     async for events in watch:
@@ -84,16 +84,28 @@ class AsyncLock(Resource):
             answer = await _until_answered(lambda: self._calls.read(KV.Range, RangeRequest(key=self.key)), None)
             if not answer.kvs or answer.kvs[0].create_revision != self.fencing_token:
                 return
-            await asyncio.sleep(pause)
-            revision, pause = answer.header.revision, min(2 * pause, _MAX_RETRY_SECONDS)
+            await asyncio.sleep(backoff(retries))
+            revision = answer.header.revision
+
+
+async def check_name(calls: Calls, name: str) -> None:
+    """Rejects a queue that can span shards: their revisions would give it no order."""
+    if not calls.keyspace or not await calls.sharded():
+        return
+    try:
+        keyspace = await calls.describe()
+    except RejectedError:  # members reject the queue themselves once it spans shards
+        return
+    if keyspace.HasField("partitioning") and (advice := lock_name_advice(keyspace.partitioning, name)):
+        reason = f'the keys of the lock or election "{name}" can be in several shards: {advice}'
+        raise RejectedError(reason, StatusCode.FAILED_PRECONDITION, name="KEYSPACE_IS_SHARDED")
 
 
 async def acquire(calls: Calls, name: str, value: Data, ttl: float, timeout: float | None) -> AsyncLock:
     if timeout is not None and math.isnan(timeout):
         raise ValueError("timeout is nan: give a number of seconds, or None")
     deadline, value = None if timeout is None else time.monotonic() + timeout, to_bytes(value)
-    if await calls.sharded():  # the revisions of several shards give the queue no order
-        raise RejectedError("a sharded keyspace has no locks and elections: use another one", StatusCode.UNIMPLEMENTED)
+    await check_name(calls, name)
     router, lease = calls.router, await grant(calls, ttl)
     release = functools.partial(lease._revoke, "the client is closed")
     router.before_close.add(release)
@@ -160,6 +172,8 @@ async def observe(calls: Calls, name: str, timeout: float | None) -> AsyncGenera
     last: KeyValue | None = None
 
     async def next_leader() -> KeyValue:
+        if last is None:
+            await check_name(calls, name)
         while True:
             page = await read_queue(calls, name)
             if page.pairs and page.pairs[0] != last:
@@ -183,10 +197,11 @@ async def _await_change(calls: Calls, keys: KeyRange, revision: int) -> None:
 
 async def _until_answered(step: Callable[[], Awaitable[T]], deadline: float | None) -> T:
     """The queue outlives elections and restarts, and so does a waiting candidate."""
+    retries = itertools.count()
     while True:
         try:
             return await step()
         except ConcordError as error:
             if not error.temporary or isinstance(error, LeaseLostError) or (deadline and time.monotonic() > deadline):
                 raise
-        await asyncio.sleep(_RETRY_SECONDS)
+        await asyncio.sleep(backoff(next(retries), (deadline or math.inf) - time.monotonic()))

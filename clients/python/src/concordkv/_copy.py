@@ -11,6 +11,7 @@ import threading
 from collections.abc import Callable
 from contextlib import suppress
 
+from ._backoff import jitter
 from ._calls import Calls
 from ._errors import ClosedError, CompactedError, ConcordError
 from ._keys import Data, KeyRange, KeyValue, to_bytes
@@ -141,7 +142,7 @@ class AsyncLocalCopy(Resource):
             except Exception as error:  # a function for the password can raise anything
                 self._watch._stop()
                 self._set_stale(error if isinstance(error, ConcordError) else ConcordError(repr(error)))
-            await asyncio.sleep(pause)
+            await asyncio.sleep(jitter(pause))
             pause, loaded = min(2 * pause, _MAX_PAUSE_SECONDS), False
 
     def _apply(self, events: list[Event]) -> None:

@@ -1,13 +1,14 @@
 """Leases that the client renews."""
 
 import asyncio
+import itertools
 import math
 import secrets
 import time
-from contextlib import suppress
 
 from grpc import StatusCode
 
+from ._backoff import backoff
 from ._calls import Calls, positive
 from ._errors import ConcordError, LeaseLostError, RejectedError, UnreachableError
 from ._resource import Resource
@@ -52,7 +53,7 @@ class AsyncLease(Resource):
         return LeaseLostError(f"the lease {self.id:x} has ended: {self._reason}")
 
     async def close(self) -> None:
-        """Revokes the lease, which deletes its keys. If no member does so, the lease expires."""
+        """Revokes the lease, which deletes its keys. After a failure, the client keeps trying in the background."""
         self._revoke("it was closed")
         if self._revocation and not self._revocation.done() and not self._router.inherited:
             await asyncio.wait([self._revocation])
@@ -62,7 +63,7 @@ class AsyncLease(Resource):
         if not self._revocation and not self._router.inherited:
             self._router.require_own_loop()
             self._end(reason)
-            self._revocation = revoke(self._calls, self.id)
+            self._revocation = self._router.spawn(_revoke(self._calls, self.id), cleanup=True)
 
     def _end(self, reason: str) -> None:
         if not self._ended.is_set():
@@ -123,16 +124,30 @@ async def put_expiring(calls: Calls, request: PutRequest, ttl: float) -> PutResp
     try:
         return await calls.write(KV.Put, request)
     except (RejectedError, UnreachableError):
-        revoke(calls, request.lease)
+        calls.router.spawn(_revoke_once(calls, request.lease), cleanup=True)  # the lease has no key
         raise
 
 
-def revoke(calls: Calls, lease_id: int) -> "asyncio.Task[None]":
-    async def call() -> None:
-        with suppress(Exception):  # the lease expires
-            await calls.read(Lease.LeaseRevoke, LeaseRevokeRequest(ID=lease_id))
+async def _revoke(calls: Calls, lease_id: int) -> None:
+    """Returns after the first attempt. Further ones follow until the lease is gone or the client is closed."""
 
-    return calls.router.spawn(call(), cleanup=True)
+    async def repeat() -> None:
+        for retries in itertools.count():
+            await asyncio.sleep(backoff(retries))
+            if await _revoke_once(calls, lease_id):
+                return
+
+    if not await _revoke_once(calls, lease_id):
+        calls.router.spawn(repeat())
+
+
+async def _revoke_once(calls: Calls, lease_id: int) -> bool:
+    """Returns whether the result is final. After a permanent failure, the lease expires."""
+    try:
+        await calls.read(Lease.LeaseRevoke, LeaseRevokeRequest(ID=lease_id))
+    except Exception as error:  # a function for the password can raise anything
+        return not (isinstance(error, ConcordError) and (error.temporary or error.name == "MEMORY_LIMIT"))
+    return True
 
 
 async def _grant_once(calls: Calls, ttl: float) -> tuple[int, int, float]:

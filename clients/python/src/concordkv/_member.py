@@ -51,6 +51,9 @@ class Member:
         self.endpoint = endpoint
         self.sharded: bool | None = None
         """Whether the keyspace of the client is sharded, as of the last successful check."""
+        self.id = 0
+        """The ID from that check. It is 0 while routes avoid the member, and unless the keyspace is sharded."""
+        self.generation = self.datacenter = ""
         self._dialer = dialer
         self._selection = selection
         self._generations = generations
@@ -129,6 +132,9 @@ class Member:
         if self._generations.is_outdated(received.get("concord-generation", "")):
             return self.failed(RejectedError("another cluster has become the primary", StatusCode.UNAVAILABLE))
         self.sharded = "concord-member" in received
+        self.id = int(text) if (text := received.get("concord-member", "")).isdecimal() else 0
+        self.generation = received.get("concord-generation", "")
+        self.datacenter = received.get("concord-datacenter-bin", "")
         return None
 
     async def _connect(self) -> None:

@@ -10,6 +10,7 @@ Invariant: a write that a member may have executed is never sent again.
 import asyncio
 import copy
 import time
+from collections import Counter
 from collections.abc import Awaitable, Callable, Coroutine
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -17,6 +18,7 @@ from typing import Any, Generic
 
 from grpc import StatusCode
 
+from ._backoff import backoff
 from ._dial import Dialer
 from ._errors import (
     ClosedError,
@@ -54,6 +56,8 @@ class Route(Generic[T]):
     deadline: float
     repeatable: bool
     needs_leader: bool = True
+    first: Member | None = None
+    """Replaces the preferred member until it fails this call."""
     excluded: set[Member] = field(default_factory=set)
     """The members that have the request now, or whose role excludes it."""
 
@@ -120,10 +124,12 @@ class Router:
 
     async def send(self, route: Route[T]) -> T:
         refusal: RejectedError | None = None
-        failed: set[Member] = set()
+        failed = Counter[Member]()
         while True:
             self.require_open()
             candidates = [member for member in self.members if member not in route.excluded]
+            if first := route.first:
+                candidates.sort(key=lambda each: each is not first)
             try:
                 fresh = candidates and candidates[0].fresh
                 member = candidates[0] if fresh else await self.find(candidates, route.deadline, route.needs_leader)
@@ -140,7 +146,10 @@ class Router:
                     else refusal
                 )
             route.excluded.add(member)
-            self.prefer(member)
+            if member is not first:
+                self.prefer(member)
+                if first:
+                    first.id = 0  # it is silent, so routes avoid it until it passes a check
             try:
                 return await route.send(member, seconds)
             except RejectedError as error:
@@ -150,9 +159,11 @@ class Router:
                 if final := _final_error(route, refusal):
                     raise final
             self.members.sort(key=lambda each: each is member)
+            if member is first:
+                route.first = None
             if member in failed:
-                await asyncio.sleep(_PAUSE_SECONDS)
-            failed.add(member)
+                await asyncio.sleep(backoff(failed[member] - 1, route.deadline - time.monotonic()))
+            failed[member] += 1
 
     def prefer(self, member: Member) -> None:
         self.members.sort(key=lambda each: each is not member)

@@ -12,6 +12,7 @@ from typing import Literal, TypeAlias
 
 from grpc import StatusCode
 
+from ._backoff import backoff
 from ._batch import Put, to_request
 from ._calls import Calls
 from ._errors import ClosedError, ConcordError, OutcomeUnknownError, RejectedError
@@ -111,14 +112,15 @@ class StoreRuns(Runs):
             return await self.calls.write(Store.Commit, request)
         except OutcomeUnknownError:
             request.resent = True
-            deadline, pause = time.monotonic() + _RESEND_SECONDS, 0.02
+            deadline, retries = time.monotonic() + _RESEND_SECONDS, 0
             while time.monotonic() < deadline:
                 try:
                     return await self.calls.write(Store.Commit, request)
                 except ConcordError as error:  # the first request may still take effect
                     if isinstance(error, ClosedError) or error.name in _DROPPED:
                         break
-                await asyncio.sleep(pause := min(1, 2 * pause))
+                await asyncio.sleep(backoff(retries))
+                retries += 1
             raise
 
     async def close(self) -> None:

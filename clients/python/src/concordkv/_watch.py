@@ -11,6 +11,7 @@ from typing import Literal, Self
 from google.protobuf.message import DecodeError
 from grpc import StatusCode
 
+from ._backoff import backoff
 from ._calls import Calls
 from ._errors import CompactedError, ConcordError, RejectedError, UnreachableError, is_unclear, refuses_token
 from ._history import History
@@ -26,7 +27,6 @@ from .proto.etcd.rpc_pb2 import RangeRequest, WatchCreateRequest, WatchRequest, 
 
 # The time without a message after which the member is checked.
 _QUIET_SECONDS = 3
-_PAUSE_SECONDS = 0.1
 _SHARDS = "shards:"
 
 
@@ -59,6 +59,7 @@ class AsyncWatch(Resource):
         self._stream: Stream[WatchResponse] | Stream[WatchRangeResponse] | None = None
         self._closed = False
         self._heard = 0.0
+        self._retries = 0
         self._repair: asyncio.Task[ConcordError | None] | None = None
         if after is not None:
             self._restore(str(after))
@@ -184,8 +185,10 @@ class AsyncWatch(Resource):
                     self._interrupt(UnreachableError(f"{present.endpoint.text} does not serve the watch"))
                     self._disconnect()
             if not self._stream:
-                await asyncio.sleep(_PAUSE_SECONDS)
+                self._retries += 1
+                await asyncio.sleep(backoff(self._retries))
                 await self._connect()
+                self._retries = 0
             else:
                 self._interrupt(None)
         except ConcordError as error:

@@ -3,6 +3,7 @@ package io.concordkv.client;
 import io.concordkv.client.connect.CallTrace;
 import io.concordkv.client.failure.CallFailure;
 import io.concordkv.client.failure.FailureText;
+import io.concordkv.client.failure.RetryBackoff;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Deadline;
@@ -14,6 +15,7 @@ import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -41,8 +43,6 @@ final class CallAttempt<Q, A> {
   /// The same for a member that already has this read: the read may just take long.
   private static final long LONG_PATIENCE_MILLIS = 500;
 
-  private static final long PAUSE_MILLIS = 50;
-
   /// A member that cannot pass a call on gets it again only with this time left.
   private static final long LAST_ATTEMPT_MILLIS = 500;
 
@@ -60,9 +60,8 @@ final class CallAttempt<Q, A> {
   /// Members that currently have the request.
   private final Map<MemberConnection, ClientCall<Q, A>> underWay = new HashMap<>(4);
 
-  /// Members that failed this call, the latest one last. Before their next attempt there is a
-  /// pause.
-  private final Set<MemberConnection> failed = new LinkedHashSet<>(4);
+  /// Members that failed this call, the latest one last, with the number of their failures.
+  private final Map<MemberConnection, Integer> failed = new LinkedHashMap<>(4);
 
   /// Members with a role that excludes this call.
   private final Set<MemberConnection> wrong = new HashSet<>(4);
@@ -127,7 +126,7 @@ final class CallAttempt<Q, A> {
         return;
       }
       // A member that already has the request may answer checks but never the request.
-      var last = new LinkedHashSet<>(failed);
+      var last = new LinkedHashSet<>(failed.keySet());
       last.addAll(underWay.keySet());
       candidates = new ArrayList<>(members);
       candidates.removeAll(last);
@@ -284,17 +283,18 @@ final class CallAttempt<Q, A> {
   }
 
   private synchronized boolean hasFailed(MemberConnection member) {
-    return failed.contains(member);
+    return failed.containsKey(member);
   }
 
-  /// Continues with the next member, after a pause if this one has failed the call before.
+  /// Continues with the next member, after a growing pause if this one has failed the call before.
   private void searchAfter(
       MemberConnection member, boolean wrongMember, ClientException.Rejected answer) {
-    boolean again;
+    int failures;
     synchronized (this) {
       refusal = answer;
-      again = failed.remove(member);
-      failed.add(member);
+      failures = Objects.requireNonNullElse(failed.remove(member), 0);
+      failed.put(member, failures + 1);
+      searching = true; // a read gets no second copy during the pause
       if (wrongMember) {
         wrong.add(member);
       }
@@ -302,8 +302,10 @@ final class CallAttempt<Q, A> {
     if (members.size() > 1) {
       order.moveOnFrom(member);
     }
-    if (again) {
-      calls.later(PAUSE_MILLIS, () -> search(PATIENCE_MILLIS));
+    if (failures > 0) {
+      long remainingMillis = deadline.timeRemaining(TimeUnit.MILLISECONDS);
+      calls.later(
+          RetryBackoff.millis(failures - 1, remainingMillis), () -> search(PATIENCE_MILLIS));
     } else {
       search(PATIENCE_MILLIS);
     }

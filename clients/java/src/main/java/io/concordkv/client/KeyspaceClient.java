@@ -1,5 +1,6 @@
 package io.concordkv.client;
 
+import io.concordkv.client.shard.LockNameAdvice;
 import io.concordkv.proto.v1.AlterKeyspaceRequest;
 import io.concordkv.proto.v1.BindCertificateRequest;
 import io.concordkv.proto.v1.CertificateBinding;
@@ -25,7 +26,9 @@ import io.grpc.ClientInterceptor;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import java.util.List;
+import java.util.Optional;
 
 /// The keyspaces of the cluster. Each one is an independent store. An etcd keyspace has its own
 /// revisions, leases, users and alarms. A sharded keyspace divides its keys over many shards.
@@ -66,6 +69,48 @@ public final class KeyspaceClient {
     var header = new Metadata();
     header.put(HEADER, keyspace);
     return header;
+  }
+
+  /// Checks that a lock or an election can have this name in the client's keyspace. Locks and
+  /// elections call it themselves. Before the keyspace's first response, it accepts all names.
+  ///
+  /// @throws ClientException.Rejected if its keys can be in several shards, whose revisions would
+  ///   give them no order. The message shows a name that works
+  public void checkLockName(String name) {
+    var advice = ownPartitioning().flatMap(partitioning -> LockNameAdvice.of(partitioning, name));
+    if (advice.isPresent()) {
+      var text =
+          "concordkv: a sharded keyspace does not support the lock or election \""
+              + name
+              + "\", whose keys can be in several shards: "
+              + advice.get();
+      var status = Status.FAILED_PRECONDITION.withDescription(text);
+      throw new ClientException.Rejected(
+          status.getCode(), text, calls.preferred(), status.asRuntimeException());
+    }
+  }
+
+  private Optional<Partitioning> ownPartitioning() {
+    var keyspace = calls.options().keyspace();
+    if (!calls.shards().sharded()) {
+      return Optional.empty();
+    }
+    var request = ListKeyspacesRequest.newBuilder().setName(keyspace).setRoutesOnly(true).build();
+    try {
+      var list =
+          calls.call(
+              KeyspacesGrpc.getListMethod(),
+              request,
+              CallKind.LOCAL_READ,
+              calls,
+              header("default"));
+      return CallRouter.await(list).getKeyspacesList().stream()
+          .filter(Keyspace::hasPartitioning)
+          .map(Keyspace::getPartitioning)
+          .findFirst();
+    } catch (ClientException.Rejected e) {
+      return Optional.empty(); // members reject the queue themselves once it spans shards
+    }
   }
 
   /// Creates an empty keyspace.

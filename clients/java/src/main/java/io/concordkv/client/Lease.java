@@ -160,8 +160,8 @@ public final class Lease implements AutoCloseable {
     return first;
   }
 
-  /// Stops the renewals and revokes the lease, which deletes its keys. If no member is reachable,
-  /// this fails, and the cluster deletes the keys when the lease expires.
+  /// Stops the renewals and revokes the lease, which deletes its keys. After a temporary failure,
+  /// the client keeps trying in the background until the lease is gone or the client is closed.
   @Override
   public void close() {
     boolean revoke = alive();

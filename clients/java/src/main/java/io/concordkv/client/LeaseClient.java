@@ -1,5 +1,6 @@
 package io.concordkv.client;
 
+import io.concordkv.client.failure.RetryBackoff;
 import io.concordkv.proto.etcdserverpb.LeaseGrantRequest;
 import io.concordkv.proto.etcdserverpb.LeaseGrantResponse;
 import io.concordkv.proto.etcdserverpb.LeaseGrpc;
@@ -14,8 +15,10 @@ import io.concordkv.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
 
 /// Manages leases, which delete their keys when they expire.
 public final class LeaseClient {
@@ -108,16 +111,34 @@ public final class LeaseClient {
   /// Revokes a lease. Its id is never used again, so several members may get the request.
   void end(long id) {
     try {
-      var unused =
-          CallRouter.await(
-              calls.read(
-                  LeaseGrpc.getLeaseRevokeMethod(),
-                  LeaseRevokeRequest.newBuilder().setID(id).build()));
+      var unused = CallRouter.await(revokeUntilGone(id, 0));
     } catch (ClientException.Rejected e) {
       if (!saysNotFound(e)) {
         throw e;
       }
     }
+  }
+
+  /// Returns the result of one attempt, and schedules the next one after a temporary failure.
+  private CompletableFuture<LeaseRevokeResponse> revokeUntilGone(long id, int retries) {
+    return calls
+        .read(LeaseGrpc.getLeaseRevokeMethod(), LeaseRevokeRequest.newBuilder().setID(id).build())
+        .whenComplete((answer, why) -> {
+          if (isTemporary(why) && !calls.closed()) {
+            calls.later(
+                RetryBackoff.millis(retries),
+                () -> {
+                  var unused = revokeUntilGone(id, retries + 1);
+                });
+          }
+        });
+  }
+
+  private static boolean isTemporary(@Nullable Throwable why) {
+    var cause = why instanceof CompletionException ? why.getCause() : why;
+    return cause instanceof ClientException.Rejected rejected
+        ? rejected.isTemporary() || rejected.errorName().equals("MEMORY_LIMIT")
+        : cause instanceof ClientException;
   }
 
   /// As [CallRouter#awaitClose].

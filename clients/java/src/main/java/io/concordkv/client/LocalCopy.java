@@ -1,6 +1,7 @@
 package io.concordkv.client;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.client.failure.RetryBackoff;
 import io.concordkv.client.kv.PrefixRange;
 import io.concordkv.client.thread.ClientThreads;
 import io.concordkv.proto.mvccpb.Event;
@@ -138,7 +139,7 @@ public final class LocalCopy implements AutoCloseable {
       if (calls.closed()) {
         return;
       }
-      LockSupport.parkNanos(pauseMillis * 1_000_000);
+      LockSupport.parkNanos(RetryBackoff.jitter(pauseMillis) * 1_000_000);
       pauseMillis = Math.min(2 * pauseMillis, MAX_PAUSE_MILLIS);
     }
   }

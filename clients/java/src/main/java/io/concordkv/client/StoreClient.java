@@ -1,6 +1,7 @@
 package io.concordkv.client;
 
 import io.concordkv.client.failure.ErrorNames;
+import io.concordkv.client.failure.RetryBackoff;
 import io.concordkv.client.transaction.StoreCalls;
 import io.concordkv.client.transaction.StoreTransactions;
 import io.concordkv.proto.v1.CommitRequest;
@@ -77,7 +78,7 @@ public final class StoreClient implements StoreCalls {
       if (System.nanoTime() - start > RESEND_LIMIT.toNanos() || calls.closed()) {
         throw unknown;
       }
-      CallRouter.pause(pauseMillis);
+      CallRouter.pause(RetryBackoff.jitter(pauseMillis));
       pauseMillis = Math.min(MAX_PAUSE_MILLIS, 2 * pauseMillis);
     }
   }

@@ -3,6 +3,7 @@ package io.concordkv.client;
 import io.concordkv.client.failure.CallFailure;
 import io.concordkv.client.failure.ErrorNames;
 import io.concordkv.client.failure.FailureText;
+import io.concordkv.client.failure.RetryBackoff;
 import io.concordkv.client.watch.ShardCursor;
 import io.concordkv.client.watch.WatchConnection;
 import io.concordkv.client.watch.WatchHistory;
@@ -38,8 +39,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Memory is bounded: the client requests only a few messages ahead of the reader.
 public final class Watcher implements AutoCloseable {
-  /// Pause between two connections without a message.
-  private static final long PAUSE_MILLIS = 100;
 
   /// Time without a message after which the member is checked.
   private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -83,7 +82,10 @@ public final class Watcher implements AutoCloseable {
   private int refusedTokens;
 
   private boolean searching;
-  private boolean fruitless;
+
+  /// The number of searches since the last message. Checks of a quiet stream count as one.
+  private int fruitless;
+
   private long heardNanos;
 
   /// @param start the position in each shard of a sharded keyspace; empty: `request` has the start
@@ -235,7 +237,7 @@ public final class Watcher implements AutoCloseable {
       withoutLeader = null;
     }
     greeted = true;
-    fruitless = false;
+    fruitless = 0;
     interruption = null;
     if (!message.getCanceled()) {
       history.note(from.call.history(), message);
@@ -324,11 +326,11 @@ public final class Watcher implements AutoCloseable {
             current == null ? CallAttempt.PATIENCE_MILLIS : PATIENCE_MILLIS,
             Deadline.after(SEARCH_MILLIS, TimeUnit.MILLISECONDS));
     calls.later(
-        fruitless ? PAUSE_MILLIS : 0,
+        fruitless > 0 ? RetryBackoff.millis(fruitless) : 0,
         () -> {
           var unused = search.start().thenAccept(this::logIn);
         });
-    fruitless = true;
+    fruitless = current == null ? fruitless + 1 : 1;
   }
 
   /// Fetches the token for a new connection.

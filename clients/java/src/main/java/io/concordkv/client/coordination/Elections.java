@@ -37,6 +37,7 @@ public final class Elections {
   /// Returns the present leader with its key and value.
   public Optional<LeaderResponse> leader(String name) {
     var answer = client.kv().range(first(QueuedCandidacy.prefix(name)));
+    client.keyspaces().checkLockName(name);
     return answer.getKvsList().stream()
         .findFirst()
         .map(pair -> LeaderResponse.newBuilder().setHeader(answer.getHeader()).setKv(pair).build());
@@ -44,7 +45,7 @@ public final class Elections {
 
   /// Follows the leaders of an election and their values.
   public LeaderObserver observe(String name) {
-    return new LeaderObserver(client, QueuedCandidacy.prefix(name));
+    return new LeaderObserver(client, name);
   }
 
   static RangeRequest first(ByteString prefix) {

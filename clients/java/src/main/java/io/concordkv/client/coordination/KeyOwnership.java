@@ -4,6 +4,7 @@ import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Lease;
 import io.concordkv.client.Watcher;
+import io.concordkv.client.failure.RetryBackoff;
 import io.concordkv.client.thread.ClientThreads;
 import io.concordkv.proto.mvccpb.Event;
 import java.time.Duration;
@@ -59,13 +60,13 @@ final class KeyOwnership {
 
   private void follow() {
     try {
-      while (held()) {
+      for (int retries = 0; held(); retries++) {
         if (seesDeletion()) {
           lose(
               new IllegalStateException(
                   "the key " + candidacy.key().toStringUtf8() + " was deleted"));
         } else {
-          Thread.sleep(QueuedCandidacy.RETRY.toMillis());
+          Thread.sleep(RetryBackoff.millis(retries));
         }
       }
     } catch (RuntimeException | InterruptedException cannotKnow) {

@@ -18,15 +18,17 @@ import org.jspecify.annotations.Nullable;
 /// reader thread. It may omit values that were replaced before it read them.
 public final class LeaderObserver implements AutoCloseable {
   private final ConcordClient client;
+  private final String name;
   private final ByteString prefix;
   private final Deque<LeaderResponse> values = new ArrayDeque<>();
   private volatile @Nullable Watcher watcher;
   private volatile boolean closed;
   private boolean vacant;
 
-  LeaderObserver(ConcordClient client, ByteString prefix) {
+  LeaderObserver(ConcordClient client, String name) {
     this.client = client;
-    this.prefix = prefix;
+    this.name = name;
+    this.prefix = QueuedCandidacy.prefix(name);
   }
 
   /// Waits for the next leader or value.
@@ -58,6 +60,7 @@ public final class LeaderObserver implements AutoCloseable {
   /// Reads the leader, and watches its key. Without a leader, it watches for the first candidate.
   private void find() {
     var answer = client.kv().range(Elections.first(prefix));
+    client.keyspaces().checkLockName(name);
     long next = answer.getHeader().getRevision() + 1;
     vacant = answer.getKvsCount() == 0;
     if (vacant) {

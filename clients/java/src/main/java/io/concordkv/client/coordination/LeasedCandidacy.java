@@ -25,6 +25,7 @@ final class LeasedCandidacy {
     var lease = client.lease().open(timeToLive);
     boolean won = false;
     try {
+      client.keyspaces().checkLockName(name);
       var candidacy = QueuedCandidacy.win(client, lease, name, value, patience);
       won = true;
       return Optional.of(KeyOwnership.begin(client, candidacy, lease));
@@ -43,7 +44,7 @@ final class LeasedCandidacy {
     try {
       lease.close();
     } catch (ClientException unreachable) {
-      // The key disappears when the lease expires.
+      // The client repeats the revocation in the background.
     } finally {
       if (interrupted) {
         Thread.currentThread().interrupt();

@@ -5,6 +5,7 @@ import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Lease;
 import io.concordkv.client.Watcher;
+import io.concordkv.client.failure.RetryBackoff;
 import io.concordkv.client.kv.KvBatch;
 import io.concordkv.proto.etcdserverpb.Compare;
 import io.concordkv.proto.etcdserverpb.PutRequest;
@@ -23,8 +24,6 @@ import java.util.function.Supplier;
 /// lease. The candidate with the lowest creation revision is the owner. Each of the others waits
 /// until the key before its own is deleted, so that a release wakes one of them.
 final class QueuedCandidacy {
-  static final Duration RETRY = Duration.ofMillis(200);
-
   private final ConcordClient client;
   private final Lease lease;
   private final ByteString prefix;
@@ -140,7 +139,7 @@ final class QueuedCandidacy {
   /// Sends a request until an answer arrives or the lease is lost. The queue outlives elections and
   /// restarts, and so does a waiting candidate.
   private <A> A untilAnswered(Supplier<A> request) throws InterruptedException, TimeoutException {
-    while (true) {
+    for (int retries = 0; ; retries++) {
       try {
         return request.get();
       } catch (ClientException e) {
@@ -150,7 +149,8 @@ final class QueuedCandidacy {
         if (System.nanoTime() - deadlineNanos >= 0) {
           throw timeout();
         }
-        Thread.sleep(RETRY.toMillis());
+        long remainingMillis = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
+        Thread.sleep(RetryBackoff.millis(retries, remainingMillis));
       }
     }
   }

@@ -184,6 +184,15 @@ public final class ContractDriver {
               .leader(words[2])
               .map(leader -> leader.getKv().getValue().toStringUtf8())
               .orElse("");
+      case "observe" -> {
+        try (var leaders = new Elections(client).observe(words[2])) {
+          var leader = leaders.next();
+          while (!leader.getKv().getValue().toStringUtf8().equals(words[3])) {
+            leader = leaders.next();
+          }
+        }
+        yield "";
+      }
       case "contend" ->
           contend(
               locks,

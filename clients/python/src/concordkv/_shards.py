@@ -1,0 +1,158 @@
+"""Sends calls to the leaders of their shards, as `docs/formats/routing.md` describes.
+
+Routes are learned in the background, so no call waits for one. Any member serves a call without a route, and a shard
+rejects the keys of other shards without an effect. So a wrong route costs only a hop.
+"""
+
+import asyncio
+import bisect
+import math
+import random
+import time
+from collections.abc import Awaitable, Callable, Iterator
+from contextlib import suppress
+from dataclasses import dataclass
+from typing import Any
+
+from google.protobuf.message import Message
+from grpc import StatusCode
+
+from ._buckets import bucket_of
+from ._errors import RejectedError
+from ._http2 import Headers
+from ._member import Member
+from ._method import A
+from ._router import Router
+from .proto.concord.keyspaces_pb2 import Keyspace, Partitioning
+from .proto.concord.store_pb2 import CommitRequest, LockRequest, ReleaseRequest
+from .proto.etcd.rpc_pb2 import DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest
+
+_MIN_PAUSE_SECONDS = 1
+_MAX_PAUSE_SECONDS = 10
+
+
+@dataclass
+class Shard:
+    id: int
+    first_bucket: int
+    placement: list[int]
+    leader: int
+    term: int
+
+
+class ShardRoutes:
+    def __init__(self, router: Router, describe: Callable[[], Awaitable[Keyspace]]) -> None:
+        self._router = router
+        self._describe = describe
+        self._partitioning = Partitioning()
+        self._shards: list[Shard] = []
+        """In the order of their buckets."""
+        self._stale = True
+        self._pause = _MIN_PAUSE_SECONDS
+        self._load_at = self._probe_at = -math.inf
+        self._seed = random.getrandbits(16)
+        """Lets clients choose different replicas."""
+
+    def find(self, request: Message, local: bool) -> tuple[Member | None, Shard | None]:
+        """Returns the member at which a request should start, and the shard to select there."""
+        members = self._router.members
+        if len(members) == 1 or not members[0].sharded:
+            return None, None
+        if self._stale and time.monotonic() >= self._load_at:
+            self._load_at = math.inf
+            self._router.spawn(self._load())
+            self._probe()
+        usable = self._usable()
+        if isinstance(request, CommitRequest | LockRequest | ReleaseRequest):
+            return usable.get(request.rank.node), None  # this member knows the locks of the transaction
+        if not (shard := self._shard_of(request)):
+            return None, None
+        if not local and shard.leader in usable:
+            return usable[shard.leader], shard
+        replicas = [usable[each] for each in shard.placement if each in usable]
+        if len(replicas) < len(shard.placement):
+            self._probe()
+        self._stale |= not replicas
+        replicas = [each for each in replicas if each.datacenter == members[0].datacenter or not local]
+        return (replicas[(self._seed + shard.id) % len(replicas)], shard) if replicas else (None, None)
+
+    async def send(
+        self, member: Member, shard: Shard, call: Callable[[Headers], Awaitable[tuple[A, dict[str, str]]]]
+    ) -> tuple[A, dict[str, str]]:
+        """Makes one attempt at the member of a route, and corrects the route by its result."""
+        try:
+            answer, headers = await call([("concord-shard", str(shard.id)), ("concord-splits", "true")])
+        except RejectedError as error:
+            self._stale |= error.code in (StatusCode.FAILED_PRECONDITION, StatusCode.UNAVAILABLE)
+            if error.code != StatusCode.FAILED_PRECONDITION:
+                raise
+            return await call([])  # the shard has not executed the call
+        self._learn(member, shard, answer, headers.get("concord-leader", ""))
+        return answer, headers
+
+    def _learn(self, member: Member, shard: Shard, answer: Any, leader: str) -> None:
+        if leader.isdecimal():
+            shard.leader = int(leader) or shard.leader
+        elif answer.header.raft_term > shard.term:  # older releases name no leader
+            self._stale = True
+        shard.term = max(shard.term, answer.header.raft_term)
+        self._stale |= answer.header.member_id != member.id or shard.leader not in shard.placement
+
+    def _usable(self) -> dict[int, Member]:
+        """Routes stay in the cluster of the preferred member, which follows a failover to a standby."""
+        members = self._router.members
+        return {each.id: each for each in members if each.id and each.generation == members[0].generation}
+
+    def _shard_of(self, request: Message) -> Shard | None:
+        places = set()
+        for key, end in _ranges(request):
+            if (bucket := bucket_of(self._partitioning, key, end)) is None:
+                return None
+            places.add(bisect.bisect(self._shards, bucket, key=lambda shard: shard.first_bucket))
+        return self._shards[places.pop() - 1] if self._shards and len(places) == 1 else None
+
+    async def _load(self) -> None:
+        """Reads the shards. The pause before the next read doubles while they stay the same."""
+        self._pause = min(2 * self._pause, _MAX_PAUSE_SECONDS)
+        with suppress(Exception):  # the routes stay stale; a function for the password can raise anything
+            keyspace = await self._describe()
+            terms = {each.id: each.term for each in self._shards}
+            shards = [
+                Shard(s.id, int.from_bytes(getattr(s, "from")), [*s.placement], s.leader, terms.get(s.id, 0))
+                for s in sorted(keyspace.shards, key=lambda each: getattr(each, "from"))
+                if keyspace.HasField("partitioning")
+            ]
+            if shards != self._shards:
+                self._pause = _MIN_PAUSE_SECONDS
+            self._partitioning, self._shards, self._stale = keyspace.partitioning, shards, False
+        self._load_at = time.monotonic() + self._pause
+
+    def _probe(self) -> None:
+        """Checks the members that routes cannot use, and the preferred one with which they are compared."""
+        if (now := time.monotonic()) < self._probe_at:
+            return
+        router, usable = self._router, self._usable()
+        checks = [
+            router.spawn(each.check()) for each in router.members if each is router.members[0] or each.id not in usable
+        ]
+        if self._probe_at == -math.inf:
+            router.spawn(self._spread(checks))
+        self._probe_at = now + _MIN_PAUSE_SECONDS
+
+    async def _spread(self, checks: "list[asyncio.Task[RejectedError | None]]") -> None:
+        """Moves the calls without a route to a random member of the same datacenter."""
+        await asyncio.wait(checks, timeout=_MIN_PAUSE_SECONDS)
+        if near := [each for each in self._usable().values() if each.datacenter == self._router.members[0].datacenter]:
+            self._router.prefer(random.choice(near))
+
+
+def _ranges(request: Message) -> Iterator[tuple[bytes, bytes]]:
+    if isinstance(request, PutRequest):
+        yield request.key, b""
+    elif isinstance(request, RangeRequest | DeleteRangeRequest):
+        yield request.key, request.range_end
+    elif isinstance(request, TxnRequest):
+        yield from ((each.key, each.range_end) for each in request.compare)
+        for operation in (*request.success, *request.failure):
+            for _, inner in operation.ListFields():
+                yield from _ranges(inner)

@@ -1,0 +1,47 @@
+// The buckets of keys in a sharded keyspace, as docs/formats/routing.md defines them.
+
+import { type KeyRange, prefix, ZERO } from "./keys.js";
+import { Partitioning_Input as Input, type Partitioning } from "./proto/concord/keyspaces_pb.js";
+
+const CRC32C = Int32Array.from({ length: 256 }, (_, byte) => {
+  let crc = byte;
+  for (let bit = 0; bit < 8; bit++) crc = (crc >>> 1) ^ (crc & 1 ? 0x82f63b78 : 0);
+  return crc;
+});
+
+/** Returns the bucket of a key or a range; `undefined` if the keys of the range can have different ones. */
+export function bucketOf(partitioning: Partitioning, { key, rangeEnd }: KeyRange): number | undefined {
+  const part = hashedPart(partitioning, key);
+  if (rangeEnd.length > 0) {
+    if (!part || rangeEnd.equals(ZERO)) return undefined;
+    if (rangeEnd.compare(prefix(key.subarray(0, part.end + 1)).rangeEnd) > 0) return undefined;
+  }
+  let crc = ~0;
+  for (const byte of key.subarray(part?.start, part?.end)) crc = (CRC32C[(crc ^ byte) & 0xff] ?? 0) ^ (crc >>> 8);
+  return ~crc >>> 16;
+}
+
+/** Returns the tag or the path of a key; `undefined` if it has no complete one. */
+function hashedPart({ input, pathParts }: Partitioning, key: Buffer): { start: number; end: number } | undefined {
+  if (input === Input.TAG) {
+    const start = key.indexOf("{") + 1;
+    const end = key.indexOf("}", start);
+    return start > 0 && end > start ? { start, end } : undefined;
+  }
+  let end = 0;
+  for (let part = 0; part < pathParts && end >= 0; part++) end = key.indexOf("/", end + 1);
+  return input === Input.PATH && end >= 0 ? { start: 0, end } : undefined;
+}
+
+/** Suggests another name unless all keys under `name/` share a bucket, which no split divides. */
+export function lockNameAdvice(partitioning: Partitioning, name: string): string | undefined {
+  const works = (each: string) => hashedPart(partitioning, Buffer.from(`${each}/`));
+  if (works(name)) return undefined;
+  if (partitioning.input === Input.PATH) {
+    let longer = name;
+    while (!works(longer)) longer += "/lock";
+    return `use a name such as "${longer}"`;
+  }
+  const where = partitioning.input === Input.TAG ? "" : " in a keyspace with --by=hash:tag";
+  return `use a name such as "{${name.replace(/[{}]/g, "") || "lock"}}"${where}`;
+}

@@ -1,0 +1,167 @@
+import { randomInt } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
+import { isMessage, type Message } from "@bufbuild/protobuf";
+import { status } from "@grpc/grpc-js";
+import { bucketOf } from "./buckets.js";
+import { RejectedError } from "./errors.js";
+import { type KeyRange, toBuffer, toRange } from "./keys.js";
+import type { Headers, Member } from "./member.js";
+import type { Keyspace, Partitioning } from "./proto/concord/keyspaces_pb.js";
+import type { TransactionRank } from "./proto/concord/store_pb.js";
+import * as pb from "./proto/etcd/rpc_pb.js";
+import type { Router } from "./router.js";
+import { settles } from "./waiting.js";
+
+const MIN_PAUSE_MILLIS = 1000;
+const MAX_PAUSE_MILLIS = 10_000;
+
+interface Shard {
+  id: bigint;
+  firstBucket: number;
+  placement: bigint[];
+  leader: bigint;
+  term: bigint;
+}
+
+/** The member at which a request should start, and the shard to select there. */
+export interface Target {
+  first?: Member;
+  shard?: Shard;
+}
+
+/**
+ * Sends calls to the leaders of their shards, as docs/formats/routing.md describes.
+ *
+ * Routes are learned in the background, so no call waits for one. Any member serves a call without a route, and a shard
+ * rejects the keys of other shards without an effect. So a wrong route costs only a hop.
+ */
+export class ShardRoutes {
+  /** Lets clients choose different replicas. */
+  readonly #seed = randomInt(1 << 16);
+  #partitioning?: Partitioning;
+  /** In the order of their buckets. */
+  #shards: Shard[] = [];
+  #stale = true;
+  #pauseMillis = MIN_PAUSE_MILLIS;
+  #loadAt = 0;
+  #probeAt = 0;
+
+  constructor(
+    private readonly router: Router,
+    private readonly describe: () => Promise<Keyspace | undefined>,
+    private readonly closed: AbortSignal,
+  ) {}
+
+  find(request: Message & { rank?: TransactionRank }, local: boolean): Target {
+    const { members } = this.router;
+    if (members.length === 1 || !members[0]?.sharded || this.closed.aborted) return {};
+    if (this.#stale && performance.now() >= this.#loadAt) {
+      void this.#load();
+      this.#probe();
+    }
+    const usable = this.#usable();
+    const withId = (id: bigint) => usable.find((member) => member.id === id);
+    if (request.rank) return { first: withId(request.rank.node) }; // this member knows the locks of the transaction
+    const shard = this.#shardOf(request);
+    if (!shard) return {};
+    const leader = withId(shard.leader);
+    if (leader && !local) return { first: leader, shard };
+    const replicas = shard.placement.flatMap((id) => withId(id) ?? []);
+    if (replicas.length < shard.placement.length) this.#probe();
+    this.#stale ||= replicas.length === 0;
+    const choice = local ? this.#near(replicas) : replicas;
+    return { first: choice[(this.#seed + Number(shard.id)) % choice.length], shard };
+  }
+
+  /** Makes one attempt at the member of a route, and corrects the route by its result. */
+  async send<T extends { answer: unknown; leader: bigint | undefined }>(
+    member: Member,
+    shard: Shard,
+    call: (more: Headers) => Promise<T>,
+  ): Promise<T> {
+    let result: T;
+    try {
+      result = await call({ "concord-shard": String(shard.id), "concord-splits": "true" });
+    } catch (error) {
+      const code = error instanceof RejectedError && error.code;
+      this.#stale ||= code === status.FAILED_PRECONDITION || code === status.UNAVAILABLE;
+      if (code !== status.FAILED_PRECONDITION) throw error;
+      return call({}); // the shard has not executed the call
+    }
+    const { header } = result.answer as { header?: pb.ResponseHeader };
+    shard.leader = result.leader || shard.leader;
+    if (header && header.raftTerm > shard.term) {
+      shard.term = header.raftTerm;
+      this.#stale ||= result.leader === undefined; // older releases name no leader
+    }
+    this.#stale ||= header?.memberId !== member.id || !shard.placement.includes(shard.leader);
+    return result;
+  }
+
+  /** Routes stay in the cluster of the preferred member, which follows a failover to a standby. */
+  #usable(): Member[] {
+    const { members } = this.router;
+    return members.filter((member) => member.id && member.generation === members[0]?.generation);
+  }
+
+  #near(members: Member[]): Member[] {
+    return members.filter((member) => member.datacenter === this.router.members[0]?.datacenter);
+  }
+
+  #shardOf(request: Message): Shard | undefined {
+    const [first, ...others] = rangesOf(request).map((keys) => {
+      const bucket = this.#partitioning && bucketOf(this.#partitioning, keys);
+      return bucket === undefined ? undefined : this.#shards.findLast((shard) => shard.firstBucket <= bucket);
+    });
+    return others.every((shard) => shard === first) ? first : undefined;
+  }
+
+  /** Reads the shards. The pause before the next read doubles while they stay the same. */
+  async #load(): Promise<void> {
+    this.#loadAt = Infinity;
+    this.#pauseMillis = Math.min(2 * this.#pauseMillis, MAX_PAUSE_MILLIS);
+    const keyspace = await this.describe().catch(() => undefined); // the routes stay stale
+    if (keyspace) {
+      const terms = new Map(this.#shards.map(({ id, term }) => [id, term]));
+      const shards = keyspace.shards.map(({ id, from: [high = 0, low = 0], placement, leader }) => {
+        return { id, firstBucket: (high << 8) | low, placement, leader, term: terms.get(id) ?? 0n };
+      });
+      shards.sort((a, b) => a.firstBucket - b.firstBucket);
+      if (!isDeepStrictEqual(shards, this.#shards)) this.#pauseMillis = MIN_PAUSE_MILLIS;
+      [this.#partitioning, this.#shards, this.#stale] = [keyspace.partitioning, shards, false];
+    }
+    this.#loadAt = performance.now() + this.#pauseMillis;
+  }
+
+  /** Checks the members that routes cannot use, and the preferred one with which they are compared. */
+  #probe(): void {
+    if (performance.now() < this.#probeAt) return;
+    const usable = this.#usable();
+    const unknown = this.router.members.filter((member, place) => place === 0 || !usable.includes(member));
+    const checks = Promise.allSettled(unknown.map((member) => member.check()));
+    if (!this.#probeAt) this.#spread(checks).catch(() => {}); // it fails only if the client is closed
+    this.#probeAt = performance.now() + MIN_PAUSE_MILLIS;
+  }
+
+  /** Moves the calls without a route to a random member of the same datacenter. */
+  async #spread(checks: Promise<unknown>): Promise<void> {
+    await settles(checks, MIN_PAUSE_MILLIS, this.closed, { keepsProcess: false });
+    const near = this.#near(this.#usable());
+    const chosen = near[this.#seed % near.length];
+    if (chosen) this.router.members = this.router.withFirst(chosen);
+  }
+}
+
+function rangesOf(request: Message | undefined): KeyRange[] {
+  if (isMessage(request, pb.PutRequestSchema)) return [toRange(request.key)];
+  if (
+    isMessage(request, pb.RangeRequestSchema) ||
+    isMessage(request, pb.DeleteRangeRequestSchema) ||
+    isMessage(request, pb.CompareSchema)
+  ) {
+    return [{ key: toBuffer(request.key), rangeEnd: toBuffer(request.rangeEnd) }];
+  }
+  if (!isMessage(request, pb.TxnRequestSchema)) return [];
+  const operations = [...request.success, ...request.failure].map((each) => each.request.value);
+  return [...request.compare, ...operations].flatMap(rangesOf);
+}
