@@ -42,38 +42,58 @@ def plain_answer(method: str) -> bytes:
     return field(1, 1) if method.endswith("Health/Check") else field(1, field(3, 1))
 
 
-class LaggingMember(ScriptedMember):
-    """Passes calls on to a real member.
+def reject(context: grpc.ServicerContext, status: str, name: str) -> None:
+    context.set_trailing_metadata([("concord-error", name)])
+    context.abort(grpc.StatusCode[status], "concordkv: a scripted failure")
 
-    Its first watch begins as on a member that has applied nothing yet, and its first renewal of a lease takes 1.5 s.
-    """
 
-    def __init__(self, target: str, old_history: bool = False) -> None:
-        self.lagged = self.delayed = False
-        self._old_history = old_history
+class PassingMember(ScriptedMember):
+    """Passes calls on to a real member. A scenario can replace both hooks, which may abort the call."""
+
+    def __init__(self, target: str) -> None:
+        self.on_request: Callable[[str, grpc.ServicerContext], object] = lambda method, context: None
+        self.on_headers: Callable[[str, dict[str, str], grpc.ServicerContext], object] = lambda *_: None
         self._channel = grpc.insecure_channel(target, [("grpc.enable_http_proxy", 0)])
         super().__init__(self._pass_on)
 
     def _pass_on(self, method: str, requests: Iterator[bytes], context: grpc.ServicerContext) -> Iterator[bytes]:
+        self.on_request(method, context)
         sent = [each for each in context.invocation_metadata() if each.key != "user-agent"]
         call = self._channel.stream_stream(method)(requests, metadata=sent)
         context.add_callback(call.cancel)
-        lags = method.endswith("/Watch") and not self.lagged
         try:
             headers = dict(call.initial_metadata() or ())
-            if lags and self._old_history:
-                headers["concord-history"] = "00000000000000ff"
+            self.on_headers(method, headers, context)
             context.send_initial_metadata(list(headers.items()))
-            if method.endswith("/LeaseKeepAlive") and not self.delayed:
-                self.delayed = True
-                time.sleep(1.5)
-            for answer in call:
-                self.lagged |= lags
-                yield answer + field(1, field(3, 1)) if lags else answer
-                lags = False
+            yield from call
         except grpc.RpcError:
+            context.set_trailing_metadata(call.trailing_metadata() or ())
             context.abort(call.code(), call.details())
 
     def close(self) -> None:
         super().close()
         self._channel.close()
+
+
+class LaggingMember(PassingMember):
+    """Its first watch begins as on a member that has applied nothing yet, and its first lease renewal takes 1.5 s."""
+
+    def __init__(self, target: str, old_history: bool = False) -> None:
+        super().__init__(target)
+        self.lagged = self.delayed = False
+
+        def lag(method: str, headers: dict[str, str], _: object) -> None:
+            if method.endswith("/Watch") and not self.lagged and old_history:
+                headers["concord-history"] = "00000000000000ff"
+
+        self.on_headers = lag
+
+    def _pass_on(self, method: str, requests: Iterator[bytes], context: grpc.ServicerContext) -> Iterator[bytes]:
+        lags = method.endswith("/Watch") and not self.lagged
+        for answer in super()._pass_on(method, requests, context):
+            if method.endswith("/LeaseKeepAlive") and not self.delayed:
+                self.delayed = True
+                time.sleep(1.5)
+            self.lagged |= lags
+            yield answer + field(1, field(3, 1)) if lags else answer
+            lags = False

@@ -19,6 +19,7 @@ from driver import PATIENCE, eventually
 ROOT = Path(__file__).resolve().parents[2]
 ETCD = os.environ.get("CONCORD_TEST_SERVER")
 VARIABLES = {"CONCORD_JAVA_OPTS": "-Xmx256m -XX:TieredStopAtLevel=1", **os.environ}
+_DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 only_concordkv = pytest.mark.skipif(bool(ETCD), reason="etcd lacks this feature")
 
@@ -32,13 +33,14 @@ def span(prefix: str) -> dict[str, str]:
 
 
 class Gateway:
-    def __init__(self, endpoint: str, keyspace: str = "") -> None:
-        self.endpoint, self.keyspace = endpoint, keyspace
+    def __init__(self, endpoint: str, keyspace: str = "", token: str = "") -> None:
+        self.endpoint, self.keyspace, self.token = endpoint, keyspace, token
 
     def call(self, path: str, **request: object) -> Any:
         headers = {"concord-keyspace": self.keyspace} if self.keyspace else {}
+        headers |= {"Authorization": self.token} if self.token else {}
         post = urllib.request.Request(f"http://{self.endpoint}/v3/{path}", json.dumps(request).encode(), headers)
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(post, timeout=PATIENCE) as answer:
+        with _DIRECT.open(post, timeout=PATIENCE) as answer:
             return json.load(answer)
 
     def serves(self) -> bool:
@@ -69,8 +71,8 @@ class Gateway:
     def compact(self) -> None:
         self.call("kv/compaction", revision=self.revision())
 
-    def create_keyspace(self, name: str, shards: int = 0) -> "Gateway":
-        self.call("concordkv/keyspaces/create", name=name, shards=shards)
+    def create_keyspace(self, name: str, shards: int = 0, **more: object) -> "Gateway":
+        self.call("concordkv/keyspaces/create", name=name, shards=shards, **more)
         created = Gateway(self.endpoint, name)
         eventually(created.serves)
         return created
@@ -78,20 +80,24 @@ class Gateway:
     def drop_keyspace(self, name: str) -> None:
         self.call("concordkv/keyspaces/drop", name=name)
 
-    def split_a_shard(self, keyspace: str) -> None:
-        def shards() -> list[str]:
-            (found,) = self.call("concordkv/keyspaces/list", name=keyspace)["keyspaces"]
-            return [shard["id"] for shard in found["shards"]]
+    def shards(self, keyspace: str) -> list[Any]:
+        return self.call("concordkv/keyspaces/list", name=keyspace)["keyspaces"][0]["shards"]
 
-        parent = shards()[0]
+    def split_a_shard(self, keyspace: str) -> None:
+        parent = self.shards(keyspace)[0]["id"]
         self.call("concordkv/placement/splitshard", shard=parent)
-        eventually(lambda: parent not in shards())
+        eventually(lambda: all(shard["id"] != parent for shard in self.shards(keyspace)))
+
+    def metric(self, name: str) -> float:
+        with _DIRECT.open(f"http://{self.endpoint}/metrics", timeout=PATIENCE) as lines:
+            return next(float(line.split()[1]) for line in lines if line.startswith(f"{name} ".encode()))
 
 
 class Node(Gateway):
-    def __init__(self, name: str, endpoint: str, peer: str, members: str, directory: Path) -> None:
+    def __init__(self, name: str, endpoint: str, peer: str, members: str, directory: Path, *flags: str) -> None:
         super().__init__(endpoint)
         self._directory = directory / name
+        self._flags = flags
         self._identity = [f"--name={name}", f"--data-dir={self._directory}", f"--initial-cluster={members}"]
         self._identity.append(f"--initial-advertise-peer-urls=http://{peer}")
         self._ports = [f"--listen-peer-urls=http://{peer}"]
@@ -100,7 +106,7 @@ class Node(Gateway):
 
     def start(self) -> None:
         with self._directory.with_suffix(".log").open("a") as log:
-            command = [ETCD or str(ROOT / "bin/etcd"), *self._identity, *self._ports]
+            command = [ETCD or str(ROOT / "bin/etcd"), *self._identity, *self._ports, *self._flags]
             self._process = subprocess.Popen(command, stdout=log, stderr=log, env=VARIABLES)
 
     def kill(self) -> None:
@@ -153,13 +159,13 @@ def free_addresses(count: int) -> list[str]:
 
 
 @contextmanager
-def running(size: int, directory: Path) -> Iterator[list[Node]]:
+def running(size: int, directory: Path, *flags: str) -> Iterator[list[Node]]:
     addresses = free_addresses(2 * size)
     members = ",".join(f"n{i}=http://{addresses[size + i]}" for i in range(size))
     with ExitStack() as stack:
         nodes = []
         for i in range(size):
-            nodes.append(Node(f"n{i}", addresses[i], addresses[size + i], members, directory))
+            nodes.append(Node(f"n{i}", addresses[i], addresses[size + i], members, directory, *flags))
             stack.callback(nodes[-1].kill)
         for node in nodes:
             eventually(node.serves)

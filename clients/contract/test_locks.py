@@ -1,11 +1,12 @@
 """Locks and elections."""
 
 import time
+from contextlib import suppress
 
 import pytest
 
-from driver import LONG, eventually
-from members import LaggingMember
+from driver import LONG, ClientError, eventually
+from members import LaggingMember, PassingMember, reject
 
 TTL = 120
 """No lease with this time ends while a scenario waits."""
@@ -118,6 +119,23 @@ def test_a_candidate_that_gives_up_leaves_the_queue(do, client, server, name, co
     assert do.failure(command, client, "second", name, *value, TTL, 500).kind == "timeout"
     eventually(lambda: len(server.pairs(f"{name}/")), 1)
     assert do("leader", client, name) == ["ann"]
+
+
+@pytest.mark.parametrize("status", ["RESOURCE_EXHAUSTED TOO_MANY_REQUESTS", "UNAVAILABLE TIMEOUT"])
+def test_a_key_leaves_the_queue_although_revocations_fail_at_first(do, server, stop_later, name, status):
+    member = stop_later(PassingMember(server.endpoint))
+    client = do.open(member.endpoint, timeout=3000)
+    holder = do.new("lock", client, name, TTL, LONG)
+    waiting = do.new("queue", do.open(server.endpoint), name, TTL)
+    member.on_request = lambda method, context: method.endswith("/LeaseRevoke") and reject(context, *status.split())
+    assert do.failure("campaign", client, "loser", name, "bob", TTL, 1000).kind == "timeout"
+    with suppress(ClientError):
+        do.close(holder)
+    assert do.failure("granted", waiting, 100).kind == "timeout"
+    member.on_request = lambda method, context: None
+    do("granted", waiting, LONG)
+    do.close(waiting)
+    eventually(lambda: server.pairs(f"{name}/"), [])
 
 
 def test_a_deleted_candidate_never_wins(do, client, server, name):

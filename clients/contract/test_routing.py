@@ -1,0 +1,169 @@
+"""Calls go to the leaders of their shards. Each scenario repeats a round of calls until the routes have settled."""
+
+import pytest
+
+from driver import eventually
+from members import PassingMember, reject
+from relays import Relay
+from servers import Gateway, only_concordkv, running, span
+
+pytestmark = only_concordkv
+KEYS = [f"k/{number}" for number in range(30)]
+
+
+@pytest.fixture(scope="module")
+def nodes(tmp_path_factory):
+    with running(3, tmp_path_factory.mktemp("routed"), "--balancing=off") as started:
+        yield started
+
+
+def endpoints(members):
+    return ",".join(each.endpoint for each in members)
+
+
+def id_of(node):
+    return node.call("maintenance/status")["header"]["member_id"]
+
+
+def await_direct_calls(do, client, nodes, keys=KEYS):
+    """Each shard has one replica, so any other member must forward a call. Returns the number of rounds."""
+    rounds = 0
+
+    def forwarded():
+        return sum(node.metric("concordkv_server_proxied_calls_total") for node in nodes)
+
+    def round_is_direct():
+        nonlocal rounds
+        rounds, before = rounds + 1, forwarded()
+        for key in keys:
+            do("put", client, key, rounds)
+            assert do("get", client, key) == [str(rounds)]
+        return (forwarded() - before) / (2 * len(keys)) < 0.02
+
+    eventually(round_is_direct)
+    return rounds
+
+
+class ObservedPuts:
+    """Notes whether each put has selected its shard at the leader. Without `hints`, members act as older releases."""
+
+    def __init__(self, nodes, stop_later, hints=True):
+        self.members = [stop_later(PassingMember(node.endpoint)) for node in nodes]
+        self._direct = []
+        for node, member in zip(nodes, self.members, strict=True):
+            member.on_headers = self._observer(id_of(node), hints)
+
+    def _observer(self, member_id, hints):
+        def note(method, headers, context):
+            if method.endswith("/Put"):
+                selected = "concord-shard" in dict(context.invocation_metadata())
+                self._direct.append(selected and headers.get("concord-leader") == member_id)
+            if not hints:
+                headers.pop("concord-leader", None)
+
+        return note
+
+    def await_leaders(self, do, client):
+        def detours():
+            self._direct.clear()
+            for key in KEYS:
+                do("put", client, key, 1)
+            return self._direct.count(False)
+
+        eventually(detours, 0)
+
+
+def test_few_calls_are_forwarded_also_after_a_split_and_a_move(do, nodes, name):
+    admin = nodes[0]
+    keyspace = admin.create_keyspace(name, 3, settings={"replicas": 1})
+    client = do.open(endpoints(nodes), keyspace=name)
+    rounds = await_direct_calls(do, client, nodes)
+    admin.split_a_shard(name)
+    rounds += await_direct_calls(do, client, nodes)
+    shard = admin.shards(name)[0]
+    target = next(each for each in map(id_of, nodes) if each not in shard["placement"])
+    admin.call("concordkv/placement/movereplica", shard=shard["id"], to=target, **{"from": shard["placement"][0]})
+    eventually(lambda: admin.shards(name)[0].get("leader"), target)
+    rounds += await_direct_calls(do, client, nodes)
+    assert {pair["version"] for pair in keyspace.pairs("k/")} == {str(rounds)}, "each put is applied once"
+
+
+@pytest.mark.parametrize("hints", [True, False])
+def test_routes_follow_a_new_leader(do, nodes, stop_later, name, hints):
+    admin, puts = nodes[0], ObservedPuts(nodes, stop_later, hints)
+    admin.create_keyspace(name, 3)
+    client = do.open(endpoints(puts.members), keyspace=name)
+    puts.await_leaders(do, client)
+    shard = admin.shards(name)[0]
+    heir = next(each for each in shard["placement"] if each != shard["leader"])
+    admin.call("concordkv/inspection/transferleader", shard=shard["id"], to=heir, **{"from": shard["leader"]})
+    eventually(lambda: admin.shards(name)[0].get("leader"), heir)
+    puts.await_leaders(do, client)
+
+
+def test_a_routed_write_with_an_unknown_outcome_is_not_repeated(do, nodes, stop_later, name):
+    keyspace, puts = nodes[0].create_keyspace(name, 2), ObservedPuts(nodes, stop_later)
+    client = do.open(endpoints(puts.members), keyspace=name)
+    puts.await_leaders(do, client)
+    for member in puts.members:
+        member.on_headers = lambda method, _, call: method.endswith("/Put") and reject(call, "UNAVAILABLE", "TIMEOUT")
+    assert do.failure("put", client, "once/k", 1).kind == "unknown"
+    assert [pair["version"] for pair in keyspace.pairs("once/")] == ["1"]
+
+
+def test_calls_avoid_a_silent_leader_and_return(do, nodes, stop_later, name):
+    nodes[0].create_keyspace(name, 3, settings={"replicas": 1})
+    relays = [stop_later(Relay(node.endpoint)) for node in nodes]
+    client = do.open(endpoints(relays), keyspace=name)
+    rounds = await_direct_calls(do, client, nodes)
+    relays[1].silent = True
+    assert [do("get", client, key) for key in KEYS] == [[str(rounds)]] * len(KEYS)
+    for key in KEYS:
+        do("put", client, key, 0)
+    relays[1].lead_to(nodes[1].endpoint)
+    await_direct_calls(do, client, nodes)
+
+
+def test_routes_follow_a_new_keyspace_of_the_same_name(do, nodes, name):
+    nodes[0].create_keyspace(name, 3, settings={"replicas": 1})
+    client = do.open(endpoints(nodes), keyspace=name)
+    await_direct_calls(do, client, nodes)
+    nodes[0].drop_keyspace(name)
+    nodes[0].create_keyspace(name, 4, settings={"replicas": 1}, partitioning={"input": "TAG"})
+    eventually(lambda: all(Gateway(node.endpoint, name).serves() for node in nodes))
+    await_direct_calls(do, client, nodes, [f"cart/{{{key}}}/1" for key in KEYS])
+
+
+def test_clients_send_calls_without_a_route_to_different_members(do, nodes, stop_later, name):
+    nodes[0].create_keyspace(name, 1)
+    members, used = [stop_later(PassingMember(node.endpoint)) for node in nodes], set()
+    for member in members:
+        member.on_request = lambda method, _, at=member: method.endswith("/LeaseGrant") and used.add(at)
+
+    def members_used_with_one_more_client():
+        client = do.open(endpoints(members), keyspace=name)
+        for key in KEYS[:10]:
+            do("put", client, key, 1, 600)
+        do.close(client)
+        return len(used)
+
+    eventually(members_used_with_one_more_client, 3)
+
+
+def test_a_user_with_one_permission_gets_routes_and_locks(do, nodes, name):
+    admin = nodes[0]
+    keyspace = admin.create_keyspace(name, 3, settings={"replicas": 1}, partitioning={"input": "TAG"})
+    for user in ("root", "ann"):
+        admin.call("auth/user/add", name=user, password="secret")
+        admin.call("auth/role/add", name=user)
+        admin.call("auth/user/grant", user=user, role=user)
+    keyspace.call("auth/role/grant", name="ann", perm={"permType": "READWRITE", **span("k/")})
+    admin.call("auth/enable")
+    root = Gateway(admin.endpoint, token=admin.call("auth/authenticate", name="root", password="secret")["token"])
+    try:
+        client = do.open(endpoints(nodes), keyspace=name, user="ann", password="secret")
+        await_direct_calls(do, client, nodes)
+        assert do.failure("put", client, "foreign", 1).code == "PERMISSION_DENIED"
+        assert do("contend", client, "k/{jobs}", 3, 3, 60_000) == ["9"]
+    finally:
+        root.call("auth/disable")
