@@ -53,7 +53,7 @@ class Driver:
         """Sends a command that creates a handle, and returns the handle."""
         handle = next(self._names)
         self(command, client, handle, *words)
-        if command != "queue":
+        if command not in ("queue", "snapshot"):
             self._handles.append(handle)
         return handle
 

@@ -54,6 +54,7 @@ add_library(concordkv
   src/member_list.cpp
   src/member_search.cpp
   src/messages.cpp
+  src/pages.cpp
   src/proxy.cpp
   src/revocations.cpp
   src/shard_routes.cpp

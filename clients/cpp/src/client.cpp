@@ -146,32 +146,6 @@ Result<RangeResult> Client::range(const KeyRange& range, const RangeOptions& opt
   return detail::read(*core_, range, options, after(Clock::now(), timeout_));
 }
 
-Pages Client::pages(const KeyRange& range, std::int64_t page_size, RangeOptions options) const {
-  options.limit = page_size < 1 ? 1 : page_size;
-  options.sort_by = SortBy::key;
-  options.descending = false;
-  options.count_only = false;
-  return {core_, timeout_, range, options};
-}
-
-Result<std::vector<KeyValue>> Pages::next() {
-  if (done_) {
-    return std::vector<KeyValue>();
-  }
-  auto page = detail::read(*core_, range_, options_, after(Clock::now(), timeout_));
-  if (!page) {
-    return unexpected(std::move(page).error());
-  }
-  if (options_.revision == 0 && !core_->sharded(Clock::now()).value()) {  // the answer has told it
-    options_.revision = page->revision;
-  }
-  done_ = !page->more || page->kvs.empty();
-  if (!done_) {
-    range_ = detail::behind(range_, page->kvs.back().key);
-  }
-  return std::move(page->kvs);
-}
-
 Result<TxnResult> Client::batch(std::vector<Operation> operations) const {
   return commit({.then = std::move(operations)});
 }

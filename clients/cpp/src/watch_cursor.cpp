@@ -12,6 +12,14 @@ WatchCursor::WatchCursor(KeyRange range, const WatchOptions& options, bool shard
       over_shards_(sharded && !range_.end().empty() && options.start_revision == 0),
       revision_(options.start_revision) {}
 
+void WatchCursor::start_after(const SnapshotCursor& snapshot) {
+  sharded_ = true;  // an unsharded keyspace counts as one shard
+  over_shards_ = true;
+  for (const auto& position : snapshot.positions) {
+    positions_.emplace(position.from(), position);
+  }
+}
+
 std::unique_ptr<MessageStream> WatchCursor::open(Member& member, const Headers& headers,
                                                  std::shared_ptr<Signal> signal) const {
   if (over_shards_) {

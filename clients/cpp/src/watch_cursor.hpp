@@ -15,6 +15,11 @@
 
 namespace concordkv::detail {
 
+/// The position of a snapshot in each of its shards.
+struct SnapshotCursor {
+  google::protobuf::RepeatedPtrField<v1::WatchPosition> positions;
+};
+
 /// The position of a watch, and the messages that use and move it.
 ///
 /// Servers send all events of a revision in one message, so a revision is an exact position. Several shards have no
@@ -22,6 +27,9 @@ namespace concordkv::detail {
 class WatchCursor {
  public:
   WatchCursor(KeyRange range, const WatchOptions& options, bool sharded);
+
+  /// Moves to a snapshot. Call it before `open`.
+  void start_after(const SnapshotCursor& snapshot);
 
   [[nodiscard]] const KeyRange& range() const noexcept { return range_; }
   /// The first revision that is not delivered; 0 until a member has reported it, and over shards. Thread safe.

@@ -39,12 +39,15 @@ WatchState::WatchState(std::shared_ptr<Core> core, const KeyRange& range, const 
 
 Result<std::shared_ptr<WatchState>> WatchState::open(std::shared_ptr<Core> core, const KeyRange& range,
                                                      const WatchOptions& options, const Limit& limit,
-                                                     std::int64_t reported) {
+                                                     std::int64_t reported, const SnapshotCursor* snapshot) {
   const auto sharded = core->sharded(limit);
   if (!sharded) {
     return unexpected(sharded.error());
   }
   auto state = std::make_shared<WatchState>(std::move(core), range, options, *sharded);
+  if (snapshot != nullptr) {
+    state->cursor_.start_after(*snapshot);
+  }
   state->note_revision(*sharded ? 0 : reported);
   const std::stop_callback wake(limit.stop, [watch = state.get()] { watch->cancel(); });
   while (true) {

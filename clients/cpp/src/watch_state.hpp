@@ -28,7 +28,7 @@ class WatchState {
   /// @param reported a revision that a member has reported to the caller; 0: none
   static Result<std::shared_ptr<WatchState>> open(std::shared_ptr<Core> core, const KeyRange& range,
                                                   const WatchOptions& options, const Limit& limit,
-                                                  std::int64_t reported = 0);
+                                                  std::int64_t reported = 0, const SnapshotCursor* snapshot = nullptr);
 
   WatchState(std::shared_ptr<Core> core, const KeyRange& range, const WatchOptions& options, bool sharded);
 

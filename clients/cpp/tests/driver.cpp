@@ -170,6 +170,13 @@ class Driver {
     if (clients_.contains(handle)) {
       return ask_client(clients_.at(handle), words);
     }
+    if (command == "scan") {
+      return scan(snapshots_.at(handle).pages());
+    }
+    if (command == "resume") {
+      watches_.insert_or_assign(words.at(2), snapshots_.at(handle).watch().value());
+      return {};
+    }
     if (command == "next") {
       return next(watches_.at(handle), millis(words.at(2)));
     }
@@ -239,6 +246,8 @@ class Driver {
     if (command == "watch") {
       const concordkv::WatchOptions options{.start_revision = words.size() > 4 ? std::stoll(words[4]) : 0};
       watches_.insert_or_assign(handle, client.watch(concordkv::KeyRange::prefix(name), options).value());
+    } else if (command == "snapshot") {
+      snapshots_.insert_or_assign(handle, client.snapshot(concordkv::KeyRange::prefix(name)).value());
     } else if (command == "lock") {
       locks_.insert_or_assign(handle,
                               client.lock(name, {.ttl = ttl_of(words.at(4)), .wait = millis(words.at(5))}).value());
@@ -272,6 +281,16 @@ class Driver {
       throw concordkv::bad_expected_access(Error{.kind = ErrorKind::timeout, .call = "granted", .cause = "not yet"});
     }
     locks_.insert_or_assign(handle, waiters_.extract(handle).mapped().result.get().value());
+  }
+
+  static Words scan(concordkv::Pages pages) {
+    Words results;
+    for (auto page = pages.next().value(); !page.empty(); page = pages.next().value()) {
+      for (const auto& pair : page) {
+        results.push_back(pair.key + "=" + pair.value);
+      }
+    }
+    return results;
   }
 
   static Words next(concordkv::Watch& watch, milliseconds limit) {
@@ -309,6 +328,7 @@ class Driver {
   std::map<std::string, Client> clients_;
   std::map<std::string, concordkv::Watch> watches_;
   std::map<std::string, CountedCopy> copies_;
+  std::map<std::string, concordkv::Snapshot> snapshots_;
   std::map<std::string, Lock> locks_;
   std::map<std::string, concordkv::Leadership> leaders_;
   std::map<std::string, Waiter> waiters_;

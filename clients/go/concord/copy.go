@@ -154,7 +154,7 @@ func (l *LocalCopy) follow(watcher *Watcher) {
 
 // load replaces all pairs at once, and returns the watch of their changes.
 func (l *LocalCopy) load(ctx context.Context) (_ *Watcher, err error) {
-	watcher, err := l.client.watch(l.ctx, ctx, l.keys, l.notify)
+	watcher, err := l.client.watch(l.ctx, ctx, l.keys, nil, l.notify)
 	if err != nil {
 		return nil, err
 	}

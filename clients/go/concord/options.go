@@ -39,6 +39,7 @@ type readSettings struct {
 	limit        int64
 	pageSize     int64
 	maxCreate    int64
+	snapshot     *Snapshot
 }
 
 func (s *readSettings) etcd() []clientv3.OpOption {

@@ -96,7 +96,7 @@ func (r KeyRange) etcd() []clientv3.OpOption {
 
 // Scan returns the keys of a range in order. It reads them page by page while the loop runs, all from
 // the revision of the first page: later changes do not show. An error ends the loop. In a sharded
-// keyspace, each page shows the latest state.
+// keyspace, each page shows the latest state; [Client.Snapshot] avoids that.
 //
 //	for kv, err := range client.Scan(ctx, concord.Prefix("jobs/")) {
 //		if err != nil {
@@ -139,7 +139,7 @@ func (c *Client) Scan(ctx context.Context, keys KeyRange, options ...ScanOption)
 			if adapt {
 				s.pageSize = int64(min(max(pageBytes*len(answer.Kvs)/size, 1), maxPageSize))
 			}
-			if s.revision == 0 && !c.sharded.Load() {
+			if s.revision == 0 && s.snapshot == nil && !c.sharded.Load() {
 				s.revision = answer.Header.Revision
 			}
 			last := string(answer.Kvs[len(answer.Kvs)-1].Key)
@@ -156,6 +156,9 @@ func (c *Client) Scan(ctx context.Context, keys KeyRange, options ...ScanOption)
 func (c *Client) page(ctx context.Context, keys KeyRange, s *readSettings, limit int64) (*clientv3.GetResponse, error) {
 	if !s.byCreation && (limit <= 0 || s.pageSize < limit) {
 		limit = s.pageSize
+	}
+	if s.snapshot != nil {
+		return s.snapshot.page(ctx, keys, s, limit)
 	}
 	r := request{op: "scan " + keys.String(), repeatable: true, local: s.serializable}
 	answer, err := c.do(ctx, r, scanOp(keys, s, limit))

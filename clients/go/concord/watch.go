@@ -94,12 +94,15 @@ type batch struct {
 //
 // In a sharded keyspace, only the changes of one shard have an order.
 func (c *Client) Watch(ctx context.Context, keys KeyRange, options ...WatchOption) (*Watcher, error) {
-	return c.watch(ctx, ctx, keys, func() {}, options...)
+	return c.watch(ctx, ctx, keys, nil, func() {}, options...)
 }
 
 // watch opens a watch that ends with ctx. The context opening limits only the wait for its first member.
-func (c *Client) watch(ctx, opening context.Context, keys KeyRange, notify func(), options ...WatchOption) (*Watcher, error) {
-	sharded := c.sharded.Load()
+// after is the cursor of a snapshot, or nil.
+func (c *Client) watch(
+	ctx, opening context.Context, keys KeyRange, after []*storepb.WatchPosition, notify func(), options ...WatchOption,
+) (*Watcher, error) {
+	sharded := c.sharded.Load() || after != nil
 	request := &pb.WatchCreateRequest{Key: []byte(keys.from), RangeEnd: []byte(keys.to), ProgressNotify: !sharded}
 	for _, option := range options {
 		option.apply(request)
@@ -108,8 +111,14 @@ func (c *Client) watch(ctx, opening context.Context, keys KeyRange, notify func(
 		client: c, op: "watch " + keys.String(), request: request, notify: notify, history: history{sharded: sharded},
 		started: make(chan struct{}), batches: make(chan batch, watchBuffer),
 	}
-	if sharded && keys.to != "" && request.StartRevision == 0 {
+	if after != nil || sharded && keys.to != "" && request.StartRevision == 0 {
 		w.cursor = map[string]*storepb.WatchPosition{}
+	}
+	for _, position := range after {
+		w.cursor[string(position.From)] = position
+	}
+	if after != nil && request.StartRevision != 0 {
+		return nil, &Error{Op: w.op, Err: errors.New("the watch starts after its snapshot"), Next: "leave out FromRevision"}
 	}
 	if keys.from == "" {
 		return nil, &Error{Op: w.op, Err: rpctypes.ErrEmptyKey, Next: "name a key or a range"}

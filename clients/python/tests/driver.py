@@ -38,6 +38,7 @@ class Commands:
 
     def __init__(self) -> None:
         self.handles: dict[str, Any] = {}
+        self.snapshots: dict[str, tuple[Client, kv.KeyRange, str]] = {}
         self.notifications: dict[str, int] = {}
 
     def open(self, client: str, endpoints: str, *words: str) -> None:
@@ -66,6 +67,17 @@ class Commands:
 
     def watch(self, client: str, watch: str, start: str, first: str | None = None) -> None:
         self.handles[watch] = self.handles[client].watch(prefix(start), after=None if first is None else int(first) - 1)
+
+    def snapshot(self, client: str, snapshot: str, start: str) -> None:
+        self.snapshots[snapshot] = self.handles[client], prefix(start), self.handles[client].snapshot(prefix(start))
+
+    def scan(self, snapshot: str) -> list[str]:
+        client, keys, cursor = self.snapshots[snapshot]
+        return [f"{pair.key.decode()}={pair.text}" for pair in client.scan(keys, snapshot=cursor)]
+
+    def resume(self, snapshot: str, watch: str) -> None:
+        client, keys, cursor = self.snapshots[snapshot]
+        self.handles[watch] = client.watch(keys, after=cursor)
 
     def next(self, watch: str, limit: str) -> list[str]:
         return [

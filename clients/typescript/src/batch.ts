@@ -1,11 +1,15 @@
 import { create } from "@bufbuild/protobuf";
 import type { Calls, Input } from "./calls.js";
+import { toPositions } from "./cursor.js";
 import { type Data, type KeyRange, type Keys, KeyValue, toBuffer, toRange, ZERO } from "./keys.js";
 import { type CallOptions, checkNames } from "./options.js";
+import { Store } from "./proto/concord/store_pb.js";
 import {
   type Compare,
   CompareSchema,
   KV,
+  type RangeResponse,
+  RangeResponseSchema,
   type RequestOp,
   RequestOpSchema,
   Compare_CompareResult as Result,
@@ -19,6 +23,12 @@ export interface BatchOptions extends CallOptions {
   when?: readonly Condition[];
   /** The operations for the case that a condition does not hold. */
   otherwise?: readonly Operation[];
+}
+
+export interface ScanOptions extends ReadOptions {
+  pageSize?: number;
+  /** The result of `Client.snapshot`. Without it, each page in a sharded keyspace shows the latest state. */
+  snapshot?: string;
 }
 
 export interface BatchResult {
@@ -95,26 +105,36 @@ export async function readPage(
   options: CallOptions,
 ): Promise<Page> {
   const kind = request.serializable ? "local read" : "read";
-  const { kvs, count, more, header } = await calls.send(kind, KV.method.range, request, options);
+  return toPage(await calls.send(kind, KV.method.range, request, options));
+}
+
+async function readSnapshot(calls: Calls, range: Input<typeof KV.method.range>, options: ScanOptions): Promise<Page> {
+  const cursor = toPositions(String(options.snapshot));
+  if (cursor.length === 0)
+    throw new RangeError(`snapshot is "${options.snapshot}": give the result of client.snapshot(keys)`);
+  return toPage((await calls.send("read", Store.method.snapshot, { range, cursor }, options)).range);
+}
+
+function toPage({ kvs, count, more, header }: RangeResponse = create(RangeResponseSchema)): Page {
   return { pairs: kvs.map((kv) => new KeyValue(kv)), count: Number(count), more, revision: header?.revision ?? 0n };
 }
 
-/** Yields a range as of one revision. In a sharded keyspace, each page shows the latest state. */
+/** Yields a range as of one revision or a snapshot. */
 export async function* readPages(
   calls: Calls,
   keys: KeyRange,
-  options: ReadOptions,
+  options: ScanOptions,
   pageSize?: number,
 ): AsyncGenerator<Page> {
-  const { revision, keysOnly, serializable } = options;
+  const { revision, keysOnly, serializable, snapshot } = options;
   const request = { ...keys, revision, keysOnly, serializable, limit: BigInt(pageSize ?? FIRST_PAGE_KEYS) };
   for (;;) {
-    const page = await readPage(calls, request, options);
+    const page = await (snapshot === undefined ? readPage : readSnapshot)(calls, request, options);
     yield page;
     const last = page.pairs.at(-1);
     if (!page.more || !last) return;
     request.key = Buffer.concat([last.key, ZERO]);
-    if (!request.revision && !(await calls.sharded(options))) request.revision = page.revision;
+    if (!snapshot && !request.revision && !(await calls.sharded(options))) request.revision = page.revision;
     if (pageSize === undefined) {
       const bytes = page.pairs.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
       request.limit = BigInt(Math.min(MAX_PAGE_KEYS, Math.ceil((PAGE_BYTES * page.pairs.length) / bytes)));

@@ -8,16 +8,19 @@ import {
   type ReadOptions,
   readPage,
   readPages,
+  type ScanOptions,
 } from "./batch.js";
 import { Calls, type Input, type Output } from "./calls.js";
 import { acquire, checkName, type Lock, observe, readQueue, tryAcquire } from "./coordination.js";
 import { LocalCopy, type LocalCopyOptions } from "./copy.js";
+import { toCursor } from "./cursor.js";
 import { ClosedError, RejectedError } from "./errors.js";
 import { type Data, type KeyRange, type Keys, type KeyValue, toBuffer, toRange } from "./keys.js";
 import { grant, grantOnce, type Lease, type LeaseOptions, revoke } from "./lease.js";
 import { type CallOptions, type ClientOptions, checkCall } from "./options.js";
 import { type Keyspace, Keyspaces } from "./proto/concord/keyspaces_pb.js";
 import { Series as SeriesService } from "./proto/concord/series_pb.js";
+import { Store } from "./proto/concord/store_pb.js";
 import { KV, RangeRequest_SortOrder as Order } from "./proto/etcd/rpc_pb.js";
 import { Index } from "./search.js";
 import { Series } from "./series.js";
@@ -95,11 +98,18 @@ export class Client implements Disposable {
     return readPage(this.#calls, request, options);
   }
 
-  /** Yields a range page by page, as of one revision. In a sharded keyspace, each page shows the latest state. */
-  async *scan(keys: KeyRange, options: ReadOptions & { pageSize?: number } = {}): AsyncGenerator<KeyValue> {
-    checkCall(options, ...READ, "pageSize");
+  /** Yields a range page by page, as of one revision. Across shards, only a `snapshot` is consistent. */
+  async *scan(keys: KeyRange, options: ScanOptions = {}): AsyncGenerator<KeyValue> {
+    checkCall(options, ...READ, "pageSize", "snapshot");
     for await (const page of readPages(this.#calls, toRange(keys), options, options.pageSize ?? 1000))
       yield* page.pairs;
+  }
+
+  /** Returns a cursor for one point in time in all shards: for `snapshot` of a scan, then `after` of a watch. */
+  async snapshot(keys: KeyRange, options: CallOptions = {}): Promise<string> {
+    checkCall(options);
+    const range = { ...toRange(keys), countOnly: true };
+    return toCursor((await this.#calls.send("read", Store.method.snapshot, { range }, options)).cursor);
   }
 
   /** Executes all operations at once, if all conditions hold. */

@@ -17,17 +17,9 @@ export class Cursor {
   constructor(after: bigint | string | undefined) {
     if (after === undefined) return;
     const text = String(after);
-    let cause: unknown;
-    try {
-      if (/^\d+$/.test(text)) this.advance(BigInt(text));
-      if (text.startsWith(SHARDS)) {
-        this.advance(fromBinary(WatchRangeRequestSchema, Buffer.from(text.slice(SHARDS.length), "base64")).cursor);
-      }
-    } catch (error) {
-      cause = error;
-    }
+    this.advance(/^\d+$/.test(text) ? BigInt(text) : toPositions(text));
     if (!this.nextRevision && this.#positions.size === 0) {
-      throw new RangeError(`after is "${text}": give a revision, or the cursor of a watch`, { cause });
+      throw new RangeError(`after is "${text}": give a revision, or the cursor of a watch`);
     }
   }
 
@@ -41,8 +33,21 @@ export class Cursor {
   }
 
   toString(): string {
-    if (this.#positions.size === 0) return String(this.nextRevision - 1n);
-    const message = create(WatchRangeRequestSchema, { cursor: this.positions });
-    return SHARDS + toBuffer(toBinary(WatchRangeRequestSchema, message)).toString("base64");
+    return this.#positions.size === 0 ? String(this.nextRevision - 1n) : toCursor(this.positions);
+  }
+}
+
+export function toCursor(positions: WatchPosition[]): string {
+  const message = create(WatchRangeRequestSchema, { cursor: positions });
+  return SHARDS + toBuffer(toBinary(WatchRangeRequestSchema, message)).toString("base64");
+}
+
+/** Returns none for a text that does not come from {@link toCursor}. */
+export function toPositions(cursor: string): WatchPosition[] {
+  if (!cursor.startsWith(SHARDS)) return [];
+  try {
+    return fromBinary(WatchRangeRequestSchema, Buffer.from(cursor.slice(SHARDS.length), "base64")).cursor;
+  } catch {
+    return [];
   }
 }

@@ -2,7 +2,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 
 export { status as Code } from "@grpc/grpc-js";
-export type { BatchOptions, BatchResult, Condition, Operation, Page, ReadOptions } from "./batch.js";
+export type { BatchOptions, BatchResult, Condition, Operation, Page, ReadOptions, ScanOptions } from "./batch.js";
 export { compare, exists, missing, unchanged, valueIs } from "./batch.js";
 export { Client, type PutOptions } from "./client.js";
 export type { Lock } from "./coordination.js";

@@ -17,7 +17,13 @@ const KINDS = [
   [RangeError, "invalid"],
 ] as const;
 
-const handles = new Map<string, { close(): unknown }>();
+interface Snapshot {
+  client: Client;
+  keys: concord.KeyRange;
+  snapshot: string;
+}
+
+const handles = new Map<string, { close(): unknown } | Snapshot>();
 const waits = new Map<string, Promise<unknown>>();
 const changes = new Map<string, number>();
 
@@ -52,6 +58,20 @@ const commands: Record<string, (...words: string[]) => unknown> = {
   get: async (client, key) => (await handle(client).get(key))?.text,
   async watch(client, name, start, first) {
     handles.set(name, await handle(client).watch(prefix(start), { after: first ? BigInt(first) - 1n : undefined }));
+  },
+  async snapshot(owner, name, start) {
+    const [client, keys] = [handle(owner), prefix(start)];
+    handles.set(name, { client, keys, snapshot: await client.snapshot(keys) });
+  },
+  async scan(name) {
+    const { client, keys, snapshot } = handle<Snapshot>(name);
+    const pairs = [];
+    for await (const pair of client.scan(keys, { snapshot })) pairs.push(`${pair.key}=${pair.text}`);
+    return pairs;
+  },
+  async resume(name, watch) {
+    const { client, keys, snapshot } = handle<Snapshot>(name);
+    handles.set(watch, await client.watch(keys, { after: snapshot }));
   },
   async next(name, limit) {
     try {

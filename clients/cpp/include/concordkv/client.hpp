@@ -21,24 +21,52 @@
 
 namespace concordkv {
 
-/// The keys of a range in pages. All pages show the same revision; in a sharded keyspace, each its own.
+namespace detail {
+struct SnapshotCursor;
+}
+
+/// The keys of a range in pages. All pages show the same revision; in a sharded keyspace without a snapshot, each its
+/// own.
 class Pages {
  public:
   /// Returns the next page. An empty one is the end.
   Result<std::vector<KeyValue>> next();
-  /// Revision of the pages; 0 before the first one.
+  /// Revision of the pages; 0 before the first one, and for a snapshot.
   [[nodiscard]] std::int64_t revision() const noexcept { return options_.revision; }
 
  private:
   friend class Client;
-  Pages(std::shared_ptr<detail::Core> core, std::chrono::milliseconds timeout, KeyRange range, RangeOptions options)
-      : core_(std::move(core)), timeout_(timeout), range_(std::move(range)), options_(options) {}
+  friend class Snapshot;
+  Pages(std::shared_ptr<detail::Core> core, std::chrono::milliseconds timeout, KeyRange range, std::int64_t page_size,
+        RangeOptions options, std::shared_ptr<const detail::SnapshotCursor> snapshot);
 
   std::shared_ptr<detail::Core> core_;
   std::chrono::milliseconds timeout_;
   KeyRange range_;
   RangeOptions options_;
+  std::shared_ptr<const detail::SnapshotCursor> snapshot_;
   bool done_ = false;
+};
+
+/// A range as of one point in time, also across shards. It holds no resources in the cluster, and is valid until a
+/// compaction passes it.
+class Snapshot {
+ public:
+  /// As `Client::pages`, without the options `revision` and `serializable`.
+  [[nodiscard]] Pages pages(std::int64_t page_size = 1000, RangeOptions options = {}) const;
+  /// Watches all changes after the snapshot. The options must have no `start_revision`.
+  [[nodiscard]] Result<Watch> watch(const WatchOptions& options = {}) const;
+
+ private:
+  friend class Client;
+  Snapshot(std::shared_ptr<detail::Core> core, std::chrono::milliseconds timeout, KeyRange range,
+           std::shared_ptr<const detail::SnapshotCursor> cursor)
+      : core_(std::move(core)), timeout_(timeout), range_(std::move(range)), cursor_(std::move(cursor)) {}
+
+  std::shared_ptr<detail::Core> core_;
+  std::chrono::milliseconds timeout_;
+  KeyRange range_;
+  std::shared_ptr<const detail::SnapshotCursor> cursor_;
 };
 
 /// The connection to a cluster. All threads may use one client at the same time. Leases, watches and
@@ -66,6 +94,8 @@ class Client {
   [[nodiscard]] Result<RangeResult> range(const KeyRange& range, const RangeOptions& options = {}) const;
   /// Reads a large range in pages of at most `page_size` keys.
   [[nodiscard]] Pages pages(const KeyRange& range, std::int64_t page_size = 1000, RangeOptions options = {}) const;
+  /// Takes a snapshot that has all acknowledged changes. It needs ConcordKV, and fails if a shard is unavailable.
+  [[nodiscard]] Result<Snapshot> snapshot(const KeyRange& range) const;
 
   /// Executes all operations or none, with one revision. Servers allow 128 operations by default.
   Result<TxnResult> batch(std::vector<Operation> operations) const;

@@ -39,7 +39,7 @@ class Lease {
   /// The reason for the loss, or of the last failed renewal.
   [[nodiscard]] std::optional<Error> failure() const;
 
-  /// Ends the lease and deletes its keys.
+  /// Ends the lease and deletes its keys. After a temporary failure, the client keeps trying in the background.
   Result<void> revoke();
   /// Stops the renewals. The cluster keeps the lease and its keys until the time to live has passed.
   void stop();

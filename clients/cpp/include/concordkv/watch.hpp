@@ -62,6 +62,7 @@ class Watch {
 
  private:
   friend class Client;
+  friend class Snapshot;
   explicit Watch(std::shared_ptr<detail::WatchState> state);
 
   std::shared_ptr<detail::WatchState> state_;

@@ -81,6 +81,12 @@ func run(command string, words []string) ([]string, error) {
 		return nil, closeHandle(handles[words[0]])
 	case "next":
 		return next(handles[words[0]].(*concord.Watcher), words[1])
+	case "scan":
+		return scan(handles[words[0]].(*concord.Snapshot))
+	case "resume":
+		watcher, err := handles[words[0]].(*concord.Snapshot).Watch(ctx)
+		handles[words[1]] = watcher
+		return nil, err
 	case "granted", "held", "lost", "token":
 		return askHolder(command, words[0], words[1:])
 	case "pairs", "stale", "changes":
@@ -110,6 +116,9 @@ func run(command string, words []string) ([]string, error) {
 			options = append(options, concord.FromRevision(number(words[2])))
 		}
 		handles[words[0]], err = client.Watch(ctx, concord.Prefix(words[1]), options...)
+		return nil, err
+	case "snapshot":
+		handles[words[0]], err = client.Snapshot(ctx, concord.Prefix(words[1]))
 		return nil, err
 	case "copy":
 		handles[words[0]], err = openCopy(client, words[1], words[2:])
@@ -187,6 +196,16 @@ func next(watcher *concord.Watcher, limit string) ([]string, error) {
 		return one("delete:" + event.KeyValue.Key), err
 	}
 	return one("put:" + pair(event.KeyValue)), err
+}
+
+func scan(snapshot *concord.Snapshot) (pairs []string, _ error) {
+	for kv, err := range snapshot.Scan(ctx) {
+		if err != nil {
+			return nil, err
+		}
+		pairs = append(pairs, pair(kv))
+	}
+	return pairs, nil
 }
 
 func pair(kv concord.KeyValue) string { return kv.Key + "=" + string(kv.Value) }

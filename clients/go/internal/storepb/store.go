@@ -97,6 +97,20 @@ type WatchPosition struct {
 	Keyspace uint32 `protobuf:"varint,4,opt,name=keyspace,proto3"`
 }
 
+// SnapshotReadRequest is the request of Store/Snapshot.
+type SnapshotReadRequest struct {
+	tagged
+	Range  *pb.RangeRequest `protobuf:"bytes,1,opt,name=range,proto3"`
+	Cursor []*WatchPosition `protobuf:"bytes,2,rep,name=cursor,proto3"`
+}
+
+// SnapshotReadResponse is the response of Store/Snapshot.
+type SnapshotReadResponse struct {
+	tagged
+	Range  *pb.RangeResponse `protobuf:"bytes,1,opt,name=range,proto3"`
+	Cursor []*WatchPosition  `protobuf:"bytes,2,rep,name=cursor,proto3"`
+}
+
 // WatchRangeRequest is the request of Store/Watch.
 type WatchRangeRequest struct {
 	tagged

@@ -173,6 +173,7 @@ class Client(BlockingResource[AsyncClient]):
     count = blocking(AsyncClient.count)
     range = blocking(AsyncClient.range)
     scan = iterating(AsyncClient.scan)
+    snapshot = blocking(AsyncClient.snapshot)
     leader = blocking(AsyncClient.leader)
     observe = iterating(AsyncClient.observe, at_once=1)
     create_keyspace = blocking(AsyncClient.create_keyspace)

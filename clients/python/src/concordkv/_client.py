@@ -16,7 +16,7 @@ from ._method import A, Method, Q
 from ._options import Options
 from ._process import T
 from ._resource import Opening, Resource
-from ._scan import PAGE_SIZE, pages, pairs_of
+from ._scan import PAGE_SIZE, pages, pairs_of, take_snapshot
 from ._series import AsyncSeries, to_millis
 from ._store import Priority, StoreRuns
 from ._transaction import AsyncTransaction, RevisionRuns, Runs
@@ -97,10 +97,23 @@ class AsyncClient(Resource):
         return to_page(await self._calls.read(KV.Range, request, local=serializable))
 
     def scan(
-        self, keys: KeyRange, *, revision: int = 0, keys_only: bool = False, page_size: int = PAGE_SIZE
+        self,
+        keys: KeyRange,
+        *,
+        revision: int = 0,
+        keys_only: bool = False,
+        page_size: int = PAGE_SIZE,
+        snapshot: str | None = None,
     ) -> AsyncGenerator[KeyValue, None]:
-        """Yields a range page by page, as of one revision. In a sharded keyspace, each page shows the latest state."""
-        return pairs_of(pages(self._calls, scanned_range(keys), revision, keys_only, page_size))
+        """Yields a range page by page, as of one revision or a `snapshot`.
+
+        In a sharded keyspace without a snapshot, each page shows the latest state.
+        """
+        return pairs_of(pages(self._calls, scanned_range(keys), revision, keys_only, page_size, snapshot))
+
+    async def snapshot(self, keys: KeyRange) -> str:
+        """Returns a cursor for one point in time in all shards: for `scan(snapshot=…)`, then `watch(after=…)`."""
+        return await take_snapshot(self._calls, scanned_range(keys))
 
     async def batch(
         self, operations: Iterable[Operation], *, when: Iterable[Condition] = (), otherwise: Iterable[Operation] = ()

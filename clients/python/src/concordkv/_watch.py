@@ -1,18 +1,17 @@
 """Watches that continue at another member."""
 
 import asyncio
-import base64
 import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from typing import Literal, Self
 
-from google.protobuf.message import DecodeError
 from grpc import StatusCode
 
 from ._backoff import backoff
 from ._calls import Calls
+from ._cursor import to_cursor, to_positions
 from ._errors import CompactedError, ConcordError, RejectedError, UnreachableError, is_unclear, refuses_token
 from ._history import History
 from ._keys import KeyRange, KeyValue, to_pair
@@ -27,7 +26,6 @@ from .proto.etcd.rpc_pb2 import RangeRequest, WatchCreateRequest, WatchRequest, 
 
 # The time without a message after which the member is checked.
 _QUIET_SECONDS = 3
-_SHARDS = "shards:"
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,11 +65,7 @@ class AsyncWatch(Resource):
     @property
     def cursor(self) -> str:
         """The position behind the last list. `watch(keys, after=cursor)` continues there, also in another process."""
-        if not self._positions:
-            return str(self._next_revision - 1)
-        return (
-            _SHARDS + base64.b64encode(WatchRangeRequest(cursor=self._positions.values()).SerializeToString()).decode()
-        )
+        return to_cursor(self._positions.values()) if self._positions else str(self._next_revision - 1)
 
     def __del__(self) -> None:
         if self._stream:
@@ -113,11 +107,9 @@ class AsyncWatch(Resource):
         self._observer(reason)
 
     def _restore(self, cursor: str) -> None:
-        with suppress(ValueError, DecodeError):
-            if cursor.startswith(_SHARDS):
-                self._advance(WatchRangeRequest.FromString(base64.b64decode(cursor.removeprefix(_SHARDS))).cursor)
-            else:
-                self._next_revision = int(cursor) + 1
+        self._advance(to_positions(cursor))
+        with suppress(ValueError):
+            self._next_revision = int(cursor) + 1
         if self._next_revision <= 0 and not self._positions:
             raise ValueError(f"after is {cursor!r}: give a revision, or the cursor of a watch")
 

@@ -1,5 +1,7 @@
 package io.concordkv.client.contract;
 
+import io.concordkv.client.kv.KeyScan;
+import java.util.StringJoiner;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
@@ -69,6 +71,8 @@ public final class ContractDriver {
     }
   }
 
+  private record Snapshot(ConcordClient client, KeyScan scan) {}
+
   private ContractDriver() {}
 
   public static void main(String[] arguments) throws IOException {
@@ -121,6 +125,15 @@ public final class ContractDriver {
         yield "";
       }
       case "next" -> events((Watcher) handle, millis(words[2]));
+      case "scan" -> {
+        var pairs = new StringJoiner(" ");
+        ((Snapshot) handle).scan().forEach(pair -> pairs.add(text(pair)));
+        yield pairs;
+      }
+      case "resume" -> {
+        var snapshot = (Snapshot) handle;
+        yield keep(words[2], snapshot.client().watch().after(snapshot.scan()));
+      }
       case "granted" -> keep(words[1], await((FutureTask<?>) handle, millis(words[2])));
       case "held" -> ((Hold) handle).held().getAsBoolean();
       case "lost" ->
@@ -158,6 +171,10 @@ public final class ContractDriver {
               words.length > 4
                   ? client.watch().prefix(words[3], Long.parseLong(words[4]))
                   : client.watch().prefix(words[3]));
+      case "snapshot" -> {
+        var range = PrefixRange.of(ByteString.copyFromUtf8(words[3]));
+        yield keep(words[2], new Snapshot(client, client.kv().scanSnapshot(range)));
+      }
       case "lock" ->
           keep(
               words[2],
