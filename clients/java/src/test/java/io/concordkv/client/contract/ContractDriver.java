@@ -1,7 +1,5 @@
 package io.concordkv.client.contract;
 
-import io.concordkv.client.kv.KeyScan;
-import java.util.StringJoiner;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
@@ -15,6 +13,7 @@ import io.concordkv.client.coordination.Elections;
 import io.concordkv.client.coordination.HeldLock;
 import io.concordkv.client.coordination.Leadership;
 import io.concordkv.client.coordination.Locks;
+import io.concordkv.client.kv.KeyScan;
 import io.concordkv.client.kv.KvBatch;
 import io.concordkv.client.kv.PrefixRange;
 import io.concordkv.proto.etcdserverpb.Compare;
@@ -30,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.StringJoiner;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
