@@ -28,7 +28,7 @@ class WatchState {
   /// @param reported a revision that a member has reported to the caller; 0: none
   static Result<std::shared_ptr<WatchState>> open(std::shared_ptr<Core> core, const KeyRange& range,
                                                   const WatchOptions& options, const Limit& limit,
-                                                  std::int64_t reported = 0);
+                                                  std::int64_t reported = 0, const SnapshotCursor* snapshot = nullptr);
 
   WatchState(std::shared_ptr<Core> core, const KeyRange& range, const WatchOptions& options, bool sharded);
 
@@ -88,6 +88,8 @@ class WatchState {
   Members searched_;
   std::optional<MemberSearch> search_;
   TimePoint search_at_;
+  /// The number of failures since the last message.
+  int failures_ = 0;
   TimePoint search_limit_;
   /// The names of members with a role that excludes watches, such as learners.
   std::set<std::string> wrong_;

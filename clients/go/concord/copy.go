@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"concordkv.invalid/concordkv.git/clients/go/internal/backoff"
 )
 
 const (
@@ -144,7 +146,7 @@ func (l *LocalCopy) follow(watcher *Watcher) {
 		}
 		for ; err != nil && l.ctx.Err() == nil; pause = min(2*pause, maxReloadPause) {
 			l.update(func() { l.failure = err })
-			sleep(l.ctx, pause)
+			sleep(l.ctx, backoff.Jitter(pause))
 			watcher, err = l.load(l.ctx)
 		}
 	}
@@ -152,7 +154,7 @@ func (l *LocalCopy) follow(watcher *Watcher) {
 
 // load replaces all pairs at once, and returns the watch of their changes.
 func (l *LocalCopy) load(ctx context.Context) (_ *Watcher, err error) {
-	watcher, err := l.client.watch(l.ctx, ctx, l.keys, l.notify)
+	watcher, err := l.client.watch(l.ctx, ctx, l.keys, nil, l.notify)
 	if err != nil {
 		return nil, err
 	}

@@ -1,5 +1,5 @@
-// Package storepb has the fields of concord/store.proto that the client uses. The generator of Go cannot
-// write them, since the embedded messages of etcd 3.6 come from another generator.
+// Package storepb has the fields of store.proto and keyspaces.proto that the client uses. The generator of Go
+// cannot write them, since the embedded messages of etcd 3.6 come from another generator.
 package storepb
 
 import (
@@ -95,6 +95,20 @@ type WatchPosition struct {
 	To       []byte `protobuf:"bytes,2,opt,name=to,proto3"`
 	Revision int64  `protobuf:"varint,3,opt,name=revision,proto3"`
 	Keyspace uint32 `protobuf:"varint,4,opt,name=keyspace,proto3"`
+}
+
+// SnapshotReadRequest is the request of Store/Snapshot.
+type SnapshotReadRequest struct {
+	tagged
+	Range  *pb.RangeRequest `protobuf:"bytes,1,opt,name=range,proto3"`
+	Cursor []*WatchPosition `protobuf:"bytes,2,rep,name=cursor,proto3"`
+}
+
+// SnapshotReadResponse is the response of Store/Snapshot.
+type SnapshotReadResponse struct {
+	tagged
+	Range  *pb.RangeResponse `protobuf:"bytes,1,opt,name=range,proto3"`
+	Cursor []*WatchPosition  `protobuf:"bytes,2,rep,name=cursor,proto3"`
 }
 
 // WatchRangeRequest is the request of Store/Watch.

@@ -7,7 +7,7 @@ from typing import Generic, Self, Unpack
 
 from ._batch import BatchResult, Condition, Delete, Operation, Put, execute, to_request
 from ._calls import Calls
-from ._coordination import AsyncLock, acquire, observe, read_queue
+from ._coordination import AsyncLock, acquire, check_name, observe, read_queue
 from ._copy import MAX_COPY_BYTES, AsyncLocalCopy, open_copy
 from ._index import AsyncIndex
 from ._keys import Data, KeyRange, Keys, KeyValue, Page, scanned_range, to_bytes, to_page, to_range
@@ -16,7 +16,7 @@ from ._method import A, Method, Q
 from ._options import Options
 from ._process import T
 from ._resource import Opening, Resource
-from ._scan import PAGE_SIZE, pages, pairs_of
+from ._scan import PAGE_SIZE, pages, pairs_of, take_snapshot
 from ._series import AsyncSeries, to_millis
 from ._store import Priority, StoreRuns
 from ._transaction import AsyncTransaction, RevisionRuns, Runs
@@ -97,10 +97,23 @@ class AsyncClient(Resource):
         return to_page(await self._calls.read(KV.Range, request, local=serializable))
 
     def scan(
-        self, keys: KeyRange, *, revision: int = 0, keys_only: bool = False, page_size: int = PAGE_SIZE
+        self,
+        keys: KeyRange,
+        *,
+        revision: int = 0,
+        keys_only: bool = False,
+        page_size: int = PAGE_SIZE,
+        snapshot: str | None = None,
     ) -> AsyncGenerator[KeyValue, None]:
-        """Yields a range page by page, as of one revision. In a sharded keyspace, each page shows the latest state."""
-        return pairs_of(pages(self._calls, scanned_range(keys), revision, keys_only, page_size))
+        """Yields a range page by page, as of one revision or a `snapshot`.
+
+        In a sharded keyspace without a snapshot, each page shows the latest state.
+        """
+        return pairs_of(pages(self._calls, scanned_range(keys), revision, keys_only, page_size, snapshot))
+
+    async def snapshot(self, keys: KeyRange) -> str:
+        """Returns a cursor for one point in time in all shards: for `scan(snapshot=…)`, then `watch(after=…)`."""
+        return await take_snapshot(self._calls, scanned_range(keys))
 
     async def batch(
         self, operations: Iterable[Operation], *, when: Iterable[Condition] = (), otherwise: Iterable[Operation] = ()
@@ -141,6 +154,7 @@ class AsyncClient(Resource):
         return Opening(acquire(self._calls, name, value, ttl, timeout))
 
     async def leader(self, name: str) -> KeyValue | None:
+        await check_name(self._calls, name)
         page = await read_queue(self._calls, name)
         return page.pairs[0] if page.pairs else None
 

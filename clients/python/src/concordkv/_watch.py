@@ -1,17 +1,17 @@
 """Watches that continue at another member."""
 
 import asyncio
-import base64
 import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from typing import Literal, Self
 
-from google.protobuf.message import DecodeError
 from grpc import StatusCode
 
+from ._backoff import backoff
 from ._calls import Calls
+from ._cursor import to_cursor, to_positions
 from ._errors import CompactedError, ConcordError, RejectedError, UnreachableError, is_unclear, refuses_token
 from ._history import History
 from ._keys import KeyRange, KeyValue, to_pair
@@ -26,8 +26,6 @@ from .proto.etcd.rpc_pb2 import RangeRequest, WatchCreateRequest, WatchRequest, 
 
 # The time without a message after which the member is checked.
 _QUIET_SECONDS = 3
-_PAUSE_SECONDS = 0.1
-_SHARDS = "shards:"
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,6 +57,7 @@ class AsyncWatch(Resource):
         self._stream: Stream[WatchResponse] | Stream[WatchRangeResponse] | None = None
         self._closed = False
         self._heard = 0.0
+        self._retries = 0
         self._repair: asyncio.Task[ConcordError | None] | None = None
         if after is not None:
             self._restore(str(after))
@@ -66,11 +65,7 @@ class AsyncWatch(Resource):
     @property
     def cursor(self) -> str:
         """The position behind the last list. `watch(keys, after=cursor)` continues there, also in another process."""
-        if not self._positions:
-            return str(self._next_revision - 1)
-        return (
-            _SHARDS + base64.b64encode(WatchRangeRequest(cursor=self._positions.values()).SerializeToString()).decode()
-        )
+        return to_cursor(self._positions.values()) if self._positions else str(self._next_revision - 1)
 
     def __del__(self) -> None:
         if self._stream:
@@ -112,11 +107,9 @@ class AsyncWatch(Resource):
         self._observer(reason)
 
     def _restore(self, cursor: str) -> None:
-        with suppress(ValueError, DecodeError):
-            if cursor.startswith(_SHARDS):
-                self._advance(WatchRangeRequest.FromString(base64.b64decode(cursor.removeprefix(_SHARDS))).cursor)
-            else:
-                self._next_revision = int(cursor) + 1
+        self._advance(to_positions(cursor))
+        with suppress(ValueError):
+            self._next_revision = int(cursor) + 1
         if self._next_revision <= 0 and not self._positions:
             raise ValueError(f"after is {cursor!r}: give a revision, or the cursor of a watch")
 
@@ -184,8 +177,10 @@ class AsyncWatch(Resource):
                     self._interrupt(UnreachableError(f"{present.endpoint.text} does not serve the watch"))
                     self._disconnect()
             if not self._stream:
-                await asyncio.sleep(_PAUSE_SECONDS)
+                self._retries += 1
+                await asyncio.sleep(backoff(self._retries))
                 await self._connect()
+                self._retries = 0
             else:
                 self._interrupt(None)
         except ConcordError as error:

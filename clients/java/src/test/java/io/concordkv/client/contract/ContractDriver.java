@@ -13,6 +13,7 @@ import io.concordkv.client.coordination.Elections;
 import io.concordkv.client.coordination.HeldLock;
 import io.concordkv.client.coordination.Leadership;
 import io.concordkv.client.coordination.Locks;
+import io.concordkv.client.kv.KeyScan;
 import io.concordkv.client.kv.KvBatch;
 import io.concordkv.client.kv.PrefixRange;
 import io.concordkv.proto.etcdserverpb.Compare;
@@ -28,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.StringJoiner;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -68,6 +70,8 @@ public final class ContractDriver {
       release.run();
     }
   }
+
+  private record Snapshot(ConcordClient client, KeyScan scan) {}
 
   private ContractDriver() {}
 
@@ -121,6 +125,15 @@ public final class ContractDriver {
         yield "";
       }
       case "next" -> events((Watcher) handle, millis(words[2]));
+      case "scan" -> {
+        var pairs = new StringJoiner(" ");
+        ((Snapshot) handle).scan().forEach(pair -> pairs.add(text(pair)));
+        yield pairs;
+      }
+      case "resume" -> {
+        var snapshot = (Snapshot) handle;
+        yield keep(words[2], snapshot.client().watch().after(snapshot.scan()));
+      }
       case "granted" -> keep(words[1], await((FutureTask<?>) handle, millis(words[2])));
       case "held" -> ((Hold) handle).held().getAsBoolean();
       case "lost" ->
@@ -158,6 +171,10 @@ public final class ContractDriver {
               words.length > 4
                   ? client.watch().prefix(words[3], Long.parseLong(words[4]))
                   : client.watch().prefix(words[3]));
+      case "snapshot" -> {
+        var range = PrefixRange.of(ByteString.copyFromUtf8(words[3]));
+        yield keep(words[2], new Snapshot(client, client.kv().scanSnapshot(range)));
+      }
       case "lock" ->
           keep(
               words[2],
@@ -184,6 +201,15 @@ public final class ContractDriver {
               .leader(words[2])
               .map(leader -> leader.getKv().getValue().toStringUtf8())
               .orElse("");
+      case "observe" -> {
+        try (var leaders = new Elections(client).observe(words[2])) {
+          var leader = leaders.next();
+          while (!leader.getKv().getValue().toStringUtf8().equals(words[3])) {
+            leader = leaders.next();
+          }
+        }
+        yield "";
+      }
       case "contend" ->
           contend(
               locks,
