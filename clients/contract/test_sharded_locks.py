@@ -58,8 +58,8 @@ def test_an_observer_follows_the_shard_of_its_election(do, server, stop_later, n
 @pytest.mark.parametrize(
     ("partitioning", "working"), [(TAG, "{jobs}"), ({"input": "PATH", "path_parts": 3}, "jobs/lock/lock"), ({}, None)]
 )
-def test_a_name_that_a_split_could_divide_gets_a_working_one(do, server, name, partitioning, working):
-    keyspace = server.create_keyspace(name, 1, partitioning=partitioning)
+def test_a_name_that_spans_shards_gets_a_working_one(do, server, name, partitioning, working):
+    keyspace = server.create_keyspace(name, 2, partitioning=partitioning)
     for command, *words in (["lock", "lock", "jobs", TTL, LONG], ["leader", "jobs"], ["observe", "jobs", "ann"]):
         client = do.open(server.endpoint, keyspace=name)
         error = do.failure(command, client, *words)

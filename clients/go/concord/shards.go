@@ -224,6 +224,7 @@ func (c *Client) describeKeyspace(ctx context.Context) (*storepb.Keyspace, error
 
 // CheckLockName fails if the keys of a lock or an election can be in several shards, whose revisions would
 // give them no order. The error shows a name that works. The packages lock and election call it.
+// It accepts all names while the keyspace has only one shard.
 func (c *Client) CheckLockName(ctx context.Context, name string) error {
 	if !c.sharded.Load() || c.cfg.Keyspace == "" {
 		return nil
@@ -231,7 +232,7 @@ func (c *Client) CheckLockName(ctx context.Context, name string) error {
 	keyspace, err := c.describeKeyspace(ctx)
 	if nameOf(err) != "" {
 		return nil // members reject the queue themselves once it spans shards
-	} else if err != nil || keyspace.Partitioning == nil {
+	} else if err != nil || keyspace.Partitioning == nil || len(keyspace.Shards) == 1 {
 		return err
 	}
 	if advice := buckets.LockNameAdvice(keyspace.Partitioning, name); advice != "" {

@@ -72,7 +72,8 @@ public final class KeyspaceClient {
   }
 
   /// Checks that a lock or an election can have this name in the client's keyspace. Locks and
-  /// elections call it themselves. Before the keyspace's first response, it accepts all names.
+  /// elections call it themselves. Before the keyspace's first response, and while it has only one
+  /// shard, it accepts all names.
   ///
   /// @throws ClientException.Rejected if its keys can be in several shards, whose revisions would
   ///   give them no order. The message shows a name that works
@@ -105,7 +106,7 @@ public final class KeyspaceClient {
               calls,
               header("default"));
       return CallRouter.await(list).getKeyspacesList().stream()
-          .filter(Keyspace::hasPartitioning)
+          .filter(each -> each.hasPartitioning() && each.getShardsCount() > 1)
           .map(Keyspace::getPartitioning)
           .findFirst();
     } catch (ClientException.Rejected e) {

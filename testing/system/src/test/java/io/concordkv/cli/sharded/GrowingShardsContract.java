@@ -2,13 +2,17 @@ package io.concordkv.cli.sharded;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.LocalCommand;
+import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.cli.programs.Ran;
+import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
+import io.concordkv.client.coordination.Elections;
 import io.concordkv.client.kv.KeyScan;
 import io.concordkv.client.kv.KvBatch;
 import io.concordkv.client.kv.PrefixRange;
@@ -214,6 +218,21 @@ abstract class GrowingShardsContract {
     assertThat(consistent.out()).hasLineCount(keys + 1).isEqualTo(plain.out());
     assertThat(consistent.err()).isEmpty();
     assertThat(plain.err()).contains("use --snapshot");
+  }
+
+  @Test
+  final void an_election_without_a_tag_works_only_until_the_first_split() {
+    var ann = create("single", 1);
+    ann.kv().put("app/1", "v");
+
+    assertThat(new Elections(ann).leader("app/jobs")).isEmpty();
+    succeed("shard split " + shards("single").getFirst());
+    Eventually.holds(
+        "the name is rejected",
+        PATIENCE,
+        () ->
+            catchThrowable(() -> new Elections(ann).leader("app/jobs"))
+                instanceof ClientException.Rejected);
   }
 
   @Test
