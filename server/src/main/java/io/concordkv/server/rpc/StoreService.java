@@ -32,6 +32,7 @@ import io.concordkv.proto.v1.SnapshotReadResponse;
 import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.proto.v1.WatchRangeRequest;
 import io.concordkv.proto.v1.WatchRangeResponse;
+import io.concordkv.server.call.CallCredentials;
 import io.concordkv.server.call.OpenStreams;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
@@ -202,6 +203,10 @@ final class StoreService {
   }
 
   private void snapshot(SnapshotReadRequest request, UnaryCall<SnapshotReadResponse> call) {
+    if (!gateway.methods().usersOf(keyspace).equals(KeyspaceSelector.DEFAULT)) {
+      // The reads pass the same check again, in which a certificate may prove the cluster's root.
+      CallCredentials.undoWithoutCertificates(call.headers());
+    }
     var requests = new ShardedCalls(gateway.methods(), keyspace).of(call);
     var read =
         new SnapshotRead(

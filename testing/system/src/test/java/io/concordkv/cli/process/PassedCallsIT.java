@@ -195,6 +195,11 @@ final class PassedCallsIT {
         () -> run("root", "--keyspace=shut watchers").exit() == 0);
     assertThat(run("app", "--keyspace=shut watchers").err()).contains("the keyspace is closed");
 
+    run("root", "--keyspace=shut get --snapshot k").succeeded();
+    assertThat(run("app", "--keyspace=shut get --snapshot k").err())
+        .contains("the keyspace is closed");
+    assertThat(run("root", "--keyspace=one get --snapshot k").err()).contains("user name is empty");
+
     run("root", "keyspace create two --transactions --root-password=second").succeeded();
     assertThat(run("root", "keyspace create open --closed=false").err()).contains("is open");
     try (var client =
