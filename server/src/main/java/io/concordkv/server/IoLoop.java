@@ -68,13 +68,48 @@ public final class IoLoop implements Scheduler, AutoCloseable {
     @Override
     protected IoEventLoop newChild(
         Executor executor, IoHandlerFactory handlers, Object... arguments) {
-      return new SingleThreadIoEventLoop(
-          this,
+      return new BalancedLoop(this, executor, handlers);
+    }
+  }
+
+  /// After long reads, runs all waiting tasks. In a fixed time, a flood would add tasks faster than
+  /// they run (receive livelock), and its calls would expire before admission sees them. Later
+  /// tasks get no more time: the flood would then wait unnoticed in its sockets.
+  private static final class BalancedLoop extends SingleThreadIoEventLoop {
+    private long ioNanos;
+
+    BalancedLoop(Threads group, Executor executor, IoHandlerFactory handlers) {
+      super(
+          group,
           executor,
           handlers,
           Integer.MAX_VALUE,
           RejectedExecutionHandlers.reject(),
           MOST_MILLIS_OF_TASKS);
+    }
+
+    @Override
+    protected int runIo() {
+      if (!hasTasks()) {
+        // It may block, which is no work.
+        ioNanos = 0;
+        return super.runIo();
+      }
+      long startNanos = System.nanoTime();
+      int handled = super.runIo();
+      ioNanos = System.nanoTime() - startNanos;
+      return handled;
+    }
+
+    @Override
+    protected boolean runAllTasks(long timeoutNanos) {
+      for (int left = ioNanos > timeoutNanos ? pendingTasks() : 0; left > 0; left--) {
+        var task = pollTask();
+        if (task != null) {
+          safeExecute(task);
+        }
+      }
+      return super.runAllTasks(timeoutNanos);
     }
   }
 

@@ -5,7 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.concordkv.transport.LoopbackPorts;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.FixedRecvByteBufAllocator;
+import io.netty.channel.SimpleChannelInboundHandler;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -17,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -125,6 +130,59 @@ final class IoLoopTest {
       fastest = next.compareTo(fastest) < 0 ? next : fastest;
     }
     assertThat(fastest).isLessThan(Duration.ofMillis(300));
+  }
+
+  /// Keeps the thread busy for at least this time.
+  private static void work(long micros) {
+    for (long start = System.nanoTime(); System.nanoTime() - start < micros * 1000; ) {
+      Thread.onSpinWait();
+    }
+  }
+
+  @Test
+  void long_reads_do_not_add_tasks_faster_than_they_run() throws IOException {
+    int reads = 8;
+    int tasksPerRead = 200;
+    var waiting = new AtomicInteger();
+    var most = new AtomicInteger();
+    var done = new CountDownLatch(reads);
+    var address =
+        new InetSocketAddress(InetAddress.getLoopbackAddress(), LoopbackPorts.free(1).getFirst());
+    var reader =
+        new SimpleChannelInboundHandler<Object>() {
+          @Override
+          protected void channelRead0(ChannelHandlerContext context, Object oneByte) {
+            work(12_000);
+            most.accumulateAndGet(waiting.addAndGet(tasksPerRead), Math::max);
+            for (int i = 0; i < tasksPerRead; i++) {
+              loop.post(() -> {
+                work(200);
+                waiting.decrementAndGet();
+              });
+            }
+            done.countDown();
+          }
+        };
+    var server =
+        new ServerBootstrap()
+            .group(loop.group())
+            .channel(loop.channel(ListenAddress.plain(address)))
+            .childOption(
+                ChannelOption.RECVBUF_ALLOCATOR,
+                new FixedRecvByteBufAllocator(1).maxMessagesPerRead(1))
+            .childHandler(reader)
+            .bind(address)
+            .syncUninterruptibly()
+            .channel();
+
+    try (var client = new Socket(address.getAddress(), address.getPort())) {
+      client.getOutputStream().write(new byte[reads]);
+      await(done);
+    } finally {
+      server.close().syncUninterruptibly();
+    }
+
+    assertThat(most).hasValueLessThanOrEqualTo(2 * tasksPerRead);
   }
 
   @Test

@@ -71,6 +71,8 @@ public final class GrpcConnection extends ClientHttp2Handler {
   /// connection.
   private static final long FAREWELL_SECONDS = 1;
 
+  final FloodGate floods = new FloodGate(() -> context().executor().ticker().nanoTime());
+
   private final GrpcService service;
   private final ConnectionArrivals arrivals;
   private final CallStarts starts;

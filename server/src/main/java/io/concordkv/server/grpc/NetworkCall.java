@@ -74,6 +74,10 @@ final class NetworkCall<Q, A> extends ServerCall<Q, A> {
 
   // Only the thread of the connection uses these fields.
   private ServerCall.@Nullable Listener<Q> listener;
+
+  /// The headers of a unary call, unless it has ended or the [FloodGate] has rejected it.
+  private @Nullable Metadata gated;
+
   private int receivedMessages;
   private boolean delivering;
   private boolean headersWritten;
@@ -105,6 +109,7 @@ final class NetworkCall<Q, A> extends ServerCall<Q, A> {
   /// Gives the call to its service, if there is memory for it.
   void start(ServerCallHandler<Q, A> handler, Metadata headers) {
     countStream(1);
+    gated = unary ? headers : null;
     delivering = true;
     try {
       requests.settle();
@@ -193,6 +198,12 @@ final class NetworkCall<Q, A> extends ServerCall<Q, A> {
   private void deliver(InputStream message) {
     int bytes = start.reader.takenBytes();
     start.counts.inboundMessageRead(receivedMessages++, bytes, bytes);
+    var refusal = gated == null ? null : connection.floods.refusal(this, gated, bytes);
+    if (refusal != null) {
+      gated = null;
+      fail(refusal);
+      return;
+    }
     event(() -> {
       var request = method.parseRequest(message);
       requests.parsed();
@@ -428,6 +439,10 @@ final class NetworkCall<Q, A> extends ServerCall<Q, A> {
     }
     countStream(-1);
     start.counts.streamClosed(Objects.requireNonNull(status));
+    if (gated != null) {
+      connection.floods.observe(this, gated, status);
+      gated = null;
+    }
     if (listener != null) {
       event(cancelled ? listener::onCancel : listener::onComplete);
     }

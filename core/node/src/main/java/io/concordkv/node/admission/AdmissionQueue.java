@@ -192,7 +192,8 @@ public final class AdmissionQueue {
       boolean flooded = load.isFlooded() && !call.caller().hasBegun();
       boolean full = queued.size() >= node.maxWaiting || (flooded && expected > FLOOD_WAIT_NANOS);
       if (expected > allowed || (full && !from.calls.isEmpty())) {
-        reject(call);
+        boolean saturated = expected > FLOOD_WAIT_NANOS && !call.exceeded && node.window.isLate();
+        reject(call, flooded && saturated ? FairAdmission.CONNECTION_BACKLOG : reason(call));
         return;
       }
       // The estimate leaves out the round for which a connection's first call waits.
@@ -260,17 +261,22 @@ public final class AdmissionQueue {
   }
 
   private void reject(AdmittedCall<?> call) {
+    reject(call, reason(call));
+  }
+
+  private void reject(AdmittedCall<?> call, String reason) {
     load.rejected();
     call.counts.add(Count.REFUSED, 1);
-    call.failed(
-        new ConcordException(
-            ErrorCode.TOO_MANY_REQUESTS,
-            keyspace.hasTokens(keyspace.limit().callsPerSecond(), clock)
-                    || (!call.exceeded && keyspace.permits(clock))
-                ? "concordkv: the keyspace sends more calls than the member can serve. Reduce the load"
-                : "concordkv: the keyspace exceeds its rate limit of "
-                    + keyspace.limit().callsPerSecond()
-                    + " calls a second. Reduce the load, or ask for a higher limit"));
+    call.failed(new ConcordException(ErrorCode.TOO_MANY_REQUESTS, reason));
+  }
+
+  private String reason(AdmittedCall<?> call) {
+    return keyspace.hasTokens(keyspace.limit().callsPerSecond(), clock)
+            || (!call.exceeded && keyspace.permits(clock))
+        ? "concordkv: the keyspace sends more calls than the member can serve. Reduce the load"
+        : "concordkv: the keyspace exceeds its rate limit of "
+            + keyspace.limit().callsPerSecond()
+            + " calls a second. Reduce the load, or ask for a higher limit";
   }
 
   private void start(AdmittedCall<?> call) {

@@ -45,6 +45,7 @@ final class AdmissionWindow {
 
   private long rateNanos;
   private boolean starved;
+  private boolean late;
 
   AdmissionWindow(long nowNanos) {
     contendedNanos = nowNanos - MEMORY_NANOS;
@@ -54,6 +55,11 @@ final class AdmissionWindow {
 
   long rows() {
     return rows;
+  }
+
+  /// Whether the loop was late at the latest tick.
+  boolean isLate() {
+    return late;
   }
 
   /// The least window at the latest tick.
@@ -91,7 +97,8 @@ final class AdmissionWindow {
       rateNanos = nowNanos;
     }
     double factor = wanted ? GROWTH_PER_TICK : 1;
-    if (lateNanos >= LATE_NANOS && !(starved && rows < STARVED_ROWS)) {
+    late = lateNanos >= LATE_NANOS;
+    if (late && !(starved && rows < STARVED_ROWS)) {
       factor = StrictMath.pow(DECAY_PER_MILLI, Math.min(MAX_LATE_MILLIS, lateNanos / 1e6));
     }
     rows = Math.clamp((long) (rows * factor), leastRows(), MAX_ROWS);

@@ -43,6 +43,11 @@ public final class FairAdmission {
   /// The number of keyspaces with counts of their own. Later ones share [#otherCounts].
   public static final int MAX_COUNTED_KEYSPACES = 256;
 
+  /// The reason for rejecting a call of a connection with a long queue, while the loop is
+  /// saturated. Its next calls would be rejected, too. Internal.
+  public static final String CONNECTION_BACKLOG =
+      "concordkv: the connection sends more calls than the member can serve. Reduce the load";
+
   private static final Duration TICK = Duration.ofMillis(1);
 
   /// The tick while no shard has much work in progress.
