@@ -468,10 +468,11 @@ bench-keyspaces: cache $(bench-jar) ## measure COUNT=1000 small keyspaces on thr
 
 bench-tenants: cache $(bench-jar) ## measure a quiet tenant beside a flood, and COUNT=100 small control planes: ETCD=path WORKLOADS=puts,cost SECONDS_PER=10 MEMBERS=3
 	@export ETCD='$(ETCD)' COUNT='$(COUNT)' WORKLOADS='$(WORKLOADS)' && $(java) -XX:+UseSerialGC -Xmn640m -Xmx1g \
-	  $(bench) io.concordkv.bench.tenants.TenantsBench
+	  -XX:TieredStopAtLevel=1 $(bench) io.concordkv.bench.tenants.TenantsBench
 
 bench-shards: cache $(bench-jar) ## estimate the capacity of 3 to MEMBERS=9 members, and measure snapshots of COUNT=64 shards
-	@export COUNT='$(COUNT)' && $(java) -XX:+UseSerialGC $(bench) io.concordkv.bench.ShardsBench
+	@export COUNT='$(COUNT)' CONCORD_JAVA_OPTS="$${CONCORD_JAVA_OPTS--XX:TieredStopAtLevel=1}" && \
+	  $(java) -XX:+UseSerialGC -XX:TieredStopAtLevel=1 $(bench) io.concordkv.bench.ShardsBench
 
 bench-standby: cache $(bench-jar) ## measure the lag of a standby at a round trip of 150 ms
 	@bench/standby-lag.sh

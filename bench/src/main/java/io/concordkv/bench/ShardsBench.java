@@ -30,9 +30,9 @@ public final class ShardsBench {
   private final BenchCluster cluster;
   private final List<ConcordClient> clients = new ArrayList<>();
   private final List<ClientChannels> connections = new ArrayList<>();
-  private final List<ShardLoad> loads = new ArrayList<>();
+  private final List<KeyspaceCallLoad> loads = new ArrayList<>();
 
-  private record Row(ShardLoad load, boolean writes, List<CallCosts> rounds) {
+  private record Row(KeyspaceCallLoad load, boolean writes, List<CallCosts> rounds) {
     CallCosts median() {
       return rounds.stream()
           .sorted(Comparator.comparingDouble(CallCosts::busiestMicros))
@@ -80,7 +80,7 @@ public final class ShardsBench {
       }
       addLoads(members, SHARDS_PER_MEMBER * members);
     }
-    loads.sort(Comparator.comparing(ShardLoad::client));
+    loads.sort(Comparator.comparing(KeyspaceCallLoad::client));
     var rows =
         Stream.of(true, false)
             .flatMap(writes -> loads.stream().map(load -> new Row(load, writes, new ArrayList<>())))
@@ -121,9 +121,9 @@ public final class ShardsBench {
 
   private void addLoads(int members, int shards) {
     var name = "shards-" + shards;
-    loads.add(ShardLoad.routed(create(name, shards), members, shards));
+    loads.add(KeyspaceCallLoad.routed(create(name, shards), members, shards));
     connections.add(cluster.connect(members));
-    loads.add(ShardLoad.unrouted(connections.getLast(), name, members, shards));
+    loads.add(KeyspaceCallLoad.unrouted(connections.getLast(), name, members, shards));
   }
 
   private void print(List<Row> rows) {

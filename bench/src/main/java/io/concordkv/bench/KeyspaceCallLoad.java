@@ -15,7 +15,7 @@ import java.util.stream.IntStream;
 /// Puts and gets of random keys in one keyspace. A failed call ends the benchmark.
 ///
 /// @param members the number of members with replicas, which are also the client's endpoints
-record ShardLoad(
+record KeyspaceCallLoad(
     String client,
     int members,
     int shards,
@@ -27,12 +27,13 @@ record ShardLoad(
   private static final ByteString VALUE = ByteString.copyFrom(new byte[256]);
 
   /// With the Java client, which routes by shard.
-  static ShardLoad routed(ConcordClient client, int members, int shards) {
-    return new ShardLoad("Java", members, shards, client.kv()::put, client.kv()::range);
+  static KeyspaceCallLoad routed(ConcordClient client, int members, int shards) {
+    return new KeyspaceCallLoad("Java", members, shards, client.kv()::put, client.kv()::range);
   }
 
   /// As etcd's client, which calls all endpoints in turn.
-  static ShardLoad unrouted(ClientChannels channels, String keyspace, int members, int shards) {
+  static KeyspaceCallLoad unrouted(
+      ClientChannels channels, String keyspace, int members, int shards) {
     var stubs =
         IntStream.range(0, members)
             .mapToObj(i -> KVGrpc.newBlockingStub(channels.in(keyspace, i)))
@@ -43,7 +44,7 @@ record ShardLoad(
             stubs
                 .get(turn.getAndIncrement() % members)
                 .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS);
-    return new ShardLoad(
+    return new KeyspaceCallLoad(
         "etcd",
         members,
         shards,
