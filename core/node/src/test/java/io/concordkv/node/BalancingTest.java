@@ -23,11 +23,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/// The balancer in a cluster of three nodes.
+/// The balancer in simulated clusters, mostly of three nodes.
 @Tag("heavy")
 final class BalancingTest {
   private static final List<String> NAMES = List.of("n0", "n1", "n2");
@@ -141,16 +143,48 @@ final class BalancingTest {
   @Test
   void a_manual_balance_at_any_node_continues_until_it_is_done() {
     found(null);
-    long late = node("n2").id();
-    this.<ShardMap>call(
-        reply -> node("n0").placement().alter(late, each -> each.drained(true), reply));
+    drain("n2", true);
     createSharded(9, 2);
-    this.<ShardMap>call(
-        reply -> node("n0").placement().alter(late, each -> each.drained(false), reply));
+    drain("n2", false);
+
     balanceAt(nodes.follower().node());
     run(50);
     assertThat(NAMES).allMatch(name -> node(name).hosted().size() == 1 + 6);
     assertThat(leaders()).containsOnly(3);
+  }
+
+  @Test
+  @Tag("long")
+  void a_keyspace_spreads_from_25_to_50_members_and_then_stays() {
+    var rules = new MemberRules(true, 1, 0, Duration.ofMinutes(10), BalancingStrategy.LOAD);
+    nodes = TestNodes.found(50, NodeConfig.builder().members(rules).build());
+    var names = IntStream.range(0, 50).mapToObj(i -> "n" + i).toList();
+    var late = names.subList(25, 50);
+    late.forEach(name -> drain(name, true));
+    createSharded(50, 3);
+    late.forEach(name -> drain(name, false));
+
+    Supplier<List<Integer>> replicas =
+        () -> names.stream().map(name -> node(name).hosted().size() - 1).toList();
+    for (int i = 0; i < 30 && replicas.get().stream().anyMatch(count -> count != 3); i++) {
+      run(10);
+    }
+    run(70);
+    Supplier<List<Long>> terms =
+        () -> names.stream().flatMap(name -> led(name).stream()).map(HostedShard::term).toList();
+    var settled = terms.get();
+    long version = node("n0").defaultShard().stateMachine().shardMap().version();
+    run(70);
+
+    assertThat(replicas.get()).containsOnly(3);
+    assertThat(names).allMatch(name -> led(name).size() == 1);
+    assertThat(terms.get()).isEqualTo(settled);
+    assertThat(node("n0").defaultShard().stateMachine().shardMap().version()).isEqualTo(version);
+  }
+
+  private void drain(String name, boolean drained) {
+    this.<ShardMap>call(reply ->
+        node("n0").placement().alter(node(name).id(), each -> each.drained(drained), reply));
   }
 
   @Test
