@@ -150,6 +150,10 @@ public final class CommandRunner {
     if (call.startsWith("Lease")) {
       return "concord lease list";
     }
-    return call.equals("MoveLeader") ? "concord status --cluster" : "concord get";
+    return switch (call) {
+      case "MoveLeader" -> "concord status --cluster";
+      case "Create", "Alter", "Drop" -> "the command `list`, such as concord keyspace list";
+      default -> "concord get";
+    };
   }
 }

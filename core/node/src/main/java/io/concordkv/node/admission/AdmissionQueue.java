@@ -47,6 +47,9 @@ public final class AdmissionQueue {
   /// The target for the wait during a flood, when a longer queue would only delay the recovery.
   private static final long FLOOD_WAIT_NANOS = 500_000_000;
 
+  /// The time for which an idle connection, or the busiest client of a report, is remembered.
+  private static final long MEMORY_NANOS = 5_000_000_000L;
+
   private static final class Connection {
     final FairQueue.Flow<Connection> flow = new FairQueue.Flow<>(this);
     final LinkedHashSet<Queued> calls = new LinkedHashSet<>();
@@ -56,13 +59,22 @@ public final class AdmissionQueue {
     /// The rows that have arrived in the current period.
     long sentRows;
 
+    long sentCalls;
+    long sentNanos;
+
     Connection(String description) {
       this.description = description;
     }
   }
 
+  /// @param first whether the connection was unknown before this call
   private record Queued(
-      AdmittedCall<?> call, Connection from, long arrivalNanos, long dueNanos, long number) {}
+      AdmittedCall<?> call,
+      Connection from,
+      boolean first,
+      long arrivalNanos,
+      long dueNanos,
+      long number) {}
 
   final FairAdmission node;
   final KeyspaceShare keyspace;
@@ -84,6 +96,7 @@ public final class AdmissionQueue {
   private QueueLoad load = new QueueLoad(0);
   private long arrivals;
   private long queuedRows;
+  private int queuedFirstCalls;
   private long heldRows;
 
   /// The part of `heldRows` whose calls have ended.
@@ -95,6 +108,7 @@ public final class AdmissionQueue {
   private int backlogTicks;
   private @Nullable KeyspaceOverload overload;
   private long overloadNanos;
+  private long overloadRows;
 
   /// @param backlog null: the queue has no shard and no window, and only applies the rate limit
   AdmissionQueue(FairAdmission node, KeyspaceShare keyspace, @Nullable BooleanSupplier backlog) {
@@ -129,6 +143,8 @@ public final class AdmissionQueue {
         connections.computeIfAbsent(
             caller.connection(), _ -> new Connection(caller.describeClient()));
     from.sentRows += cost.rows();
+    from.sentCalls++;
+    from.sentNanos = clock.nanos();
     if (call.releases && from.calls.isEmpty()) {
       call.start(null);
     } else if (throttled || forced || !queued.isEmpty() || heldRows >= windowRows()) {
@@ -176,10 +192,12 @@ public final class AdmissionQueue {
     return Math.min(node.maxWaitNanos, left / 4 * 3 - serviceNanos);
   }
 
-  /// Each queued call of a connection takes one round of all backlogged connections.
+  /// Each queued call of a connection takes one round of all backlogged connections. A new
+  /// connection waits for the other new ones, so one connection for each call gains nothing.
   private long expectedWaitNanos(Connection from) {
-    long calls = Math.min(queued.size(), (long) from.calls.size() * turns.size());
-    long rows = Math.min(queuedRows, from.queuedRows * turns.size());
+    long newcomers = from.sentCalls == 1 ? queuedFirstCalls : 0;
+    long calls = Math.min(queued.size(), newcomers + (long) from.calls.size() * turns.size());
+    long rows = Math.min(queuedRows, newcomers + from.queuedRows * turns.size());
     return Math.max(
         keyspace.refillNanos(1 + Math.min(keyspace.queuedCalls, calls * keyspace.busyShards)),
         heldRows >= windowRows() ? load.drainNanos(rows) : 0);
@@ -189,18 +207,26 @@ public final class AdmissionQueue {
     long allowed = allowedWaitNanos(call);
     if (!call.releases) {
       long expected = expectedWaitNanos(from);
-      boolean flooded = load.isFlooded() && !call.caller().hasBegun();
-      boolean full = queued.size() >= node.maxWaiting || (flooded && expected > FLOOD_WAIT_NANOS);
-      if (expected > allowed || (full && !from.calls.isEmpty())) {
+      boolean flooded =
+          (load.isFlooded() || keyspace.isFlooded(clock.nanos())) && !call.caller().hasBegun();
+      // Each queued new connection lengthens the round of the known ones.
+      long target = from.sentCalls == 1 ? FLOOD_WAIT_NANOS / 4 : FLOOD_WAIT_NANOS;
+      boolean full = queued.size() >= node.maxWaiting || (flooded && expected > target);
+      boolean follows = !from.calls.isEmpty() || (from.sentCalls == 1 && queuedFirstCalls > 0);
+      if (expected > allowed || (full && follows)) {
         boolean saturated = expected > FLOOD_WAIT_NANOS && !call.exceeded && node.window.isLate();
-        reject(call, flooded && saturated ? FairAdmission.CONNECTION_BACKLOG : reason(call));
+        reject(
+            call,
+            flooded && saturated
+                ? FairAdmission.CONNECTION_BACKLOG
+                : keyspace.rejectionReason(call.exceeded, clock));
         return;
       }
       // The estimate leaves out the round for which a connection's first call waits.
       allowed = flooded ? Math.min(allowed, 3 * FLOOD_WAIT_NANOS) : allowed;
     }
     long now = clock.nanos();
-    var entry = new Queued(call, from, now, now + allowed, arrivals++);
+    var entry = new Queued(call, from, from.sentCalls == 1, now, now + allowed, arrivals++);
     if (queued.isEmpty()) {
       node.turns.add(flow);
     }
@@ -212,11 +238,27 @@ public final class AdmissionQueue {
     count(entry, 1);
     call.counts.add(Count.DELAYED, 1);
     call.caller().markBegun();
-    call.whenCancelled(() -> fail(entry, ErrorCode.CANCELED));
+    call.whenCancelled(() -> abandon(entry));
+  }
+
+  /// A client that gives up after a long wait has a deadline that the member does not know.
+  private void abandon(Queued entry) {
+    if (queued.contains(entry) && clock.nanos() - entry.arrivalNanos > FLOOD_WAIT_NANOS) {
+      noteRejection(entry.call);
+    }
+    fail(entry, ErrorCode.CANCELED);
+  }
+
+  private void noteRejection(AdmittedCall<?> call) {
+    load.rejected();
+    if (call.exceeded) {
+      keyspace.rejected(clock.nanos());
+    }
   }
 
   private void count(Queued entry, int change) {
     queuedRows += change * entry.call.cost.rows();
+    queuedFirstCalls += entry.first ? change : 0;
     entry.from.queuedRows += change * entry.call.cost.rows();
     keyspace.queuedCalls += entry.call.releases ? 0 : change;
     entry.call.counts.add(Count.WAITING, change);
@@ -261,22 +303,13 @@ public final class AdmissionQueue {
   }
 
   private void reject(AdmittedCall<?> call) {
-    reject(call, reason(call));
+    reject(call, keyspace.rejectionReason(call.exceeded, clock));
   }
 
   private void reject(AdmittedCall<?> call, String reason) {
-    load.rejected();
+    noteRejection(call);
     call.counts.add(Count.REFUSED, 1);
     call.failed(new ConcordException(ErrorCode.TOO_MANY_REQUESTS, reason));
-  }
-
-  private String reason(AdmittedCall<?> call) {
-    return keyspace.hasTokens(keyspace.limit().callsPerSecond(), clock)
-            || (!call.exceeded && keyspace.permits(clock))
-        ? "concordkv: the keyspace sends more calls than the member can serve. Reduce the load"
-        : "concordkv: the keyspace exceeds its rate limit of "
-            + keyspace.limit().callsPerSecond()
-            + " calls a second. Reduce the load, or ask for a higher limit";
   }
 
   private void start(AdmittedCall<?> call) {
@@ -421,7 +454,10 @@ public final class AdmissionQueue {
     }
     boolean overloaded = load.isSlow() || load.isFlooded();
     var busiest = all.stream().max(Comparator.comparingLong(AdmissionQueue::demand));
-    if ((limited || overloaded) && demand.getCount() > 0) {
+    // The last calls of a flood say nothing about its source.
+    boolean fading = 2 * demand.getSum() < overloadRows && nowNanos - overloadNanos < MEMORY_NANOS;
+    if ((limited || overloaded) && demand.getCount() > 0 && !fading) {
+      overloadRows = demand.getSum();
       // A limit that only reports is no reason for a wait.
       boolean byLimit = limited && !(keyspace.limit().reportOnly() && overloaded);
       overloadNanos = nowNanos;
@@ -433,7 +469,10 @@ public final class AdmissionQueue {
               busiest.orElseThrow().description,
               (int) (100 * demand.getMax() / demand.getSum()));
     }
-    all.removeIf(each -> demand(each) == 0 && (queued.isEmpty() || turns.isIdle(each.flow)));
+    all.removeIf(each ->
+        demand(each) == 0
+            && nowNanos - each.sentNanos > MEMORY_NANOS
+            && (queued.isEmpty() || turns.isIdle(each.flow)));
     all.forEach(each -> each.sentRows = 0);
   }
 

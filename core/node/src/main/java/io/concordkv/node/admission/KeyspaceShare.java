@@ -7,6 +7,9 @@ import org.jspecify.annotations.Nullable;
 /// The state that the shards of one keyspace share on this node: the counts, and the token bucket
 /// of the rate limit. The bucket holds the calls of one second.
 final class KeyspaceShare {
+  /// Rejections that last this long, without a longer gap, are a flood.
+  private static final long FLOOD_NANOS = 1_000_000_000;
+
   final int id;
 
   /// The number of shards that are open, and of those that are busy. The latter divide the window.
@@ -24,6 +27,8 @@ final class KeyspaceShare {
   private double tokens;
   private long filledNanos;
   private @Nullable Long exceededNanos;
+  private @Nullable Long rejectedNanos;
+  private long firstRejectedNanos;
 
   KeyspaceShare(int id) {
     this.id = id;
@@ -66,6 +71,17 @@ final class KeyspaceShare {
     return hasTokens(1, clock) || limit.reportOnly();
   }
 
+  /// Names the limit that rejects a call.
+  ///
+  /// @param exceeded whether the call was above the rate limit when it arrived
+  String rejectionReason(boolean exceeded, Clock clock) {
+    return hasTokens(limit.callsPerSecond(), clock) || (!exceeded && permits(clock))
+        ? "concordkv: the keyspace sends more calls than the member can serve. Reduce the load"
+        : "concordkv: the keyspace exceeds its rate limit of "
+            + limit.callsPerSecond()
+            + " calls a second. Reduce the load, or ask for a higher limit";
+  }
+
   /// Returns whether there was a token.
   boolean takeToken() {
     boolean present = tokens >= 1;
@@ -79,6 +95,21 @@ final class KeyspaceShare {
 
   void exceeded(long nowNanos) {
     exceededNanos = nowNanos;
+  }
+
+  /// A call above the rate limit was rejected, or abandoned by its client.
+  void rejected(long nowNanos) {
+    firstRejectedNanos = isRejecting(nowNanos) ? firstRejectedNanos : nowNanos;
+    rejectedNanos = nowNanos;
+  }
+
+  private boolean isRejecting(long nowNanos) {
+    return rejectedNanos != null && nowNanos - rejectedNanos < FLOOD_NANOS;
+  }
+
+  /// As [QueueLoad#isFlooded], for the rate limit. A single shard may see too few rejections.
+  boolean isFlooded(long nowNanos) {
+    return isRejecting(nowNanos) && nowNanos - firstRejectedNanos >= FLOOD_NANOS;
   }
 
   boolean hasExceededSince(long nanos) {

@@ -89,6 +89,7 @@ final class LoadModel {
     private List<AdmissionQueue> steps = List.of(queue);
     private Runnable then = () -> {};
     private boolean admitted;
+    private boolean tellsDeadline = true;
 
     private Call(long connection, int rows, long timeoutMillis) {
       this.connection = connection;
@@ -99,6 +100,12 @@ final class LoadModel {
     /// Makes one request to each of `queues`, one after the other.
     Call to(AdmissionQueue... queues) {
       steps = List.of(queues);
+      return this;
+    }
+
+    /// Closes the connection at the timeout without announcing it, as HTTP clients do.
+    Call withHiddenDeadline() {
+      tellsDeadline = false;
       return this;
     }
 
@@ -124,6 +131,17 @@ final class LoadModel {
 
     @Override
     public long remainingNanos() {
+      return tellsDeadline ? leftNanos() : Long.MAX_VALUE;
+    }
+
+    @Override
+    public void whenCancelled(Runnable task) {
+      if (!tellsDeadline) {
+        schedule(leftNanos(), task);
+      }
+    }
+
+    private long leftNanos() {
       return timeoutMillis == 0 ? Long.MAX_VALUE : sentNanos + timeoutMillis * MILLI - now();
     }
 
@@ -144,7 +162,7 @@ final class LoadModel {
 
     @Override
     public boolean cancelled() {
-      return remainingNanos() <= 0;
+      return leftNanos() <= 0;
     }
 
     @Override

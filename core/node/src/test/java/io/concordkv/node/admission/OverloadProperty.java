@@ -10,6 +10,7 @@ import io.concordkv.node.cluster.RateLimit;
 import io.concordkv.testkit.Repetitions;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
@@ -149,6 +150,57 @@ final class OverloadProperty {
           model.run(SECONDS);
 
           assertThat(goodput(lasting)).isGreaterThan(1);
+        });
+  }
+
+  @Test
+  void a_flood_of_new_connections_with_hidden_deadlines_is_shed_and_spares_a_quiet_client() {
+    check(
+        20,
+        model -> {
+          var flood =
+              model.openLoop(
+                  40, 2 * SECONDS, () -> model.call(model.now(), 1, 5000).withHiddenDeadline());
+          var quiet = model.openLoop(1, 2 * SECONDS, () -> model.call(-1, 1, 5000));
+          model.run(2 * SECONDS + 8);
+
+          Predicate<Call> settled = call -> call.sentNanos > SECONDS * SECOND;
+          assertThat(count(flood, settled.and(call -> call.acknowledged)))
+              .isGreaterThan(17 * SECONDS);
+          assertThat(count(flood, settled.and(call -> call.millis() > 2000))).isZero();
+          assertThat(count(quiet, settled.and(call -> !call.acknowledged))).isZero();
+        });
+  }
+
+  @Test
+  void a_flood_that_many_shards_divide_leaves_a_short_queue() {
+    check(
+        50,
+        model -> {
+          var shards = IntStream.range(0, 16).mapToObj(_ -> model.open(KEYSPACE)).toList();
+          var random = new SplittableRandom(1);
+          var calls =
+              model.openLoop(
+                  100, SECONDS, () -> model.call(1, 1, 5000).to(shards.get(random.nextInt(16))));
+          model.run(SECONDS + 8);
+
+          assertThat(goodput(calls)).isGreaterThan(45);
+          assertThat(count(calls, call -> call.endNanos > (SECONDS + 2) * SECOND)).isZero();
+        });
+  }
+
+  @Test
+  void the_end_of_a_flood_does_not_blame_its_last_connection() {
+    check(
+        LIMIT,
+        model -> {
+          IntStream.range(0, 50)
+              .forEach(id -> model.openLoop(10, 4, () -> model.call(id, 1, 1000)));
+          model.run(3);
+          model.openLoop(30, 2, () -> model.call(99, 1, 1000));
+          model.run(6);
+
+          assertThat(model.admission.overloads().getFirst().clientPercent()).isLessThan(20);
         });
   }
 
