@@ -47,6 +47,8 @@ public final class TableWriter {
   private static final int MAX_INDEX_BYTES = 4 << 20;
 
   private static final int MIN_INDEX_ENTRIES = 16;
+  private static final int KEYS_PER_GROWN_BLOCK = 32;
+  private static final int MAX_GROWN_BLOCK_BYTES = 1 << 20;
 
   /// An index block with longer keys has [#MIN_PARTITION_ENTRIES]. Otherwise the top level would
   /// repeat the whole index.
@@ -148,9 +150,15 @@ public final class TableWriter {
     }
     largest = key;
     entries++;
-    if (data.size() >= settings.blockBytes()) {
+    if (data.size() >= blockBytes(key)) {
       endBlock();
     }
+  }
+
+  /// A flush cannot end its table when it is full, so it saves index entries with larger blocks.
+  private long blockBytes(Bytes key) {
+    long grown = indexBytes / MAX_INDEX_BYTES * KEYS_PER_GROWN_BLOCK * key.length();
+    return Math.max(settings.blockBytes(), Math.min(grown, MAX_GROWN_BLOCK_BYTES));
   }
 
   /// Keys ascend, so equal prefixes are adjacent.
@@ -322,6 +330,9 @@ public final class TableWriter {
         var between = low.slice(0, length).toArray();
         between[shared]++;
         return Bytes.wrap(between);
+      }
+      if (low.length() > LONG_KEY_BYTES && length < Math.min(low.length(), high.length())) {
+        return high.slice(0, length);
       }
     }
     return low;

@@ -14,8 +14,12 @@ import io.concordkv.testkit.Simulation;
 import java.util.ArrayList;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// A single index block and a partitioned index give the same results but load different blocks.
 final class TableIndexTest {
@@ -77,6 +81,27 @@ final class TableIndexTest {
 
     assertThat(info.entries()).isBetween(40L, 45L);
     assertThat(cache.bytes()).isLessThan(2 << 20);
+  }
+
+  /// A flush cannot start another table, and a range deletion gives it any number of keys.
+  @ParameterizedTest
+  @CsvSource({"3000,15000,2", "45,1000000,1"})
+  void the_index_of_a_flush_stays_small_with_many_long_keys(int keys, int keyBytes, int alike) {
+    var writer =
+        new TableWriter(
+            files, "d", ++tables, new TableWriter.Settings(4096, 4096, 0, Compression.LZ4));
+    var filler = "x".repeat(keyBytes);
+    IntFunction<Bytes> key = i -> Bytes.of((10_000 + i / alike) + filler + i % alike);
+    IntStream.range(0, keys).forEach(i -> writer.add(key.apply(i), Bytes.of("v" + i)));
+
+    var table = open(writer.finish(1), new BlockCache(1 << 20));
+
+    assertThat(table.layout().index().stream().mapToLong(part -> part.length()).sum())
+        .isLessThan(8 << 20);
+    for (int i = 0; i < keys; i += 1 + keys / 50) {
+      assertThat(table.get(key.apply(i), BloomFilter.hash(key.apply(i))))
+          .isEqualTo(Bytes.of("v" + i));
+    }
   }
 
   @Test
