@@ -118,6 +118,20 @@ final class BalancingTest {
   }
 
   @Test
+  void a_restarted_node_regains_even_two_leaders_within_30_seconds() {
+    found(BalancingStrategy.LOAD);
+    createSharded(6, 3);
+    run(70);
+    var name = nodes.name(nodes.follower());
+
+    nodes.stop(name);
+    nodes.start(name);
+    run(30);
+
+    assertThat(leaders()).containsOnly(2);
+  }
+
+  @Test
   void a_stopping_node_divides_its_leaders_among_the_others() {
     found(null);
     createSharded(12, 3);

@@ -29,8 +29,8 @@ final class BalancingRuns {
   /// Time after its last move for which a manual series waits for replicas.
   private static final Duration MANUAL_PATIENCE = Duration.ofHours(1);
 
-  /// Fewer misplaced leaders wait for a full run. An operator may have just moved them.
-  private static final int MIN_URGENT_LEADERS = 3;
+  /// A single misplaced leader waits for a full run. An operator may have just moved it.
+  private static final int MIN_URGENT_LEADERS = 2;
 
   /// A node leaves the series after this many successive runs in which it took no offered leader.
   private static final int MAX_REFUSALS = 3;
