@@ -401,8 +401,11 @@ public enum ErrorCode {
   /// Delete this key, and write to a keyspace for series only with the calls for series.
   FOREIGN_SERIES_KEY(
       Kind.FAILED_PRECONDITION, "concordkv: a key of a time series was not written by an append"),
-  /// The message names the shard that prevented the snapshot.
-  SNAPSHOT_UNAVAILABLE(Kind.UNAVAILABLE, "concordkv: cannot take a snapshot of all shards"),
+  /// The message names the shard that prevented the snapshot. The member has already retried.
+  SNAPSHOT_UNAVAILABLE(Kind.ABORTED, "concordkv: cannot take a snapshot of all shards"),
+  FOREIGN_SNAPSHOT(
+      Kind.OUT_OF_RANGE,
+      "concordkv: the cursor does not belong to the shards of this range: take a new snapshot"),
   READ_WITHOUT_SHARDS(
       Kind.INVALID_ARGUMENT,
       "concordkv: the version of a range over several shards needs the field `shards` of the read:"

@@ -46,10 +46,7 @@ public record SnapshotRead(
       Status.INVALID_ARGUMENT.withDescription(
           "concordkv: a snapshot read selects its own revisions: omit `revision` and `serializable`");
 
-  /// It has the code of a compaction, after which clients start again.
-  private static final Status OTHER_KEYSPACE =
-      Status.OUT_OF_RANGE.withDescription(
-          "concordkv: the cursor does not belong to the shards of this range: take a new snapshot");
+  private static final Status OTHER_KEYSPACE = ErrorStatuses.of(ErrorCode.FOREIGN_SNAPSHOT);
 
   /// Blocks, so use it on a virtual thread.
   public SnapshotReadResponse run(SnapshotReadRequest request) throws StatusException {
@@ -85,6 +82,7 @@ public record SnapshotRead(
             .setKey(range.getKey())
             .setRangeEnd(range.getRangeEnd())
             .setCountOnly(true)
+            .setSerializable(shards.size() > 1)
             .build();
     long revision;
     try (var read = new ShardRead(requests, first.id())) {

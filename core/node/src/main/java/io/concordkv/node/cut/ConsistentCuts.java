@@ -81,8 +81,12 @@ public final class ConsistentCuts {
   public void take(int keyspace, Duration timeout, Reply<List<CutPosition>> reply) {
     env.loop()
         .post(() -> {
+          var cluster = replicas.apply(ShardMap.DEFAULT_SHARD);
+          var standby = cluster == null ? null : cluster.context().state().clusterRefusal();
           if (closed) {
             reply.failed(new ConcordException(ErrorCode.STOPPED));
+          } else if (standby != null) {
+            reply.failed(standby);
           } else {
             requests.add(keyspace, timeout, reply);
           }

@@ -183,6 +183,9 @@ final class CutCoordinator {
   private void fail(Attempt current, long shard) {
     current.leaders.forEach((node, shards) ->
         links.send(node, new CutMessage.Order(current.number, Step.CANCEL, 0, shards)));
+    // Their calls may end before their own attempt does.
+    waiting.forEach((gateway, number) ->
+        links.send(gateway, new CutMessage.Result(number, keyspace, List.of(), shard)));
     finish(current, List.of(), shard);
   }
 
