@@ -81,7 +81,10 @@ public final class ShardedRules {
         || request.getMaxModRevision() != 0
         || request.getMinCreateRevision() != 0
         || request.getMaxCreateRevision() != 0) {
-      throw refusal(NO_REVISION + "Compare the revisions of the returned keys yourself");
+      throw refusal(
+          NO_REVISION
+              + "Compare the revisions of the returned keys yourself."
+              + " For a lock or election, use a name such as {jobs} in a keyspace with --by=hash:tag");
     }
   }
 

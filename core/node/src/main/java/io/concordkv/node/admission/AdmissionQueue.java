@@ -47,8 +47,11 @@ public final class AdmissionQueue {
   /// The target for the wait during a flood, when a longer queue would only delay the recovery.
   private static final long FLOOD_WAIT_NANOS = 500_000_000;
 
-  /// The time for which an idle connection, or the busiest client of a report, is remembered.
-  private static final long MEMORY_NANOS = 5_000_000_000L;
+  /// The time in which a report is not replaced by one of a much smaller load.
+  private static final long REPORT_NANOS = 5_000_000_000L;
+
+  /// The time for which an idle connection stays known, divided by the thousands of connections.
+  private static final long KNOWN_NANOS = 60_000_000_000L;
 
   private static final class Connection {
     final FairQueue.Flow<Connection> flow = new FairQueue.Flow<>(this);
@@ -455,7 +458,7 @@ public final class AdmissionQueue {
     boolean overloaded = load.isSlow() || load.isFlooded();
     var busiest = all.stream().max(Comparator.comparingLong(AdmissionQueue::demand));
     // The last calls of a flood say nothing about its source.
-    boolean fading = 2 * demand.getSum() < overloadRows && nowNanos - overloadNanos < MEMORY_NANOS;
+    boolean fading = 2 * demand.getSum() < overloadRows && nowNanos - overloadNanos < REPORT_NANOS;
     if ((limited || overloaded) && demand.getCount() > 0 && !fading) {
       overloadRows = demand.getSum();
       // A limit that only reports is no reason for a wait.
@@ -469,9 +472,10 @@ public final class AdmissionQueue {
               busiest.orElseThrow().description,
               (int) (100 * demand.getMax() / demand.getSum()));
     }
+    long knownNanos = KNOWN_NANOS / (1 + all.size() / 1000);
     all.removeIf(each ->
         demand(each) == 0
-            && nowNanos - each.sentNanos > MEMORY_NANOS
+            && nowNanos - each.sentNanos > knownNanos
             && (queued.isEmpty() || turns.isIdle(each.flow)));
     all.forEach(each -> each.sentRows = 0);
   }

@@ -111,7 +111,8 @@ final class StateMemory extends GrowthLimit {
   ConcordException refusal(long heldBytes) {
     return new ConcordException(
         ErrorCode.MEMORY_LIMIT,
-        ("%s: the limit for %s is %d bytes, of which %d are in use, %d of them by this keyspace."
+        ("%s: the limit for %s is %d bytes without the reserve for smaller keyspaces, of which"
+                + " %d are in use, %d of them by this keyspace."
                 + " Delete keys, leases or keyspaces,%s or give the member more memory with"
                 + " CONCORD_JAVA_OPTS=-Xmx...")
             .formatted(

@@ -43,7 +43,8 @@ final class DataChecks {
                         + usage(shard)
                         + " Reads and deletions still work.")
                 .setRemedy(
-                    "Delete keys or raise the quota. Then delete the history and disarm the alarm"
+                    "Delete keys or raise the quota; if the log names the memory or the disk, add that instead."
+                        + " Then delete the history and disarm the alarm"
                         + " with these commands.")
                 .setCommand(
                     shard.getRevision() > shard.getCompactRevision()
