@@ -69,12 +69,21 @@ final class CompilerPriority {
     }
     try (var threads = Files.newDirectoryStream(THREADS)) {
       for (var thread : threads) {
-        if (Files.readString(thread.resolve("comm")).startsWith(name)) {
+        if (nameOf(thread).startsWith(name)) {
           UnixCalls.setNice(Integer.parseInt(thread.getFileName().toString()), nice);
         }
       }
-    } catch (IOException | UncheckedIOException | DirectoryIteratorException ended) {
-      // A thread ended meanwhile. Without a lower priority the server works, too.
+    } catch (IOException | UncheckedIOException | DirectoryIteratorException unreadable) {
+      // Without a lower priority the server works, too.
+    }
+  }
+
+  /// Returns the name of a thread in `/proc`, or an empty string if the thread has ended.
+  static String nameOf(Path thread) {
+    try {
+      return Files.readString(thread.resolve("comm")).strip();
+    } catch (IOException ended) {
+      return "";
     }
   }
 }

@@ -23,6 +23,7 @@ class CompilerPriorityTest {
     second.start();
     try {
       long before = niceOf("second-sample");
+      assertThat(niceOf("first-sample")).isEqualTo(before);
       CompilerPriority.setNice("first-sample", LOWEST);
       assertThat(niceOf("first-sample")).isEqualTo(LOWEST);
       assertThat(niceOf("second-sample")).isEqualTo(before);
@@ -60,7 +61,7 @@ class CompilerPriorityTest {
     while (true) {
       try (var threads = Files.newDirectoryStream(Path.of("/proc/self/task"))) {
         for (var thread : threads) {
-          if (Files.readString(thread.resolve("comm")).strip().equals(name)) {
+          if (CompilerPriority.nameOf(thread).equals(name)) {
             var stat = Files.readString(thread.resolve("stat"));
             return Long.parseLong(stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1)[16]);
           }
