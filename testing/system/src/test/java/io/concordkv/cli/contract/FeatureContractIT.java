@@ -237,16 +237,15 @@ final class FeatureContractIT {
     if (place == Place.SHARDED) {
       assertThatThrownBy(() -> locks.acquire("lock", HOUR))
           .isInstanceOf(ClientException.Rejected.class)
-          .hasMessageContaining("a sharded keyspace does not support this call");
-      return;
+          .hasMessageContaining("use a name such as \"{lock}\"");
     }
-    var first = locks.acquire("lock", HOUR);
-    var guarded = new KvBatch().ifTrue(first.guard()).put("guarded", "");
+    var first = locks.acquire("{lock}", HOUR);
+    var guarded = new KvBatch().ifTrue(first.guard()).put("{lock}-guarded", "");
     try (first) {
-      assertThat(locks.tryAcquire("lock", HOUR, Duration.ofMillis(100))).isEmpty();
+      assertThat(locks.tryAcquire("{lock}", HOUR, Duration.ofMillis(100))).isEmpty();
       assertThat(ann.kv().txn(guarded).getSucceeded()).isTrue();
     }
-    try (var second = locks.acquire("lock", HOUR)) {
+    try (var second = locks.acquire("{lock}", HOUR)) {
       assertThat(second.fencingToken()).isGreaterThan(first.fencingToken());
       assertThat(ann.kv().txn(guarded).getSucceeded()).isFalse();
     }
