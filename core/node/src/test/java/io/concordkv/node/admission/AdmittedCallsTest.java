@@ -150,6 +150,29 @@ final class AdmittedCallsTest {
     assertThat(answered.subList(9, 13)).containsOnly("released");
   }
 
+  @Test
+  void candidates_can_leave_while_their_connection_sends_four_times_the_rate_limit() {
+    var team = create("team", KeyspaceSettings.DEFAULT.withRateLimit(new RateLimit(25, false)));
+    nodes.<Result>ask(reply -> team.grantLease(5, 600, reply));
+    int candidates = 15;
+    for (int i = 0; i < candidates; i++) {
+      var leased = new Operation.Put(Bytes.of("lock/" + i), Bytes.EMPTY, 5, false, false, false);
+      nodes.<Result>ask(reply -> team.write(leased, reply));
+    }
+
+    for (int second = 0; second < candidates; second++) {
+      // The count varies, or each deletion might be the one call in four that gets a token.
+      for (int i = 0; i < 100 + second; i++) {
+        team.range(RangeQuery.of(Span.of(Bytes.of("k"))), false, Reply.from(_ -> {}, _ -> {}));
+        nodes.simulation.runFor(Duration.ofMillis(10));
+      }
+      team.write(resign("lock/" + second, 2 + second), noting("left"));
+    }
+    nodes.simulation.runFor(Duration.ofSeconds(8));
+
+    assertThat(answered).hasSize(candidates).containsOnly("left");
+  }
+
   private CommitRequest commit(int number, String... keyspaces) {
     var map = node().defaultShard().stateMachine().shardMap();
     var parts =
