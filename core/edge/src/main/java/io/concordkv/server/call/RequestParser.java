@@ -6,6 +6,7 @@ import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
 import io.concordkv.base.budget.MemoryAccount;
 import io.concordkv.server.arrival.ReservedRequest;
+import io.concordkv.server.local.ParsedRequest;
 import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.memory.MessageWeight;
 import io.concordkv.server.wire.ErrorStatuses;

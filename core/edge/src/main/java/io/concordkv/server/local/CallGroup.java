@@ -1,7 +1,6 @@
 package io.concordkv.server.local;
 
 import com.google.protobuf.MessageLite;
-import io.concordkv.server.call.ParsedRequest;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Metadata;

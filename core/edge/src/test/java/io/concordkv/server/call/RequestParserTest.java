@@ -11,6 +11,7 @@ import io.concordkv.proto.etcdserverpb.Compare;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.server.arrival.ReservedRequest;
+import io.concordkv.server.local.ParsedRequest;
 import io.concordkv.server.memory.LimitTrailer;
 import io.grpc.KnownLength;
 import io.grpc.Status;

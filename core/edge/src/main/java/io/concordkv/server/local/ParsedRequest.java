@@ -1,4 +1,4 @@
-package io.concordkv.server.call;
+package io.concordkv.server.local;
 
 import com.google.protobuf.MessageLite;
 import io.grpc.KnownLength;
@@ -6,7 +6,7 @@ import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 
-/// The request of a call inside this process. [RequestParser] takes the message as it is. It is
+/// The request of a call inside this process. `RequestParser` takes the message as it is. It is
 /// encoded only if the call is forwarded. Internal.
 public final class ParsedRequest extends InputStream implements KnownLength {
   private final MessageLite message;
@@ -17,7 +17,7 @@ public final class ParsedRequest extends InputStream implements KnownLength {
     this.message = message;
   }
 
-  MessageLite message() {
+  public MessageLite message() {
     return message;
   }
 
