@@ -71,7 +71,8 @@ public final class RequestParser<Q> implements MethodDescriptor.Marshaller<Recei
         if (length > limitBytes) {
           return tooLarge(length);
         }
-        if (stream instanceof ParsedRequest local && local.message().getParserForType() == parser) {
+        if (stream instanceof ParsedRequest local
+            && parser.equals(local.message().getParserForType())) {
           @SuppressWarnings("unchecked") // It has the same parser.
           var message = (Q) local.message();
           return new ReceivedMessage.Message<>(message, length, length);
