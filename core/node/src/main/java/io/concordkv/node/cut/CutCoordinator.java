@@ -19,8 +19,13 @@ import org.jspecify.annotations.Nullable;
 /// Runs the attempts of [ConsistentCuts] for one keyspace, one at a time. An attempt serves all
 /// requests that arrived before its start. On the loop.
 final class CutCoordinator {
-  /// Time limit of `PROBE`, and of `DRAIN`.
+  /// Time limit of `PROBE`, and the longest of `DRAIN`.
   private static final Duration WAIT_LIMIT = Duration.ofSeconds(2);
+
+  /// `DRAIN` may take this long, plus twice the duration of `PROBE`, which has waited for the same
+  /// kind of work. A slower transaction is stuck, for example after a leader change. The next
+  /// `PROBE` waits for it without a pause, and so without a long rest.
+  private static final Duration DRAIN_MARGIN = Duration.ofMillis(500);
 
   /// Time limit of `HOLD` and `CONFIRM` together. Each shard adds 1 ms.
   private static final Duration HOLD_LIMIT = Duration.ofMillis(500);
@@ -55,6 +60,7 @@ final class CutCoordinator {
 
   private final class Attempt {
     final long number = numbers.getAsLong();
+    final long startNanos = env.clock().nanos();
     final TreeMap<Long, Long> requests = new TreeMap<>(waiting);
     final List<ShardDescriptor> shards = map.get().shardsOf(keyspace);
 
@@ -133,7 +139,14 @@ final class CutCoordinator {
 
   private Duration limit(Attempt current) {
     var local =
-        current.step == Step.HOLD ? HOLD_LIMIT.plusMillis(current.shards.size()) : WAIT_LIMIT;
+        switch (current.step) {
+          case DRAIN -> {
+            var usual = DRAIN_MARGIN.plusNanos(2 * (current.pauseStartNanos - current.startNanos));
+            yield usual.compareTo(WAIT_LIMIT) < 0 ? usual : WAIT_LIMIT;
+          }
+          case HOLD -> HOLD_LIMIT.plusMillis(current.shards.size());
+          case PROBE, CONFIRM, CANCEL -> WAIT_LIMIT;
+        };
     return local.plus(roundTrip.multipliedBy(ROUND_TRIPS));
   }
 

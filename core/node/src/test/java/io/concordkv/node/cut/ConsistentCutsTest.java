@@ -332,6 +332,24 @@ final class ConsistentCutsTest {
   }
 
   @Test
+  void a_stalled_drain_leaves_time_for_another_attempt() {
+    delay(60_000, frame -> orders(frame, Step.DRAIN));
+    var cut = start("n0");
+    run(100);
+    delay(0, _ -> false);
+    run(2000);
+
+    assertThat(cut).isCompleted();
+  }
+
+  @Test
+  void slow_shards_get_more_time_to_drain() {
+    delay(900, frame -> orders(frame, Step.PROBE) || orders(frame, Step.DRAIN));
+
+    assertThat(await(start("n0"))).hasSize(SHARDS);
+  }
+
+  @Test
   void a_shard_that_a_split_has_frozen_is_in_no_cut() {
     node().splits().begin(FIRST, expect(_ -> {}));
     var split = replica(leader(FIRST), FIRST).stateMachine().tables().split();
