@@ -135,6 +135,9 @@ public final class PlacementRules {
 
   /// The nodes of `shards` new shards, with `count` replicas each, or on all nodes for 0. Empty
   /// lists if no node can have replicas.
+  ///
+  /// Equal placements are adjacent. A shard's id modulo its replicas selects its first leader, so
+  /// placements that alternate could always get the same one.
   public List<List<Long>> found(int shards, int count) {
     var all = new ArrayList<List<Long>>(shards);
     var siblings = new TreeMap<Long, Integer>();
@@ -143,6 +146,7 @@ public final class PlacementRules {
       count(next, 1, siblings);
       all.add(next);
     }
+    all.sort(Comparator.comparingInt(all.stream().distinct().toList()::indexOf));
     return all;
   }
 
