@@ -24,6 +24,9 @@ final class ComparedRequests {
 
   private static final int MAX_DEPTH = 4;
 
+  /// Fields from this number on are ours. etcd ignores them, and its clients never set them.
+  private static final int FIRST_EXTENSION = 10_000;
+
   private final Random random;
   private final List<ApiMethod> methods = ApiMethod.all();
   private final int weights = methods.stream().mapToInt(ApiMethod::weight).sum();
@@ -67,7 +70,7 @@ final class ComparedRequests {
       }
     }
     for (var field : type.getFields()) {
-      if (field.getContainingOneof() != null) {
+      if (field.getContainingOneof() != null || field.getNumber() >= FIRST_EXTENSION) {
         continue;
       }
       if (field.isRepeated()) {
