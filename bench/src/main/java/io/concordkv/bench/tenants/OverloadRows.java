@@ -35,9 +35,16 @@ record OverloadRows(BenchCluster cluster, double prepare, double measured) {
   String aboveCapacity() {
     try (var channels = cluster.connect(10)) {
       var tenant = BenchTenant.create(channels, "busy");
-      var closed = new TimedCalls(channels, tenant, 64).closedLoop(10, prepare + measured).await();
-      return flood(channels, tenant, 64, acknowledged(closed).count() / measured, 2);
+      var row = flood(channels, tenant, 64, capacity(channels, tenant), 2);
+      // The flood adds millions of versions, which may lower the capacity.
+      return String.format(
+          Locale.ROOT, "%s; capacity afterwards %,.0f/s", row, capacity(channels, tenant));
     }
+  }
+
+  private double capacity(ClientChannels channels, BenchTenant tenant) {
+    var closed = new TimedCalls(channels, tenant, 64).closedLoop(10, prepare + measured).await();
+    return acknowledged(closed).count() / measured;
   }
 
   String shares() {
