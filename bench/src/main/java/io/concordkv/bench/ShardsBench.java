@@ -54,7 +54,8 @@ public final class ShardsBench {
             BenchCluster.directory("shards"),
             REPLICAS,
             ClusterAccess.OPEN,
-            List.of("--balancing=off"))) {
+            // Cold members that share few cores stall for longer than the default timeout.
+            List.of("--balancing=off", "--election-timeout=5000"))) {
       cluster.awaitHealthy();
       var bench = new ShardsBench(cluster);
       try {
