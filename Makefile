@@ -351,6 +351,10 @@ sim-operator: SEEDS = 1-100
 sim-operator: $(sim-jar) ## simulate commands for backups and standbys in any order for each of SEEDS=1-100
 	@$(java) -XX:+UseSerialGC -Xmx1g $(sim) io.concordkv.sim.operator.OperatorRun '$(SEEDS)'
 
+sim-shadow: SEEDS = 1-200
+sim-shadow: $(sim-jar) ## simulate a migration from etcd with a careless operator for each of SEEDS=1-200
+	@$(java) -XX:+UseSerialGC -Xmx1g $(sim) io.concordkv.sim.shadow.ShadowRun '$(SEEDS)'
+
 sim-aging: SEEDS = 1-10
 sim-aging: $(sim-jar) ## simulate 90 days of backups under wrong clocks for each of SEEDS=1-10
 	@$(java) -XX:+UseSerialGC -Xmx1g $(sim) io.concordkv.sim.operator.AgingRun '$(SEEDS)'

@@ -30,6 +30,7 @@
     <module>lib/embedded</module>
     <module>core/replica</module>
     <module>core/node</module>
+    <module>core/shadow</module>
     <module>plugins/api</module>
     <module>plugins</module>
     <module>core/edge</module>
@@ -127,6 +128,7 @@
       <dependency><groupId>io.concordkv</groupId><artifactId>edge</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.concordkv</groupId><artifactId>index</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.concordkv</groupId><artifactId>series</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.concordkv</groupId><artifactId>shadow</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.concordkv</groupId><artifactId>inspection</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.concordkv</groupId><artifactId>server</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.concordkv</groupId><artifactId>client</artifactId><version>${project.version}</version></dependency>
@@ -401,7 +403,7 @@
               <outputFormat>json</outputFormat>
               <outputReactorProjects>false</outputReactorProjects>
               <!-- On their own, these modules resolve other versions than the shipped ones. They are listed as parts of the others. -->
-              <excludeArtifactId>backup,base,client,edge,embedded,index,inspection,mvcc,node,plugin,plugins,proto,raft,replica,series,server,storage,testkit,tls,transport,txn</excludeArtifactId>
+              <excludeArtifactId>backup,base,client,edge,embedded,index,inspection,mvcc,node,plugin,plugins,proto,raft,replica,series,server,shadow,storage,testkit,tls,transport,txn</excludeArtifactId>
               <skipAttach>true</skipAttach>
             </configuration>
           </plugin>

@@ -21,6 +21,7 @@
     <dependency><groupId>io.concordkv</groupId><artifactId>series</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>inspection</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>node</artifactId></dependency>
+    <dependency><groupId>io.concordkv</groupId><artifactId>shadow</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>backup</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>proto</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>tls</artifactId></dependency>

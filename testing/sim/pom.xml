@@ -17,6 +17,7 @@
 
   <dependencies>
     <dependency><groupId>io.concordkv</groupId><artifactId>node</artifactId></dependency>
+    <dependency><groupId>io.concordkv</groupId><artifactId>shadow</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>testkit</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>client</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>embedded</artifactId></dependency>

@@ -6,9 +6,11 @@ import io.concordkv.client.ClientException;
 import io.concordkv.mvcc.ImportedVersion;
 import io.concordkv.mvcc.lease.StoredLease;
 import io.concordkv.node.command.ShadowCommand;
-import io.concordkv.node.command.ShadowMode;
 import io.concordkv.node.etcdfile.EtcdSnapshotFile;
 import io.concordkv.proto.v1.ShadowReport.Phase;
+import io.concordkv.shadow.FollowerTerm;
+import io.concordkv.shadow.ShadowEdit;
+import io.concordkv.shadow.ShadowObstacle;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,11 +34,7 @@ final class BaseLoader {
 
   /// Does nothing if the phase is not `LOADING`.
   void load() throws InterruptedException {
-    var begun =
-        term.update(edit -> {
-          edit.owner = FollowerTerm.nextOwner(edit.owner);
-          return edit.phase() == Phase.LOADING;
-        });
+    var begun = term.update(ShadowEdit::beginBase);
     if (begun.getReport().getPhase() != Phase.LOADING) {
       return;
     }
@@ -63,13 +61,7 @@ final class BaseLoader {
       report.clearReceivedBytes().clearSnapshotBytes();
     });
     term.event("loaded a snapshot of etcd at revision " + revision);
-    var _ =
-        term.update(edit -> {
-          boolean wanted = edit.phase() == Phase.LOADING;
-          edit.mode = ShadowMode.FOLLOWING;
-          edit.report.setPhase(Phase.FOLLOWING);
-          return wanted;
-        });
+    var _ = term.update(ShadowEdit::follow);
   }
 
   private void received(long bytes, long totalBytes) {
@@ -119,7 +111,7 @@ final class BaseLoader {
           term.problem("the load", "");
           throw failure;
         }
-        term.problem("the load", FollowerJobs.describe(failure));
+        term.problem("the load", ProcessHost.explain(failure));
         Thread.sleep(PAUSE);
       }
     }

@@ -4,6 +4,7 @@ import io.concordkv.cli.print.GoText;
 import io.concordkv.cli.source.ConcurrentCalls;
 import io.concordkv.cli.source.EtcdCluster;
 import io.concordkv.client.ClientException;
+import io.concordkv.shadow.ShadowObstacle;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CancellationException;

@@ -6,6 +6,8 @@ import io.concordkv.cli.source.ConcurrentCalls;
 import io.concordkv.cli.source.EtcdCluster;
 import io.concordkv.cli.source.RevisionQueue;
 import io.concordkv.client.ClientException;
+import io.concordkv.shadow.ShadowDirection;
+import io.concordkv.shadow.ShadowObstacle;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.ReentrantLock;

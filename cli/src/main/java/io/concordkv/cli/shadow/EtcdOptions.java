@@ -43,6 +43,10 @@ final class EtcdOptions {
       description = "the key of that certificate")
   private String key = "";
 
+  boolean isGiven() {
+    return !endpoints.isBlank();
+  }
+
   ClientOptions client(CommandSession session) {
     if (endpoints.isBlank()) {
       throw new CommandFailure(

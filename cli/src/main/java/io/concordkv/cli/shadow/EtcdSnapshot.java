@@ -5,6 +5,7 @@ import io.concordkv.cli.source.EtcdCluster;
 import io.concordkv.cli.source.UnnamedFile;
 import io.concordkv.node.auth.AuthCopy;
 import io.concordkv.node.etcdfile.EtcdSnapshotFile;
+import io.concordkv.shadow.ShadowObstacle;
 import java.nio.file.Path;
 import java.util.function.BiConsumer;
 

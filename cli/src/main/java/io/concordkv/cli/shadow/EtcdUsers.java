@@ -1,12 +1,15 @@
 package io.concordkv.cli.shadow;
 
-import io.concordkv.cli.shadow.ShadowDirection.Care;
 import io.concordkv.cli.source.EtcdCluster;
 import io.concordkv.cli.source.UserListing;
 import io.concordkv.node.auth.AuthUser;
 import io.concordkv.node.auth.PasswordHash;
+import io.concordkv.shadow.RollbackMarker;
+import io.concordkv.shadow.ShadowDirection.Care;
+import io.concordkv.shadow.ShadowObstacle;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -35,7 +38,7 @@ final class EtcdUsers {
     var there = UserListing.of(parts.etcd().client());
     boolean login = !there.users().isEmpty() && UserListing.requiresLogin(parts.etcd().options());
     term.edit(report -> report.setEtcdRequiresLogin(login));
-    var different = parts.keyspace().call(UserListing::of).differences(there);
+    var different = differences(parts.keyspace(), there);
     if (!different.isEmpty()) {
       throw new ShadowObstacle(
           "repeat your changes of users in etcd. These differ: " + String.join(", ", different));
@@ -52,6 +55,12 @@ final class EtcdUsers {
       throw new ShadowObstacle("another client is changing the users of the keyspace");
     }
     comparedNanos = System.nanoTime();
+  }
+
+  static List<String> differences(ShadowKeyspace keyspace, UserListing etcd) {
+    return keyspace.call(UserListing::of).differences(etcd).stream()
+        .filter(each -> !each.startsWith("the role " + RollbackMarker.PREFIX))
+        .toList();
   }
 
   /// etcd has no bindings: a certificate is the user with its common name.
@@ -84,7 +93,7 @@ final class EtcdUsers {
               .toList();
       if (!changed.isEmpty()) {
         throw new ShadowObstacle(
-            "passwords are not copied. Set them in etcd, and repeat the switch with --passwords-are-set. These may differ: "
+            "passwords are not copied. Set them in etcd, and repeat the rollback with --passwords-are-set. These may differ: "
                 + String.join(", ", changed));
       }
     }

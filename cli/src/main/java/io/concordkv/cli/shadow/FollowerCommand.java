@@ -1,27 +1,26 @@
 package io.concordkv.cli.shadow;
 
-import io.concordkv.cli.command.ClientCommand;
 import io.concordkv.cli.lock.SignalledEnd;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.ShownText;
 import io.concordkv.cli.source.EtcdCluster;
-import io.concordkv.cli.source.MigrationLog;
 import io.concordkv.cli.source.RevisionReads;
 import io.concordkv.client.ClientException;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import io.concordkv.proto.v1.ShadowReport;
-import java.io.IOException;
+import io.concordkv.shadow.EtcdAccess;
+import io.concordkv.shadow.ShadowFollower;
+import io.concordkv.shadow.ShadowOperator;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.util.concurrent.CancellationException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /// The commands that run a [ShadowFollower] until its shadow ends, or until a signal.
-abstract class FollowerCommand extends ClientCommand {
+abstract class FollowerCommand extends ShadowClientCommand {
   @Mixin private final EtcdOptions etcdOptions = new EtcdOptions();
 
   @Option(
@@ -31,26 +30,34 @@ abstract class FollowerCommand extends ClientCommand {
   private Path workDirectory = Path.of(System.getProperty("java.io.tmpdir"));
 
   /// Checks both stores, and begins the shadow unless it exists. Returns its report.
-  abstract ShadowReport begin(EtcdCluster etcd, ShadowKeyspace keyspace, MigrationLog log)
-      throws InterruptedException, IOException;
+  abstract ShadowReport begin(
+      ShadowOperator operator, ShadowKeyspace keyspace, EtcdCluster etcd, EtcdAccess access)
+      throws InterruptedException;
 
   @Override
-  public void run() throws IOException {
+  void checkOptions() {
     if (!Files.isDirectory(workDirectory) || !Files.isWritable(workDirectory)) {
       throw badArguments("--work-dir must be a writable directory: " + workDirectory);
     }
-    var log = new MigrationLog(session().err());
+  }
+
+  @Override
+  void run(ShadowOperator operator, ShadowKeyspace keyspace) {
     try (var end = SignalledEnd.begin();
         var etcd = new EtcdCluster(etcdOptions.client(session()));
-        var keyspace = new ShadowKeyspace(options().client(session()))) {
+        var access = new EtcdConnections(etcd)) {
       end.exitWith(ExitCode.INTERRUPTED.number());
-      var begun = begin(etcd, keyspace, log);
+      var begun = begin(operator, keyspace, etcd, access);
       end.exitWith(ExitCode.OK.number());
-      new ShadowFollower(etcd, keyspace, workDirectory, log).run(begun);
-    } catch (ShadowObstacle obstacle) {
-      throw refusal("%s", obstacle.getMessage());
+      new ShadowFollower(
+              operator.host(),
+              keyspace,
+              access,
+              StoreCopy.source(etcd, keyspace, workDirectory),
+              begun)
+          .run();
     } catch (InterruptedException | CancellationException signal) {
-      log.line("the follower has stopped. The same command continues the shadow");
+      operator.host().log("the follower has stopped. The same command continues the shadow");
     }
   }
 
@@ -90,15 +97,6 @@ abstract class FollowerCommand extends ClientCommand {
     if (own.getClusterId() == etcd.header().getClusterId()) {
       throw refusal("--etcd and --endpoints name the same store");
     }
-  }
-
-  /// The report of a new shadow.
-  static ShadowReport.Builder newReport(EtcdCluster etcd, long cluster) {
-    return ShadowReport.newBuilder()
-        .setId(new SecureRandom().nextInt(1, Integer.MAX_VALUE))
-        .setStartedMillis(System.currentTimeMillis())
-        .setEtcdCluster(cluster)
-        .addAllEtcdEndpoints(etcd.endpoints());
   }
 
   @SuppressWarnings("AnnotateFormatMethod")

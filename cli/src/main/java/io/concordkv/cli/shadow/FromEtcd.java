@@ -10,6 +10,10 @@ import io.concordkv.node.command.ShadowMode;
 import io.concordkv.node.shadow.ShadowInput;
 import io.concordkv.proto.v1.ShadowReport.Phase;
 import io.concordkv.proto.v1.ShadowStatus;
+import io.concordkv.shadow.FollowerJobs;
+import io.concordkv.shadow.FollowerTerm;
+import io.concordkv.shadow.ShadowDirection;
+import io.concordkv.shadow.ShadowObstacle;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -181,17 +185,11 @@ final class FromEtcd implements ShadowDirection {
     throw new ShadowObstacle("it has stopped at a difference: run `concord shadow reload`");
   }
 
-  /// Ends a switch, too. Its fence is lifted by its own thread, or by [#align].
   private void reload(String reason) throws InterruptedException {
     var begun = new AtomicBoolean();
     var _ =
         term.update(edit -> {
-          begun.set(edit.mode == ShadowMode.FOLLOWING && edit.phase() != Phase.STOPPING);
-          if (edit.phase() == Phase.COMPARING || edit.phase() == Phase.FENCING) {
-            edit.report.setAbortReason(reason);
-          }
-          edit.mode = ShadowMode.LOADING;
-          edit.report.setPhase(Phase.LOADING);
+          begun.set(edit.reload(reason));
           return begun.get();
         });
     if (begun.get()) {
@@ -222,9 +220,6 @@ final class FromEtcd implements ShadowDirection {
 
   @Override
   public void align(Care care) throws InterruptedException {
-    if (care == Care.USUAL && term.phase() != Phase.ABORTING) {
-      liftFences(parts);
-    }
     if (progress.position() == 0 || (care == Care.USUAL && term.phase() != Phase.FOLLOWING)) {
       return;
     }
@@ -235,22 +230,5 @@ final class FromEtcd implements ShadowDirection {
       etcdCompactRevision = owner == term.owner() ? found : 0;
     }
     users.align(care);
-  }
-
-  /// Lifts the fences of aborted switches. The call that raises one may arrive after the abort.
-  static void liftFences(ShadowParts parts) throws InterruptedException {
-    var report = parts.term().known().getReport();
-    if (report.getAttempt() == 0) {
-      return;
-    }
-    // A later switch has another alarm, so the list must be older than the phase.
-    var fences = EtcdFence.active(parts.etcd(), report.getId());
-    if (!fences.isEmpty()) {
-      var phase = parts.term().report().getReport().getPhase();
-      if (phase != Phase.FENCING && phase != Phase.SWITCHED) {
-        fences.forEach(EtcdFence::lift);
-        parts.term().event("lifted the fence of etcd");
-      }
-    }
   }
 }

@@ -4,6 +4,8 @@ import io.concordkv.cli.source.RevisionQueue;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.lease.StoredLease;
 import io.concordkv.node.command.ShadowCommand;
+import io.concordkv.shadow.ShadowDirection;
+import io.concordkv.shadow.ShadowObstacle;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -2,7 +2,6 @@ package io.concordkv.cli.shadow;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.base.ByteWriter;
-import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.cli.source.RevisionReads;
 import io.concordkv.client.ClientException;
@@ -10,27 +9,25 @@ import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Credentials;
 import io.concordkv.node.command.ShadowCommand;
-import io.concordkv.node.command.ShadowMode;
+import io.concordkv.proto.etcdserverpb.AlarmMember;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
 import io.concordkv.proto.v1.ShadowLeasesRequest;
 import io.concordkv.proto.v1.ShadowLeasesResponse;
-import io.concordkv.proto.v1.ShadowReport;
-import io.concordkv.proto.v1.ShadowReport.Phase;
 import io.concordkv.proto.v1.ShadowStatus;
+import io.concordkv.shadow.ShadowStore;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
-import java.util.function.Predicate;
 
 /// The keyspace of a shadow, as a client sees it. Any thread may call it.
 ///
 /// The copy of etcd's users changes the login that the keyspace needs. So it tries the next of its
 /// logins when one is rejected.
-final class ShadowKeyspace implements AutoCloseable {
+final class ShadowKeyspace implements ShadowStore, AutoCloseable {
   private static final Set<String> LOGIN_ERRORS =
       Set.of(
           "PERMISSION_DENIED",
@@ -42,31 +39,6 @@ final class ShadowKeyspace implements AutoCloseable {
   private final ClientOptions options;
   private final List<ConcordClient> clients = new CopyOnWriteArrayList<>();
   private volatile int current;
-
-  /// The next state of the shadow. It begins as a copy of the present one.
-  static final class Edit {
-    final ShadowStatus before;
-    final ShadowReport.Builder report;
-    ShadowMode mode;
-    boolean copiesUsers;
-    long owner;
-    long ifRevision;
-
-    /// Whether the keyspace has no shadow afterwards.
-    boolean ends;
-
-    Edit(ShadowStatus before) {
-      this.before = before;
-      report = before.getReport().toBuilder();
-      mode = ShadowMode.valueOf(before.getMode());
-      copiesUsers = before.getCopiesUsers();
-      owner = before.getOwner();
-    }
-
-    Phase phase() {
-      return report.getPhase();
-    }
-  }
 
   ShadowKeyspace(ClientOptions options) {
     this.options = options;
@@ -101,39 +73,34 @@ final class ShadowKeyspace implements AutoCloseable {
     return LOGIN_ERRORS.contains(rejected.errorName());
   }
 
-  ShadowStatus status() {
+  @Override
+  public ShadowStatus status() {
     return call(client -> client.shadow().status());
   }
 
-  ShadowStatus apply(ShadowCommand command) {
+  @Override
+  public ShadowStatus apply(ShadowCommand command) {
     var out = new ByteWriter();
     command.write(out);
     var encoded = ByteString.copyFrom(out.finish().toByteBuffer());
     return call(client -> client.shadow().apply(encoded));
   }
 
-  /// Lets `change` edit the latest state, and stores the result. It runs again after a conflict.
-  ///
-  /// @param change returns false to store nothing
-  /// @return the state afterwards
-  ShadowStatus update(Predicate<Edit> change) {
-    while (true) {
-      var edit = new Edit(status());
-      if (!change.test(edit)) {
-        return edit.before;
-      }
-      var report = edit.ends ? Bytes.EMPTY : Bytes.wrap(edit.report.build().toByteArray());
-      long version = edit.before.getVersion();
-      try {
-        return apply(
-            new ShadowCommand.Update(
-                edit.owner, version, edit.ifRevision, edit.mode, edit.copiesUsers, 0, report));
-      } catch (ClientException.Rejected rejected) {
-        if (!is(rejected, ErrorCode.SHADOW_CHANGED) || status().getVersion() == version) {
-          throw rejected;
-        }
-      }
-    }
+  @Override
+  public List<AlarmMember> alarms() {
+    return call(client -> client.maintenance().alarms()).getAlarmsList();
+  }
+
+  @Override
+  public Failure classify(RuntimeException failure) {
+    return switch (failure) {
+      case ClientException.Rejected rejected when is(rejected, ErrorCode.SHADOW_CHANGED) ->
+          Failure.CONFLICT;
+      case ClientException.Rejected rejected when rejected.isNotFound() -> Failure.NO_KEYSPACE;
+      case ClientException.Rejected rejected when !rejected.isTemporary() -> Failure.OTHER;
+      case ClientException _ -> Failure.UNAVAILABLE;
+      default -> Failure.OTHER;
+    };
   }
 
   static boolean is(ClientException.Rejected rejected, ErrorCode code) {

@@ -2,6 +2,7 @@ package io.concordkv.cli.shadow;
 
 import io.concordkv.cli.source.CopyProgress;
 import io.concordkv.cli.source.EtcdCluster;
+import io.concordkv.shadow.FollowerTerm;
 import java.nio.file.Path;
 
 /// The parts that all jobs of one term of a follower share.

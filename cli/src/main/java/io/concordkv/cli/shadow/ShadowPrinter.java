@@ -11,6 +11,7 @@ import io.concordkv.proto.v1.ShadowLatency;
 import io.concordkv.proto.v1.ShadowNote;
 import io.concordkv.proto.v1.ShadowReport;
 import io.concordkv.proto.v1.ShadowStatus;
+import io.concordkv.shadow.ShadowReports;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -35,40 +36,37 @@ record ShadowPrinter(ResultOutput out, OutputFormat format) {
     }
   }
 
-  /// It completes the sentence "The shadow is ...".
-  static String phase(ShadowReport report) {
-    boolean reversed = report.getReversed();
-    return switch (report.getPhase()) {
-      case LOADING -> "loading a snapshot of etcd";
-      case FOLLOWING -> reversed ? "keeping etcd current" : "following etcd";
-      case COMPARING -> "comparing all keys for a switch";
-      case FENCING -> "switching, with writes stopped";
-      case ABORTING -> "lifting the fence of an aborted switch";
-      case SWITCHED -> reversed ? "switched back to etcd" : "switched to the keyspace";
-      case STOPPING -> "being stopped";
-      case UNRECOGNIZED -> "in a phase of a newer release";
-    };
-  }
-
   private void facts(ShadowStatus status) {
     var report = status.getReport();
-    fact("State", phase(report));
+    fact("State", ShadowReports.phase(report));
     if (!status.getProblem().isEmpty()) {
       fact("Problem", status.getProblem());
     }
     if (status.getHasStandby() && !status.getMode().equals(ShadowMode.OPEN.name())) {
       fact("Warning", STANDBY_WARNING);
     }
+    report.getWarningsList().forEach(warning -> fact("Warning", warning));
+    if (!ShadowReports.doubts(status).isEmpty()
+        && !status.getProblem().contains(ShadowReports.doubts(status))) {
+      fact(
+          ShadowReports.needsAcknowledgement(status) ? "Warning" : "Acknowledged",
+          ShadowReports.doubts(status));
+    }
+    if (!ShadowReports.oldEtcd(status).isEmpty()) {
+      fact("Old etcd", ShadowReports.oldEtcd(status));
+    }
     fact("etcd", String.join(",", report.getEtcdEndpointsList()) + " " + report.getEtcdVersion());
     boolean switched = report.getPhase() == ShadowReport.Phase.SWITCHED;
     if (switched) {
       fact(
           "Switched",
-          "%s at revision %d; writes were stopped for %d ms"
+          "%s at revision %d; %s"
               .formatted(
                   time(report.getSwitchedMillis()),
                   report.getSwitchedRevision(),
-                  report.getPauseMillis()));
+                  report.getForced()
+                      ? "forced"
+                      : "writes were stopped for " + report.getPauseMillis() + " ms"));
     } else {
       fact("Follower", status.getOwner() == 0 ? "none" : report.getFollower());
     }

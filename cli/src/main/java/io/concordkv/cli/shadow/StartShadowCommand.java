@@ -2,13 +2,13 @@ package io.concordkv.cli.shadow;
 
 import io.concordkv.base.ErrorCode;
 import io.concordkv.cli.source.EtcdCluster;
-import io.concordkv.cli.source.MigrationLog;
 import io.concordkv.cli.source.UserListing;
 import io.concordkv.client.Credentials;
-import io.concordkv.node.command.ShadowMode;
 import io.concordkv.proto.v1.ShadowReport;
 import io.concordkv.proto.v1.ShadowReport.Phase;
 import io.concordkv.proto.v1.ShadowStatus;
+import io.concordkv.shadow.EtcdAccess;
+import io.concordkv.shadow.ShadowOperator;
 import java.util.List;
 import java.util.Set;
 import picocli.CommandLine.Command;
@@ -28,7 +28,8 @@ final class StartShadowCommand extends FollowerCommand {
   private String users = "";
 
   @Override
-  ShadowReport begin(EtcdCluster etcd, ShadowKeyspace keyspace, MigrationLog log)
+  ShadowReport begin(
+      ShadowOperator operator, ShadowKeyspace keyspace, EtcdCluster etcd, EtcdAccess access)
       throws InterruptedException {
     if (!List.of("", "etcd", "keyspace").contains(users)) {
       throw badArguments("--users must be etcd or keyspace");
@@ -42,18 +43,14 @@ final class StartShadowCommand extends FollowerCommand {
       long cluster = identify(etcd).getClusterId();
       requireTwoStores(etcd, keyspace);
       boolean copiesUsers = copiesUsers(status, etcd, keyspace);
-      status =
-          keyspace.update(edit -> {
-            edit.mode = ShadowMode.LOADING;
-            edit.copiesUsers = copiesUsers;
-            edit.report.mergeFrom(newReport(etcd, cluster).build());
-            return edit.before.getVersion() == 0;
-          });
-      log.line("the keyspace is a shadow of etcd. `concord shadow status` prints its report");
+      status = keyspace.update(edit -> edit.start(operator.host(), access, cluster, copiesUsers));
+      operator
+          .host()
+          .log("the keyspace is a shadow of etcd. `concord shadow status` prints its report");
     }
     requireSame(status, etcd);
     if (status.getHasStandby()) {
-      log.line("warning: " + ShadowPrinter.STANDBY_WARNING);
+      operator.host().log("warning: " + ShadowPrinter.STANDBY_WARNING);
     }
     return status.getReport();
   }
@@ -93,7 +90,9 @@ final class StartShadowCommand extends FollowerCommand {
           "the etcd at %s is a copy of this keyspace: see `concord shadow status`", known);
     } else if (report.getPhase() == Phase.STOPPING) {
       throw refusal("`concord shadow stop` has not ended: repeat it first");
-    } else if (!users.isEmpty() && users.equals("etcd") != status.getCopiesUsers()) {
+    } else if (report.getPhase() != Phase.SWITCHED
+        && !users.isEmpty()
+        && users.equals("etcd") != status.getCopiesUsers()) {
       throw refusal("the shadow was started with another --users: `concord shadow stop` ends it");
     } else if (!Set.copyOf(etcd.endpoints()).equals(Set.copyOf(report.getEtcdEndpointsList()))
         && identify(etcd).getClusterId() != report.getEtcdCluster()) {

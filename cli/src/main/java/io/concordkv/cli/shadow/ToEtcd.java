@@ -11,6 +11,10 @@ import io.concordkv.mvcc.Mutation;
 import io.concordkv.proto.etcdserverpb.CompactionRequest;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.proto.v1.ShadowReport;
+import io.concordkv.shadow.FollowerJobs;
+import io.concordkv.shadow.FollowerTerm;
+import io.concordkv.shadow.ShadowDirection;
+import io.concordkv.shadow.ShadowObstacle;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -41,26 +45,23 @@ final class ToEtcd implements ShadowDirection {
   private final FollowerTerm term;
   private final CopyProgress progress;
   private final ReentrantLock writing = new ReentrantLock(true);
-  private final EtcdKeepAlive renewal;
   private final EtcdLeases leases;
   private final EtcdUsers users;
   private int window = 1;
   private volatile long compacted;
 
-  ToEtcd(ShadowParts parts) {
+  ToEtcd(ShadowParts parts, EtcdKeepAlive renewal) {
     this.parts = parts;
     etcd = parts.etcd();
     term = parts.term();
     progress = parts.progress();
     users = new EtcdUsers(parts);
-    renewal = new EtcdKeepAlive(etcd);
     leases = new EtcdLeases(parts, renewal, writing);
     progress.reach(term.figures().getEtcdRevision());
   }
 
   @Override
   public void copy() throws InterruptedException {
-    renewal.renewAll();
     if (!synchronize()) {
       throw new ShadowObstacle(
           "it has stopped at a difference: restore a new snapshot into etcd, and run `concord shadow reverse` again");
@@ -253,7 +254,6 @@ final class ToEtcd implements ShadowDirection {
 
   @Override
   public void tick() throws InterruptedException {
-    renewal.renew();
     var _ = sourceRevision();
   }
 

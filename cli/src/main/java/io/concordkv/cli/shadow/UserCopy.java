@@ -2,10 +2,15 @@ package io.concordkv.cli.shadow;
 
 import io.concordkv.cli.source.UserListing;
 import io.concordkv.client.ClientException;
+import io.concordkv.client.ClientOptions;
+import io.concordkv.client.ConcordClient;
 import io.concordkv.node.auth.AuthCopy;
 import io.concordkv.node.auth.AuthUser;
 import io.concordkv.node.command.ShadowCommand;
 import io.concordkv.proto.v1.ShadowStatus;
+import io.concordkv.shadow.FollowerTerm;
+import io.concordkv.shadow.ShadowDirection;
+import io.concordkv.shadow.ShadowObstacle;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.UUID;
@@ -41,20 +46,24 @@ final class UserCopy {
   }
 
   Stamp stamp() {
-    var etcd = parts.etcd();
+    var stamp = stamp(parts.etcd().client(), parts.etcd().options());
+    listedNanos = System.nanoTime();
+    return stamp;
+  }
+
+  static Stamp stamp(ConcordClient etcd, ClientOptions options) {
     try {
-      var status = etcd.client().auth().status();
+      var status = etcd.auth().status();
       return new Stamp(
           status.getAuthRevision() + " " + status.getEnabled(), status.getEnabled(), false);
     } catch (ClientException.Rejected rejected) {
       if (!rejected.isUnsupported()) {
         throw rejected;
       }
-      var listing = UserListing.of(etcd.client());
+      var listing = UserListing.of(etcd);
       boolean hasUsers = !listing.users().isEmpty();
-      boolean login = hasUsers && UserListing.requiresLogin(etcd.options());
+      boolean login = hasUsers && UserListing.requiresLogin(options);
       var hash = UUID.nameUUIDFromBytes(listing.toString().getBytes(StandardCharsets.UTF_8));
-      listedNanos = System.nanoTime();
       return new Stamp(LISTED + hash + " " + login, login, hasUsers);
     }
   }

@@ -12,6 +12,7 @@ import io.concordkv.proto.etcdserverpb.HashKVResponse;
 import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
 import io.concordkv.proto.etcdserverpb.MoveLeaderRequest;
 import io.concordkv.proto.etcdserverpb.MoveLeaderResponse;
+import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import io.concordkv.proto.etcdserverpb.StatusRequest;
 import io.concordkv.proto.etcdserverpb.StatusResponse;
 import io.concordkv.proto.v1.SaveSnapshotRequest;
@@ -19,6 +20,7 @@ import io.concordkv.proto.v1.SaveSnapshotResponse;
 import io.concordkv.proto.v1.SnapshotsGrpc;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /// Status requests and commands to single members.
@@ -46,6 +48,12 @@ public final class MaintenanceClient {
   public CompletableFuture<StatusResponse> statusAsync(Endpoint endpoint) {
     return calls.readAt(
         endpoint, MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
+  }
+
+  /// Internal: the ids and the applied revision of a member, without a login. Empty if the member
+  /// does not tell them.
+  public Optional<ResponseHeader> identify(Endpoint endpoint) {
+    return FirstHeader.of(calls.member(endpoint), calls.options().callTimeout());
   }
 
   /// @param revision 0: the latest revision of the member

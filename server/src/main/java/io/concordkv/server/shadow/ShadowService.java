@@ -25,6 +25,7 @@ import io.concordkv.server.keyspace.KeyspaceSelector;
 import io.concordkv.server.metrics.MetricSamples;
 import io.concordkv.server.spec.MethodScope;
 import io.concordkv.server.spec.MethodSpec;
+import io.concordkv.shadow.ShadowMessages;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import java.util.Map;
@@ -146,6 +147,6 @@ public final class ShadowService implements ServerFeature {
 
   @Override
   public void collect(MetricSamples out) {
-    sampled.forEach((keyspace, status) -> ShadowMessages.collect(keyspace, status, out));
+    sampled.forEach((keyspace, status) -> ShadowMetrics.collect(keyspace, status, out));
   }
 }

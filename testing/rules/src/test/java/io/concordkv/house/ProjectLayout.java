@@ -44,12 +44,14 @@ record ProjectLayout(String root) {
         "node",
         List.of("base", "raft", "storage", "transport", "mvcc", "replica", "txn", "backup"));
     SEES.put("proto", List.of());
+    SEES.put("shadow", List.of("base", "node", "proto"));
     // Contains only the files of the web console.
     SEES.put("console", List.of());
     SEES.put("index", List.of("base", "proto"));
     SEES.put(
         "server",
-        List.of("plugin", "node", "index", "proto", "base", "mvcc", "txn", "backup", "tls"));
+        List.of(
+            "plugin", "node", "shadow", "index", "proto", "base", "mvcc", "txn", "backup", "tls"));
     SEES.put("client", List.of("proto", "tls"));
     SEES.put("embedded", List.of("base", "storage", "mvcc", "txn"));
     SEES.put(
@@ -57,6 +59,7 @@ record ProjectLayout(String root) {
         List.of(
             "plugin",
             "server",
+            "shadow",
             "backup",
             "client",
             "proto",
@@ -74,6 +77,7 @@ record ProjectLayout(String root) {
         "sim",
         List.of(
             "node",
+            "shadow",
             "backup",
             "testkit",
             "base",
@@ -167,7 +171,17 @@ record ProjectLayout(String root) {
 
   /// The modules in which a node is a deterministic function of its inputs.
   static final List<String> DETERMINISTIC =
-      List.of("base", "raft", "storage", "transport", "mvcc", "replica", "txn", "backup", "node");
+      List.of(
+          "base",
+          "raft",
+          "storage",
+          "transport",
+          "mvcc",
+          "replica",
+          "txn",
+          "backup",
+          "node",
+          "shadow");
 
   /// The modules whose state belongs to one loop. They must not use threads or locks.
   static final List<String> LOOP_OWNED = List.of("raft", "mvcc", "replica", "backup", "node");

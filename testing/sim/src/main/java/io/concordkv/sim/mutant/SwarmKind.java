@@ -13,6 +13,9 @@ enum SwarmKind {
   /// Tests a primary cluster and its standby with each seed.
   STANDBY("standby", StandbySeedRun.class, 1),
 
+  /// Tests a migration from etcd with each seed.
+  SHADOW("shadow", ShadowSeedRun.class, 1),
+
   /// As `KEYSPACES`, in several datacenters.
   SITES("sites", SitesSeedRun.class, 1),
   /// As `TRANSACTIONS`, with backups and restores.

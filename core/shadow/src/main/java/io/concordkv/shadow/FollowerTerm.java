@@ -1,18 +1,16 @@
-package io.concordkv.cli.shadow;
+package io.concordkv.shadow;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.cli.print.ShownText;
-import io.concordkv.cli.source.MigrationLog;
 import io.concordkv.proto.v1.ShadowNote;
 import io.concordkv.proto.v1.ShadowReport;
 import io.concordkv.proto.v1.ShadowReport.Phase;
 import io.concordkv.proto.v1.ShadowStatus;
-import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -20,7 +18,7 @@ import java.util.function.Predicate;
 ///
 /// The follower keeps its figures here, and each update stores them. The phase and the fields of a
 /// switch always come from the stored report, since operators change them, too.
-final class FollowerTerm {
+public final class FollowerTerm {
   /// Another follower takes the shadow after this time without an update.
   static final Duration TAKEOVER = Duration.ofSeconds(5);
 
@@ -32,16 +30,18 @@ final class FollowerTerm {
   private static final int MAX_DIFFERENCES = 50;
   private static final int KEPT_OLD_DIFFERENCES = 10;
 
-  private final ShadowKeyspace keyspace;
-  private final MigrationLog log;
+  final ShadowHost host;
+  final ShadowStore keyspace;
   private final ShadowReport.Builder own;
-  private final Map<String, String> problems = new ConcurrentSkipListMap<>();
-  private final ReentrantLock updating = new ReentrantLock();
+  private final Map<String, String> problems = Collections.synchronizedSortedMap(new TreeMap<>());
+  private final Map<String, String> warnings = new TreeMap<>();
+  private final ShadowHost.Mutex updating;
   private volatile ShadowStatus known;
   private volatile long confirmedNanos;
+  private volatile long unmarkedNanos;
 
   /// The shadow has ended, or belongs to another follower.
-  static final class Ended extends RuntimeException {
+  public static final class Ended extends RuntimeException {
     Ended() {
       super(null, null, false, false);
     }
@@ -49,16 +49,18 @@ final class FollowerTerm {
 
   /// @param taken the state after the update that has made this follower the owner
   /// @param sentNanos a time before that update
-  FollowerTerm(ShadowKeyspace keyspace, ShadowStatus taken, long sentNanos, MigrationLog log) {
+  FollowerTerm(ShadowHost host, ShadowStore keyspace, ShadowStatus taken, long sentNanos) {
     this.keyspace = keyspace;
-    this.log = log;
+    this.host = host;
+    updating = host.newMutex();
+    unmarkedNanos = sentNanos - TAKEOVER.toNanos();
     known = taken;
     own = taken.getReport().toBuilder();
     confirmedNanos = sentNanos;
   }
 
-  static long newOwner() {
-    return new SecureRandom().nextLong(1, 1L << (Long.SIZE - 1 - BASE_BITS)) << BASE_BITS;
+  static long newOwner(ShadowHost host) {
+    return host.random().nextLong(1, 1L << (Long.SIZE - 1 - BASE_BITS)) << BASE_BITS;
   }
 
   /// The owner for a new base. It excludes the commands that this term has sent before.
@@ -68,37 +70,45 @@ final class FollowerTerm {
   }
 
   /// The state after the last update.
-  ShadowStatus known() {
+  public ShadowStatus known() {
     return known;
   }
 
-  Phase phase() {
+  public Phase phase() {
     return known.getReport().getPhase();
   }
 
-  long owner() {
+  public long owner() {
     return known.getOwner();
   }
 
-  /// Fails unless no other follower can have taken over yet. For writes to etcd, which knows no
-  /// owner.
-  void requireCurrent() {
-    if (System.nanoTime() - confirmedNanos > TAKEOVER.minusSeconds(1).toNanos()) {
+  /// Fails unless neither another follower nor a forced rollback can have taken over yet. For
+  /// writes to etcd, which knows no owner.
+  public void requireCurrent() {
+    var limit = TAKEOVER.minusSeconds(1);
+    if (host.hasPassed(confirmedNanos, limit) || phase() == Phase.SWITCHED) {
       throw new ShadowObstacle("the keyspace has not confirmed this follower for some seconds");
+    } else if (host.hasPassed(unmarkedNanos, limit)) {
+      throw new ShadowObstacle("a rollback may have been forced, or etcd does not respond");
     }
   }
 
-  /// As [ShadowKeyspace#update], with the present figures.
+  /// @param nanos a time before etcd was seen without a [RollbackMarker]
+  void foundNoMarker(long nanos) {
+    unmarkedNanos = nanos;
+  }
+
+  /// As [ShadowStore#update], with the present figures.
   ///
   /// @throws Ended if this term is over
-  ShadowStatus update(Predicate<ShadowKeyspace.Edit> change) throws InterruptedException {
-    updating.lockInterruptibly();
+  public ShadowStatus update(Predicate<ShadowEdit> change) throws InterruptedException {
+    updating.lock();
     try {
-      long startNanos = System.nanoTime();
+      long startNanos = host.nanos();
       var stored = new AtomicBoolean();
       known =
           keyspace.update(edit -> {
-            if (edit.owner >>> BASE_BITS != known.getOwner() >>> BASE_BITS) {
+            if (edit.owner == 0 || edit.owner >>> BASE_BITS != known.getOwner() >>> BASE_BITS) {
               throw new Ended();
             }
             overlay(edit.report);
@@ -122,7 +132,7 @@ final class FollowerTerm {
     stored
         .clear()
         .mergeFrom(figures())
-        .setProblem(shorten(problems.values().stream().findFirst().orElse("")))
+        .setProblem(shorten(List.copyOf(problems.values()).stream().findFirst().orElse("")))
         .setPhase(decided.getPhase())
         .setAttempt(decided.getAttempt())
         .setMaxPauseMillis(decided.getMaxPauseMillis())
@@ -131,51 +141,86 @@ final class FollowerTerm {
         .setSwitchedMillis(decided.getSwitchedMillis())
         .setSwitchedRevision(decided.getSwitchedRevision())
         .setPauseMillis(decided.getPauseMillis())
-        .clearRunningMembers()
-        .addAllRunningMembers(decided.getRunningMembersList());
+        .setAcknowledged(decided.getAcknowledged())
+        .setRepeatsWithWait(decided.getRepeatsWithWait())
+        .setRepeatsWithoutWait(decided.getRepeatsWithoutWait());
+    if (!decided.getReversed() && decided.getPhase() != Phase.SWITCHED) {
+      stored.clearRunningMembers();
+    }
   }
 
-  ShadowReport figures() {
+  public ShadowReport figures() {
     synchronized (own) {
       return own.build();
     }
   }
 
-  void edit(Consumer<ShadowReport.Builder> change) {
+  public void edit(Consumer<ShadowReport.Builder> change) {
     synchronized (own) {
       change.accept(own);
     }
   }
 
   /// Sets the obstacle of one job; empty: it works again.
-  void problem(String job, String text) {
+  public void problem(String job, String text) {
     var before = text.isEmpty() ? problems.remove(job) : problems.put(job, job + ": " + text);
     if (text.isEmpty() && before != null) {
-      log.line(job + " works again");
+      host.log(job + " works again");
     } else if (!text.isEmpty() && !(job + ": " + text).equals(before)) {
-      log.line(ShownText.of(job + " fails, and will be retried: " + text));
+      host.log(job + " fails, and will be retried: " + text);
     }
   }
 
   void forgetProblems() {
     problems.clear();
+    edit(ShadowReport.Builder::clearWarnings);
   }
 
-  void event(String text) {
-    log.line(ShownText.of(text));
+  /// Sets the warning about `topic`; empty: there is none. The log gets only its first text.
+  public void warning(String topic, String text) {
+    edit(report -> {
+      if (text.isEmpty()) {
+        warnings.remove(topic);
+      } else if (warnings.put(topic, shorten(text)) == null) {
+        host.log("warning: " + text);
+      }
+      report.clearWarnings().addAllWarnings(warnings.values());
+    });
+  }
+
+  /// Records changes of the old etcd, or extends the record that begins with `subject`.
+  void loss(String subject, String extent) {
+    edit(report -> {
+      for (var known : report.getLossesBuilderList()) {
+        if (known.getText().startsWith(subject)) {
+          known.setText(subject + extent);
+          return;
+        }
+      }
+      report.addLosses(note(host, subject + extent));
+      difference(subject + extent);
+      if (report.getReversed()) {
+        // The way back is still a copy of the keyspace.
+        report.setOpenDifferences(report.getOpenDifferences() - 1);
+      }
+    });
+  }
+
+  public void event(String text) {
+    host.log(text);
     edit(report -> {
       if (report.getEventsCount() == MAX_EVENTS) {
         report.removeEvents(0);
       }
-      report.addEvents(note(text));
+      report.addEvents(note(host, text));
     });
   }
 
-  void difference(String text) {
-    log.line(ShownText.of("difference: " + text));
+  public void difference(String text) {
+    host.log("difference: " + text);
     edit(report -> {
       if (report.getOpenDifferences() < MAX_DIFFERENCES) {
-        report.addDifferenceNotes(note(text));
+        report.addDifferenceNotes(note(host, text));
       }
       report.setDifferences(report.getDifferences() + 1);
       report.setOpenDifferences(report.getOpenDifferences() + 1);
@@ -183,18 +228,15 @@ final class FollowerTerm {
   }
 
   /// A new base has ended the differences. The newest ones stay in the report.
-  static void closeDifferences(ShadowReport.Builder report) {
+  public static void closeDifferences(ShadowReport.Builder report) {
     report.setOpenDifferences(0);
     while (report.getDifferenceNotesCount() > KEPT_OLD_DIFFERENCES) {
       report.removeDifferenceNotes(0);
     }
   }
 
-  private static ShadowNote note(String text) {
-    return ShadowNote.newBuilder()
-        .setTimeMillis(System.currentTimeMillis())
-        .setText(shorten(text))
-        .build();
+  static ShadowNote note(ShadowHost host, String text) {
+    return ShadowNote.newBuilder().setTimeMillis(host.millis()).setText(shorten(text)).build();
   }
 
   /// At most [#MAX_NOTE_LENGTH] bytes, so that a full report stays below its limit.

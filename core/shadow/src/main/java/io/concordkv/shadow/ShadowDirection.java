@@ -1,8 +1,8 @@
-package io.concordkv.cli.shadow;
+package io.concordkv.shadow;
 
 /// The work that depends on which store follows the other one. Each method may be repeated after a
 /// failure, and several threads call them.
-interface ShadowDirection {
+public interface ShadowDirection {
   /// How carefully [#align] looks.
   enum Care {
     /// The periodic work.

@@ -1,0 +1,23 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.concordkv</groupId>
+    <artifactId>concordkv</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
+  </parent>
+  <artifactId>shadow</artifactId>
+  <description>The protocol of a migration from etcd: follower, switch and rollback.</description>
+
+  <properties>
+    <maven.javadoc.skip>true</maven.javadoc.skip>
+  </properties>
+
+  <dependencies>
+    <dependency><groupId>io.concordkv</groupId><artifactId>node</artifactId></dependency>
+    <dependency><groupId>io.concordkv</groupId><artifactId>proto</artifactId></dependency>
+  </dependencies>
+</project>

@@ -1,0 +1,110 @@
+package io.concordkv.shadow;
+
+import io.concordkv.proto.v1.OldEtcd;
+import java.util.List;
+import java.util.TreeMap;
+
+/// Keeps the old etcd fenced exactly as long as clients could reach it.
+///
+/// It changes alarms only while the keyspace confirms this follower. Without that confirmation, the
+/// clients may have returned to etcd.
+final class FenceGuard {
+  private final FollowerTerm term;
+  private final EtcdAccess etcd;
+  private final OldMembers members;
+
+  FenceGuard(FollowerTerm term, EtcdAccess etcd, OldMembers members) {
+    this.term = term;
+    this.etcd = etcd;
+    this.members = members;
+  }
+
+  /// One address of each running member, preferably its own.
+  private List<String> running(OldEtcd old) {
+    var byId = new TreeMap<Long, String>();
+    for (var each : members.sightings()) {
+      long id = each.header().getMemberId();
+      if (each.shows(old.getCluster())
+          && (!byId.containsKey(id) || EtcdSurvey.ownAddresses(old).contains(each.address()))) {
+        byId.put(id, each.address());
+      }
+    }
+    return List.copyOf(byId.values());
+  }
+
+  /// Proves the fence at every running member, and restores it.
+  void prove() throws InterruptedException {
+    var old = term.figures().getOldEtcd();
+    long startNanos = term.host.nanos();
+    var proofs = EtcdFence.probe(term.host, etcd, running(old));
+    var lifted = EtcdFence.first(proofs, false);
+    var fenced = EtcdFence.first(proofs, true);
+    if (lifted.isPresent()) {
+      restore(lifted.get(), old);
+    } else if (fenced.isPresent()) {
+      var header = etcd.at(fenced.get()).header();
+      if (header.getClusterId() == old.getCluster()) {
+        members.noteRevision(fenced.get(), header.getRevision());
+        if (header.getRevision() == old.getRevision()
+            || header.getRevision() <= term.figures().getOldEtcd().getLostRevision()) {
+          members.verify(startNanos);
+        }
+      }
+    }
+  }
+
+  private void restore(String address, OldEtcd old) throws InterruptedException {
+    var found = etcd.probe(address);
+    if (found.reach() == EtcdAccess.Reach.IDENTIFIED && !found.shows(old.getCluster())) {
+      return;
+    }
+    members.doubt();
+    var member = etcd.at(address);
+    RollbackMarker.obey(term, member, old.getCluster());
+    if (ShadowReports.hasClients(term.report().getReport())) {
+      EtcdFence.of(member, old.getCluster(), old.getFence(), 0).restore(old);
+      term.event("the old etcd had no fence at %s: raised it again".formatted(address));
+    }
+  }
+
+  /// Unfences the way back, which may be the old etcd or a restored snapshot of it.
+  void lift() throws InterruptedException {
+    var report = term.figures();
+    var alarms = EtcdFence.active(etcd.any(), report.getOldEtcd().getFence());
+    if (!alarms.isEmpty() && etcd.any().header().getClusterId() == report.getEtcdCluster()) {
+      if (report.getEtcdCluster() == report.getOldEtcd().getCluster()) {
+        WayBack.requireMoved(term.host, etcd, report);
+      }
+      var _ = term.report();
+      alarms.forEach(etcd.any()::disarm);
+      term.event("lifted the fence of etcd");
+    }
+  }
+
+  /// The fence does not stop changes of members, users and markers.
+  void inspect() throws InterruptedException {
+    var old = term.figures().getOldEtcd();
+    var address = EtcdFence.first(EtcdFence.probe(term.host, etcd, running(old)), true);
+    if (old.getReused() || address.isEmpty()) {
+      return;
+    }
+    var member = etcd.at(address.get());
+    var list = member.members();
+    boolean changed = !old.getUsers().isEmpty() && !member.usersStamp().equals(old.getUsers());
+    RollbackMarker.obey(term, member, old.getCluster());
+    if (member.header().getClusterId() != old.getCluster()) {
+      return;
+    }
+    term.edit(report -> {
+      for (var url : EtcdSurvey.merge(report.getOldEtcdBuilder(), list)) {
+        if (!report.getMemberAddressesList().contains(url)) {
+          report.addMemberAddresses(url);
+        }
+      }
+      if (changed) {
+        report.getOldEtcdBuilder().clearUsers();
+        term.loss("the users of etcd have changed after the switch", "");
+      }
+    });
+  }
+}

@@ -1,0 +1,95 @@
+package io.concordkv.shadow;
+
+import io.concordkv.proto.v1.ShadowReport;
+import io.concordkv.proto.v1.ShadowStatus;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/// Returns the clients to etcd although it may lack revisions. It needs neither ConcordKV nor a
+/// follower, and may be repeated.
+public record ForcedRollback(ShadowOperator operator, EtcdAccess etcd) {
+  public void run() throws InterruptedException {
+    var host = operator.host();
+    var terminal = operator.terminal();
+    var calls = etcd.any();
+    long cluster = calls.header().getClusterId();
+    var first = ifAvailable(operator::current);
+    first.ifPresent(status -> requireTarget(ShadowReports.upgraded(status), cluster));
+    var earlier = RollbackMarker.all(calls);
+    earlier.forEach(
+        marker -> terminal.say("etcd has the record of an earlier forced rollback: " + marker));
+    terminal.confirm(
+        "This gives the etcd at %s to the clients, at its revision %d. They lose all later changes of the keyspace%s."
+            .formatted(
+                String.join(",", etcd.endpoints()),
+                calls.header().getRevision(),
+                first.map(status -> ", which is at revision " + status.getRevision()).orElse("")));
+    var closed = first.flatMap(status -> ifAvailable(() -> close(status.getReport(), cluster)));
+    if (closed.isEmpty() || !RollbackMarker.isSet(calls, closed.get().getReport())) {
+      RollbackMarker.add(calls, host.wall(), calls.header().getRevision());
+    }
+    // A follower that has missed the marker stops writing within this time.
+    host.sleep(FollowerTerm.TAKEOVER);
+    EtcdFence.activeOfAnyShadow(calls).forEach(calls::disarm);
+    if (!calls.alarms().isEmpty()) {
+      throw new ShadowObstacle(
+          ShadowObstacle.Outcome.UNKNOWN,
+          "etcd has an alarm, and would reject writes. See `etcdctl alarm list`, remove its cause, and repeat this command");
+    }
+    terminal.say(
+        closed.isPresent()
+            ? "The keyspace is closed. The last revision known to be copied is %d."
+                .formatted(closed.get().getReport().getSwitchedRevision())
+            : "etcd is at revision %d. That is the last copied revision, unless clients have written to etcd."
+                .formatted(calls.header().getRevision()));
+    terminal.say(
+        "The followers no longer write to etcd or renew its leases. Point the clients to etcd now.");
+    ShadowOperator.requireNoDoubt(
+        closed.orElseThrow(() ->
+            ShadowObstacle.incomplete(
+                "the keyspace is not closed, and may have later revisions. Keep clients away from ConcordKV, and repeat this command when it runs again")));
+  }
+
+  private Optional<ShadowStatus> ifAvailable(Supplier<ShadowStatus> call) {
+    try {
+      return Optional.of(call.get());
+    } catch (RuntimeException failure) {
+      if (operator.keyspace().classify(failure) != ShadowStore.Failure.UNAVAILABLE) {
+        throw failure;
+      }
+      operator.terminal().say("ConcordKV does not respond: " + operator.host().describe(failure));
+      return Optional.empty();
+    }
+  }
+
+  /// The old etcd is no choice beside a way back that works, unless the clients already use it.
+  private void requireTarget(ShadowReport report, long cluster) {
+    if (!ShadowReports.hasClients(report) && !ShadowReports.hasReturned(report)) {
+      throw ShadowObstacle.unchanged(
+          "the clients still use etcd. `concord shadow abort` ends an unfinished switch");
+    }
+    boolean old = ShadowReports.hasClients(report) && cluster == report.getOldEtcd().getCluster();
+    if (cluster != report.getEtcdCluster()
+        && !(old
+            && (report.getOpenDifferences() > 0 || RollbackMarker.isSet(etcd.any(), report)))) {
+      throw ShadowObstacle.unchanged(
+          "--etcd names another cluster than the etcd of this keyspace, at "
+              + String.join(",", report.getEtcdEndpointsList()));
+    }
+  }
+
+  /// It always writes, which defeats a concurrent [KeyspaceReopening].
+  private ShadowStatus close(ShadowReport confirmed, long cluster) {
+    return operator
+        .keyspace()
+        .update(edit -> {
+          ShadowOperator.requireSame(edit.continues(confirmed));
+          edit.report.setAttempt(edit.report.getAttempt() + 1);
+          ShadowOperator.requireSame(
+              ShadowReports.hasReturned(edit.report)
+                  ? edit.report.getEtcdCluster() == cluster
+                  : edit.force(cluster, operator.host().millis()));
+          return true;
+        });
+  }
+}

@@ -1,0 +1,158 @@
+package io.concordkv.shadow;
+
+import io.concordkv.proto.v1.ShadowReport;
+import io.concordkv.proto.v1.ShadowReport.Phase;
+import io.concordkv.proto.v1.ShadowStatus;
+import java.time.Duration;
+import java.util.concurrent.CancellationException;
+import org.jspecify.annotations.Nullable;
+
+/// The process that keeps one store a copy of the other one, compares them, and executes switches.
+///
+/// Several followers may run for one shadow. One owns it, and stores its report each second. If
+/// that stops for [FollowerTerm#TAKEOVER], another one continues from the stored state.
+public final class ShadowFollower {
+  private static final Duration POLL = Duration.ofMillis(250);
+
+  /// A switch that has waited this long for a follower is aborted: nobody expects it any more.
+  private static final Duration MAX_SWITCH_AGE = Duration.ofMinutes(1);
+
+  private final ShadowHost host;
+  private final ShadowStore keyspace;
+  private final EtcdAccess etcd;
+  private final ShadowCopy.Source copies;
+  private final ShadowReport begun;
+  private final LeaseKeeper leases;
+
+  /// A follower that starts after a completed switch checks the old etcd once more.
+  private boolean rechecks;
+
+  public ShadowFollower(
+      ShadowHost host,
+      ShadowStore keyspace,
+      EtcdAccess etcd,
+      ShadowCopy.Source copies,
+      ShadowReport begun) {
+    this.host = host;
+    this.keyspace = keyspace;
+    this.etcd = etcd;
+    this.copies = copies;
+    this.begun = begun;
+    leases = new LeaseKeeper(host, etcd.any(), copies, begun);
+    rechecks = ShadowReports.isOver(begun);
+  }
+
+  /// Follows until the shadow has ended.
+  public void run() throws InterruptedException {
+    var renewal = begun.getReversed() ? host.start("leases", leases) : null;
+    try {
+      for (var term = take(); term != null; term = take()) {
+        serve(term);
+      }
+    } finally {
+      if (renewal != null) {
+        renewal.interrupt();
+      }
+    }
+  }
+
+  private void serve(FollowerTerm term) throws InterruptedException {
+    try {
+      new ActiveFollower(term, etcd, copies, leases).run();
+      release(term);
+    } catch (FollowerTerm.Ended ended) {
+      // The next attempt finds the reason.
+    } catch (InterruptedException | CancellationException stopped) {
+      var _ = host.takeInterrupt();
+      release(term);
+      throw new InterruptedException();
+    }
+    rechecks = false;
+  }
+
+  /// Waits until this follower owns the shadow. Returns null if it needs no follower any more.
+  private @Nullable FollowerTerm take() throws InterruptedException {
+    long version = 0;
+    long sinceNanos = host.nanos();
+    var told = "";
+    while (true) {
+      var state = "";
+      try {
+        long startNanos = host.nanos();
+        var status = keyspace.status();
+        var end = end(status);
+        if (end != null) {
+          host.log(end);
+          return null;
+        } else if (status.getVersion() != version) {
+          version = status.getVersion();
+          sinceNanos = host.nanos();
+        }
+        leases.hear(status.getReport());
+        if (status.getOwner() == 0 || startNanos - sinceNanos >= FollowerTerm.TAKEOVER.toNanos()) {
+          long owner = FollowerTerm.newOwner(host);
+          var taken = keyspace.update(edit -> claim(edit, status.getVersion(), owner));
+          if (taken.getOwner() == owner) {
+            host.log("this follower is active");
+            return new FollowerTerm(host, keyspace, taken, startNanos);
+          }
+        }
+        state = "waiting as a spare of the follower on " + status.getReport().getFollower();
+      } catch (CancellationException stopped) {
+        throw new InterruptedException();
+      } catch (RuntimeException failure) {
+        if (keyspace.classify(failure) == ShadowStore.Failure.NO_KEYSPACE) {
+          throw failure;
+        }
+        state = "waiting for the keyspace: " + host.describe(failure);
+      }
+      if (!state.equals(told)) {
+        host.log(state);
+        told = state;
+      }
+      host.sleep(POLL);
+    }
+  }
+
+  /// The reason why this follower has no work left; null: it has.
+  private @Nullable String end(ShadowStatus status) {
+    var report = status.getReport();
+    var doubts = ShadowReports.doubts(status);
+    var but = doubts.isEmpty() ? "" : ", but " + doubts;
+    if (status.getVersion() == 0 || report.getPhase() == Phase.STOPPING) {
+      return "the shadow has ended";
+    } else if (ShadowReports.hasReturned(report)) {
+      return "the clients have returned to etcd" + but;
+    } else if (!ShadowReports.isSameShadow(report, begun)
+        || report.getReversed() != begun.getReversed()) {
+      return "another command has replaced this shadow";
+    } else if (!ShadowReports.isOver(report) || rechecks) {
+      return null;
+    }
+    return (but.isEmpty() ? "the switch is complete, and " : "") + "etcd no longer responds" + but;
+  }
+
+  private boolean claim(ShadowEdit edit, long version, long owner) {
+    edit.owner = owner;
+    edit.report.setFollower(host.name()).clearEtcdEndpoints().addAllEtcdEndpoints(etcd.endpoints());
+    long patience =
+        edit.phase() == Phase.FENCING ? edit.report.getMaxPauseMillis() : MAX_SWITCH_AGE.toMillis();
+    if (ShadowReports.isSwitching(edit.report) && edit.before.getAgeMillis() > patience) {
+      var _ = edit.abort("no follower ran for too long");
+    }
+    return edit.before.getVersion() == version;
+  }
+
+  /// Lets a spare or a restarted follower take over at once.
+  private static void release(FollowerTerm term) throws InterruptedException {
+    try {
+      var _ =
+          term.update(edit -> {
+            edit.owner = 0;
+            return true;
+          });
+    } catch (RuntimeException unchanged) {
+      // The next follower waits for some seconds.
+    }
+  }
+}
