@@ -276,7 +276,7 @@ etcd: ## build etcd 3.7 and its etcdutl in testing/etcd/target; it needs Go
 	  go build -o target/etcdutl go.etcd.io/etcd/etcdutl/v3
 
 test-etcd: $(compiled) $(if $(ETCDS),,etcd) ## follow real clusters of etcd 3.7 with a shadow, switch and return; others: ETCDS=a/etcd,b/etcd
-	@$(call long-tests,protocol,EtcdShadowIT) -Detcd.programs='$(or $(ETCDS),$(etcd37))'
+	@$(call long-tests,protocol,EtcdShadow*IT) -Detcd.programs='$(or $(ETCDS),$(etcd37))'
 
 test-protocol: $(compiled) ## run h2spec and the interop cases of gRPC, with and without TLS; it needs Go
 	@cd testing/protocol && nice go build -o target/ tool

@@ -61,6 +61,11 @@ function Report({ status, report }: { status: v1.ShadowStatus; report: v1.Shadow
           <UserText text={status.problem} />
         </Notice>
       )}
+      {report.warnings.map((warning) => (
+        <Notice key={warning} tone="warning" title="Before you switch">
+          <UserText text={warning} />
+        </Notice>
+      ))}
       <Stats>
         <Stat
           label="State"
@@ -70,7 +75,7 @@ function Report({ status, report }: { status: v1.ShadowStatus; report: v1.Shadow
         {switched ? (
           <Stat
             label="Write pause"
-            value={formatDuration(report.pause_millis)}
+            value={report.forced ? undefined : formatDuration(report.pause_millis)}
             detail={`at revision ${formatCount(report.switched_revision)}`}
           />
         ) : (
@@ -97,11 +102,12 @@ function Report({ status, report }: { status: v1.ShadowStatus; report: v1.Shadow
         />
       </Stats>
       <Sides status={status} report={report} />
+      <Notes title="Lost changes" notes={report.losses} />
       <Notes title="Differences" notes={report.difference_notes} />
       <Notes title="Events" notes={report.events} />
       {report.phase === "FOLLOWING" && !status.problem && (
         <Panel title={report.reversed ? "Return to etcd" : "Switch to this keyspace"}>
-          <Command words={["shadow", "switch"]} />
+          <Command words={["shadow", report.reversed ? "rollback" : "switch"]} />
         </Panel>
       )}
     </div>

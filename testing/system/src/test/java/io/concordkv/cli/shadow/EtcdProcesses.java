@@ -31,7 +31,7 @@ final class EtcdProcesses implements AutoCloseable {
     this.flags = List.of(flags);
     scheme =
         this.flags.stream().anyMatch(flag -> flag.startsWith("--cert-file")) ? "https" : "http";
-    ports = LoopbackPorts.free(2 * size);
+    ports = new ArrayList<>(LoopbackPorts.free(2 * size));
     members = new Process[size];
   }
 
@@ -89,6 +89,13 @@ final class EtcdProcesses implements AutoCloseable {
     if (members[member] != null) {
       var _ = members[member].destroyForcibly().onExit().join();
     }
+  }
+
+  /// Restarts a member at another client URL.
+  void move(int member) {
+    kill(member);
+    ports.set(member, LoopbackPorts.free(1).getFirst());
+    start(member);
   }
 
   void signal(int member, String name) {

@@ -250,14 +250,21 @@ final class EtcdShadowIT {
     var logins = " --yes --user=root:first --etcd-user=root:first --etcd=" + etcd.endpoints();
     assertThat(target.refused("shadow reverse " + tls + logins)).contains("its old addresses");
     var renamed = logins.replace("127.0.0.1", "localhost");
-    open(new RunningCommand(target, "shadow reverse " + tls + renamed)).says("follower is active");
+    assertThat(target.refused("shadow reverse " + tls + renamed)).contains("its old addresses");
+    var before = etcd.endpoints();
+    etcd.move(0);
+    from = client(etcd.options().withTls(certificates.clientSettings()).withUser("root", "first"));
+    open(new RunningCommand(
+            target, "shadow reverse " + tls + logins.replace(before, etcd.endpoints())))
+        .says("lifted the fence");
     var full = AlarmMember.newBuilder().setAlarm(AlarmType.NOSPACE).setMemberID(1).build();
     var _ = from.maintenance().raise(full);
-    assertThat(target.refused("shadow switch --yes --user=root:first")).contains("alarm NOSPACE");
+    assertThat(target.refused("shadow rollback --yes --user=root:first")).contains("alarm NOSPACE");
     var _ = from.maintenance().disarm(full);
-    assertThat(target.refused("shadow switch --yes --user=root:first")).contains("may differ: ann");
+    assertThat(target.refused("shadow rollback --yes --user=root:first"))
+        .contains("may differ: ann");
     var _ = from.auth().changePassword("ann", "newer");
-    target.ok("shadow switch --yes --user=root:first --passwords-are-set");
+    target.ok("shadow rollback --yes --user=root:first --passwords-are-set");
     var _ = from.kv().put("a", "2");
   }
 
@@ -285,7 +292,7 @@ final class EtcdShadowIT {
         "shadow reverse --yes --etcd=%s %s"
             .formatted(etcd.endpoints(), root.replace("--", "--etcd-"));
     open(new RunningCommand(target, tenant + reverse)).says("etcd follows the keyspace");
-    var switching = tenant + "shadow switch --yes";
+    var switching = tenant + "shadow rollback --yes";
 
     open(new RunningCommand(target, switching)).endsWith(1, "api (bound to root)");
     for (var store : List.of(own, back)) {
