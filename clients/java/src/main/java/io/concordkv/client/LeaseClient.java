@@ -14,6 +14,8 @@ import io.concordkv.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import io.concordkv.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import io.grpc.Status;
 import java.time.Duration;
+import java.util.Collection;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ThreadLocalRandom;
@@ -185,6 +187,19 @@ public final class LeaseClient {
           }
           return answer;
         });
+  }
+
+  /// Internal to `concord shadow`; it may change in any release. Renews leases through one stream,
+  /// without retries.
+  ///
+  /// @param endpoint the member to call, or null for the current one
+  /// @return the TTLs in seconds by ID, with 0 for a lease that does not exist. After a failure or
+  ///   `timeout`, the leases without a response are missing
+  public Map<Long, Long> tryKeepAlive(
+      Collection<Long> ids, @Nullable Endpoint endpoint, Duration timeout) {
+    var token = CallRouter.await(calls.login().token());
+    return BulkRenewal.run(
+        calls.member(endpoint == null ? calls.preferred() : endpoint), token, ids, timeout);
   }
 
   public LeaseTimeToLiveResponse timeToLive(long id, boolean keys) {
