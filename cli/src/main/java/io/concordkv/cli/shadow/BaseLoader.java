@@ -33,13 +33,14 @@ final class BaseLoader {
   }
 
   /// Does nothing if the phase is not `LOADING`.
-  void load() throws InterruptedException {
+  ///
+  /// @param cluster etcd's cluster ID, read before this call
+  void load(long cluster) throws InterruptedException {
     var begun = term.update(ShadowEdit::beginBase);
     if (begun.getReport().getPhase() != Phase.LOADING) {
       return;
     }
     long owner = begun.getOwner();
-    long cluster = parts.etcd().header().getClusterId();
     var stamp = users.stamp();
     long revision;
     try (var snapshot = EtcdSnapshot.download(parts, this::received)) {

@@ -6,40 +6,68 @@ import io.concordkv.cli.source.ConcurrentCalls;
 import io.concordkv.cli.source.EtcdCluster;
 import io.concordkv.cli.source.RevisionQueue;
 import io.concordkv.client.ClientException;
+import io.concordkv.client.Endpoint;
 import io.concordkv.shadow.ShadowDirection;
 import io.concordkv.shadow.ShadowObstacle;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Gatherers;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Gives an etcd that follows the keyspace the same leases.
 final class EtcdLeases {
   /// The time for a lease that has ended in the keyspace before its keys were copied.
   private static final long ENDED_TTL_SECONDS = 60;
 
+  /// Limit of the leases that are granted or revoked after one check of etcd.
+  private static final int BATCH = 64;
+
   private final ShadowParts parts;
   private final EtcdCluster etcd;
   private final EtcdKeepAlive renewal;
 
-  /// Held while keys are written, so that no lease is revoked that just gets a key.
-  private final ReentrantLock writing;
+  /// It also prevents the revocation of a lease that is just getting a key.
+  private final EtcdWriteGuard guard;
 
-  EtcdLeases(ShadowParts parts, EtcdKeepAlive renewal, ReentrantLock writing) {
+  /// The leases in etcd. A wrong entry fails a transaction, which leads to a [#refresh].
+  private final Set<Long> granted = ConcurrentHashMap.newKeySet();
+
+  /// etcd's leader before a rollback, or null. Other members forward each renewal separately.
+  private volatile @Nullable Endpoint leader;
+
+  EtcdLeases(ShadowParts parts, EtcdKeepAlive renewal, EtcdWriteGuard guard) {
     this.renewal = renewal;
     this.parts = parts;
-    this.writing = writing;
+    this.guard = guard;
     etcd = parts.etcd();
   }
 
-  /// Grants the leases that `change` needs. The caller holds `writing`.
-  void prepare(RevisionQueue.Change change) {
-    for (var event : change.events()) {
-      long id = event.getKv().getLease();
-      if (id != 0 && !renewal.knows(id)) {
-        long ttl = parts.keyspace().leaseTtl(id);
-        grant(id, ttl == 0 ? ENDED_TTL_SECONDS : ttl);
-      }
-    }
+  /// Reads which leases etcd has. The caller holds the guard.
+  void refresh() {
+    granted.clear();
+    granted.addAll(etcd.leases());
+  }
+
+  /// Grants the leases that `changes` need, and returns whether any was missing. The caller holds
+  /// the guard.
+  boolean prepare(List<RevisionQueue.Change> changes) throws InterruptedException {
+    var missing =
+        changes.stream()
+            .flatMap(change -> change.events().stream())
+            .map(event -> event.getKv().getLease())
+            .filter(id -> id != 0 && !granted.contains(id))
+            .distinct()
+            .toList();
+    ConcurrentCalls.forEach(
+        missing,
+        id -> {
+          long ttl = parts.keyspace().leaseTtl(id);
+          grant(id, ttl == 0 ? ENDED_TTL_SECONDS : ttl);
+        });
+    return !missing.isEmpty();
   }
 
   private void grant(long id, long ttlSeconds) {
@@ -51,13 +79,14 @@ final class EtcdLeases {
         throw rejected;
       }
     }
-    renewal.add(id);
+    granted.add(id);
+    renewal.reschedule(id);
   }
 
-  /// Revokes a lease with its keys, and returns the revision. The caller holds `writing`.
+  /// Revokes a lease with its keys, and returns the revision. The caller holds the guard.
   long revoke(long id) {
     parts.term().requireCurrent();
-    renewal.remove(id);
+    granted.remove(id);
     return etcd.client().lease().revoke(id).getHeader().getRevision();
   }
 
@@ -65,44 +94,61 @@ final class EtcdLeases {
     return etcd.client().lease().timeToLive(id, true).getKeysList();
   }
 
+  /// Before a rollback, it also renews all leases, which tells their TTLs. The last renewal follows
+  /// the closing of the keyspace, so no lease expires earlier than its client was promised.
   void align(ShadowDirection.Care care) throws InterruptedException {
-    var there = etcd.leases();
-    var here = parts.keyspace().leases();
-    there.forEach(renewal::add);
-    var times = care == ShadowDirection.Care.USUAL ? Map.<Long, Long>of() : etcd.leaseTtls(there);
-    for (long id : there) {
-      long wanted = here.getOrDefault(id, 0L);
-      // etcd raises a time to its own minimum, which is a few seconds.
-      long found = times.getOrDefault(id, wanted);
-      if (wanted == 0 || (found != wanted && (found < wanted || found > ENDED_TTL_SECONDS / 4))) {
-        if (revokeIfUnused(id)) {
-          if (wanted != 0) {
-            grant(id, wanted);
-          }
-        } else if (care == ShadowDirection.Care.FINAL) {
-          throw new ShadowObstacle(
-              "the lease %s has a different TTL in etcd. Repeat the switch when it has ended"
-                  .formatted(GoText.leaseId(id)));
-        }
-      }
+    if (care == ShadowDirection.Care.FULL) {
+      leader =
+          etcd.statuses().entrySet().stream()
+              .filter(
+                  each -> each.getValue().getLeader() == each.getValue().getHeader().getMemberId())
+              .map(Map.Entry::getKey)
+              .findAny()
+              .orElse(null);
     }
-    var missing = here.keySet().stream().filter(id -> !there.contains(id)).toList();
-    ConcurrentCalls.forEach(missing, id -> grant(id, here.getOrDefault(id, ENDED_TTL_SECONDS)));
-    if (care == ShadowDirection.Care.FINAL) {
-      renewal.renewAll();
+    boolean usual = care == ShadowDirection.Care.USUAL;
+    if (!usual) {
+      guard.run(parts.term()::requireCurrent);
+    }
+    var times = usual ? Map.<Long, Long>of() : renewal.renewAll(leader);
+    var there = usual ? etcd.leases() : times.keySet();
+    var here = parts.keyspace().leases();
+    var wrong =
+        there.stream()
+            .filter(id -> {
+              long wanted = here.getOrDefault(id, 0L);
+              // etcd raises a time to its own minimum, which is a few seconds.
+              long found = times.getOrDefault(id, wanted);
+              return wanted == 0
+                  || (found != wanted && (found < wanted || found > ENDED_TTL_SECONDS / 4));
+            });
+    change(wrong, id -> replace(id, here.getOrDefault(id, 0L), care));
+    change(
+        here.keySet().stream().filter(id -> !there.contains(id)),
+        id -> grant(id, here.getOrDefault(id, ENDED_TTL_SECONDS)));
+  }
+
+  private void change(Stream<Long> ids, ConcurrentCalls.Call<Long> call)
+      throws InterruptedException {
+    for (var batch : ids.gather(Gatherers.windowFixed(BATCH)).toList()) {
+      guard.run(() -> ConcurrentCalls.forEach(batch, call));
     }
   }
 
-  private boolean revokeIfUnused(long id) throws InterruptedException {
-    writing.lockInterruptibly();
-    try {
-      var state = etcd.client().lease().timeToLive(id, true);
-      if (state.getKeysCount() == 0 && state.getGrantedTTL() > 0) {
+  /// Revokes a lease that has no keys, and grants it again unless `ttlSeconds` is 0.
+  private void replace(long id, long ttlSeconds, ShadowDirection.Care care) {
+    var state = etcd.client().lease().timeToLive(id, true);
+    if (state.getKeysCount() == 0) {
+      if (state.getGrantedTTL() > 0) {
         var _ = revoke(id);
       }
-      return state.getKeysCount() == 0;
-    } finally {
-      writing.unlock();
+      if (ttlSeconds != 0) {
+        grant(id, ttlSeconds);
+      }
+    } else if (care == ShadowDirection.Care.FINAL) {
+      throw new ShadowObstacle(
+          "the lease %s has a different TTL in etcd. Repeat the rollback when it has ended"
+              .formatted(GoText.leaseId(id)));
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.concordkv.cli.shadow;
 
 import io.concordkv.base.CorruptionError;
+import io.concordkv.cli.print.GoText;
 import io.concordkv.cli.source.EtcdCluster;
 import io.concordkv.cli.source.UnnamedFile;
 import io.concordkv.node.auth.AuthCopy;
@@ -30,9 +31,30 @@ final class EtcdSnapshot {
     }
   }
 
+  /// Fails unless a snapshot of the followed etcd fits into the work directory.
+  static void requireSpace(ShadowParts parts) {
+    requireSpace(parts.workDirectory(), parts.etcd().currentMember().status().getDbSize());
+  }
+
+  static void requireSpace(Path workDirectory, long sizeBytes) {
+    // This names the real cause if the directory is missing or read-only.
+    UnnamedFile.in(workDirectory).close();
+    var directory = workDirectory.toFile();
+    // Some file systems report no size at all.
+    if (directory.getTotalSpace() > 0 && directory.getUsableSpace() < sizeBytes) {
+      throw new ShadowObstacle(
+          "a snapshot needs %s, but %s has only %s free. Free some space, or use another --work-dir"
+              .formatted(
+                  GoText.humanBytes(sizeBytes),
+                  workDirectory,
+                  GoText.humanBytes(directory.getUsableSpace())));
+    }
+  }
+
   private static EtcdSnapshotFile download(
       EtcdCluster.Member member, Path workDirectory, BiConsumer<Long, Long> progress)
       throws InterruptedException {
+    requireSpace(workDirectory, member.status().getDbSize());
     var file = UnnamedFile.in(workDirectory);
     boolean complete = false;
     try (var stream = member.client().maintenance().snapshot(member.endpoint())) {

@@ -3,11 +3,12 @@ package io.concordkv.cli.shadow;
 import io.concordkv.cli.print.GoText;
 import io.concordkv.cli.source.CopyProgress;
 import io.concordkv.cli.source.RevisionQueue;
+import io.concordkv.cli.source.RevisionReads;
 import io.concordkv.client.ClientException;
+import io.concordkv.client.ConcordClient;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.node.command.ShadowCommand;
 import io.concordkv.node.command.ShadowMode;
-import io.concordkv.node.shadow.ShadowInput;
 import io.concordkv.proto.v1.ShadowReport.Phase;
 import io.concordkv.proto.v1.ShadowStatus;
 import io.concordkv.shadow.FollowerJobs;
@@ -19,12 +20,15 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Lets the keyspace follow etcd: a base from a snapshot, then one revision for each of etcd's.
 ///
 /// The keyspace computes revisions and versions by itself, and stops if its events are not those of
 /// etcd. It accepts a batch only at the revision for which it was made, so a retry is safe.
 final class FromEtcd implements ShadowDirection {
+  private static final String RELOADS = "the load of snapshots";
   private static final int BATCH_BYTES = 512 << 10;
   private static final Duration POLL = Duration.ofMillis(200);
 
@@ -39,6 +43,11 @@ final class FromEtcd implements ShadowDirection {
   private final CopyProgress progress;
   private final UserCopy users;
   private final LeaseCopy leases;
+  private final CopyRates rates = new CopyRates();
+
+  /// It is active from a load until the copy has caught up.
+  private final SnapshotBackoff backoff = new SnapshotBackoff();
+
   private volatile long etcdCompactRevision;
   private Duration patience = FIRST_PATIENCE;
 
@@ -56,11 +65,47 @@ final class FromEtcd implements ShadowDirection {
 
   @Override
   public void copy() throws InterruptedException {
-    if (term.phase() == Phase.LOADING) {
-      progress.reach(0);
-      etcdCompactRevision = 0;
-      new BaseLoader(parts, users).load();
+    try {
+      if (term.phase() == Phase.LOADING) {
+        loadAndFollow();
+      } else {
+        resume(null);
+      }
+    } catch (ClientException.Compacted missed) {
+      reloadAfterGap("etcd no longer has the revision " + (progress.position() + 1));
+    } catch (ClientException.Rejected rejected) {
+      if (fragments || !String.valueOf(rejected.getMessage()).contains("exceeds maximum size")) {
+        throw rejected;
+      }
+      fragments = true;
     }
+  }
+
+  /// The watch starts before the snapshot, so that etcd may compact during the load.
+  private void loadAndFollow() throws InterruptedException {
+    progress.reach(0);
+    etcdCompactRevision = 0;
+    Thread.sleep(backoff.remaining(System.nanoTime()));
+    EtcdSnapshot.requireSpace(parts);
+    try (var member = parts.etcd().clientForEvents()) {
+      var header = member.kv().range(RevisionReads.PROBE).getHeader();
+      try (var queue = watch(member, header.getRevision())) {
+        try {
+          new BaseLoader(parts, users).load(header.getClusterId());
+        } finally {
+          backoff.attempted(System.nanoTime());
+        }
+        resume(queue);
+      }
+    }
+  }
+
+  private RevisionQueue watch(ConcordClient member, long afterRevision) {
+    return new RevisionQueue(member, afterRevision + 1, fragments, RevisionQueue.BACKLOG_BYTES);
+  }
+
+  /// @param buffered the revisions since the start of a load, or null to open a new watch
+  private void resume(@Nullable RevisionQueue buffered) throws InterruptedException {
     long owner = term.owner();
     var status = parts.keyspace().status();
     if (!status.getMode().equals(ShadowMode.FOLLOWING.name())) {
@@ -70,17 +115,12 @@ final class FromEtcd implements ShadowDirection {
     var _ = sourceRevision();
     if (status.getDiffersAt() != 0) {
       noteStop(status);
+    } else if (buffered != null) {
+      follow(owner, buffered, status);
     } else if (follows()) {
       try (var member = parts.etcd().clientForEvents();
-          var queue = new RevisionQueue(member, status.getRevision() + 1, fragments)) {
+          var queue = watch(member, status.getRevision())) {
         follow(owner, queue, status);
-      } catch (ClientException.Compacted missed) {
-        reload("etcd no longer has the revision " + (progress.position() + 1));
-      } catch (ClientException.Rejected rejected) {
-        if (fragments || !String.valueOf(rejected.getMessage()).contains("exceeds maximum size")) {
-          throw rejected;
-        }
-        fragments = true;
       }
     }
   }
@@ -96,12 +136,16 @@ final class FromEtcd implements ShadowDirection {
     RevisionQueue.Change next = null;
     while (follows() && status.getDiffersAt() == 0) {
       next = next == null ? queue.poll(POLL) : next;
+      while (next != null && next.revision() <= start.getRevision()) {
+        // The snapshot has this revision.
+        next = queue.poll(POLL);
+      }
       var batch = new ArrayList<RevisionQueue.Change>();
       long bytes = 0;
       while (next != null && (batch.isEmpty() || bytes + next.bytes() <= BATCH_BYTES)) {
         long expected = status.getRevision() + batch.size() + 1;
         if (next.revision() != expected) {
-          reload(
+          reloadAfterGap(
               "etcd has sent the revision %d in place of %d".formatted(next.revision(), expected));
           return;
         }
@@ -109,7 +153,27 @@ final class FromEtcd implements ShadowDirection {
         bytes += next.bytes();
         next = queue.poll(Duration.ZERO);
       }
-      status = replay(owner, status, batch, bytes);
+      try {
+        status = replay(owner, status, batch, bytes);
+      } catch (ClientException.Rejected rejected) {
+        if (bytes <= BATCH_BYTES
+            || batch.getFirst().events().size() == 1
+            || !isTooLarge(rejected)) {
+          throw rejected;
+        }
+        // A snapshot is loaded in parts, whatever the size of its revisions.
+        reloadAfterGap(
+            "the revision %d exceeds the keyspace's --max-request-bytes"
+                .formatted(status.getRevision() + 1));
+        return;
+      }
+      if (progress.source() <= status.getRevision()
+          || (!batch.isEmpty()
+              && next == null
+              && progress.lagMillis() < FIRST_PATIENCE.toMillis())) {
+        backoff.reset();
+        term.problem(RELOADS, "");
+      }
       if (!batch.isEmpty() || progress.source() <= status.getRevision()) {
         term.problem(FollowerJobs.COPY, "");
       }
@@ -126,6 +190,11 @@ final class FromEtcd implements ShadowDirection {
     }
   }
 
+  private static boolean isTooLarge(ClientException.Rejected rejected) {
+    return Stream.of("too large", "larger than max", "exceeds maximum size")
+        .anyMatch(String.valueOf(rejected.getMessage())::contains);
+  }
+
   /// Returns the state after `batch`, and after a compaction that is due.
   private ShadowStatus replay(
       long owner, ShadowStatus status, List<RevisionQueue.Change> batch, long bytes)
@@ -136,9 +205,9 @@ final class FromEtcd implements ShadowDirection {
           bytes > BATCH_BYTES
               ? RevisionWrites.compact(
                   change,
-                  parts.keyspace(),
-                  ShadowInput.MAX_LARGE_CHANGES,
-                  lease -> parts.keyspace().leaseKeys(lease) == change.events().size())
+                  parts.keyspace()::read,
+                  lease -> parts.keyspace().leaseKeys(lease) == change.events().size(),
+                  false)
               : RevisionWrites.plain(change));
     }
     long compaction = etcdCompactRevision;
@@ -185,6 +254,17 @@ final class FromEtcd implements ShadowDirection {
     throw new ShadowObstacle("it has stopped at a difference: run `concord shadow reload`");
   }
 
+  private void reloadAfterGap(String reason) throws InterruptedException {
+    if (backoff.isActive()) {
+      term.problem(
+          RELOADS,
+          "another one is needed before the copy has caught up: "
+              + reason
+              + ". If etcd compacts too early, let it keep more history, or give the follower more memory");
+    }
+    reload(reason);
+  }
+
   private void reload(String reason) throws InterruptedException {
     var begun = new AtomicBoolean();
     var _ =
@@ -215,7 +295,7 @@ final class FromEtcd implements ShadowDirection {
 
   @Override
   public void tick() throws InterruptedException {
-    var _ = sourceRevision();
+    rates.report(parts, sourceRevision());
   }
 
   @Override

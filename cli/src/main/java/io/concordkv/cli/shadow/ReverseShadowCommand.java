@@ -75,7 +75,7 @@ final class ReverseShadowCommand extends FollowerCommand {
     requireTwoStores(etcd, keyspace);
     host.log("comparing all keys at revision " + revision);
     var renewal = new EtcdKeepAlive(etcd);
-    renewal.renewAll();
+    renewal.renewDue();
     var renewing = Thread.ofVirtual().start(renewal::renewUntilInterrupted);
     try {
       new ResponseComparison(

@@ -4,17 +4,19 @@ import com.google.protobuf.ByteString;
 import io.concordkv.base.Bytes;
 import io.concordkv.cli.source.KeySpan;
 import io.concordkv.cli.source.RevisionQueue;
-import io.concordkv.cli.source.RevisionReads;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.command.ShadowCommand;
+import io.concordkv.node.shadow.ShadowInput;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
 import io.concordkv.proto.mvccpb.Event;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.LongPredicate;
 
 /// Turns the events of one revision into a change that causes the same events in a copy.
@@ -22,14 +24,36 @@ import java.util.function.LongPredicate;
 /// One request can delete any number of keys, but a request has a limit. So many deletions become
 /// ranges again, or the revocation of their lease.
 final class RevisionWrites {
-  private final ShadowKeyspace keyspace;
+  /// More scattered deletions than this suggest a revocation. It is etcd's default `--max-txn-ops`.
+  private static final int USUAL_OPERATIONS = 128;
+
+  /// Leaves room for the ranges that a later put of a deleted key requires.
+  private static final int MAX_RANGES = ShadowInput.MAX_LARGE_CHANGES - USUAL_OPERATIONS;
+
+  private static final int LARGE_VALUE_BYTES = 256;
+
+  /// Reads the copy, which is at the revision before the change. The source may have compacted it.
+  interface Reads {
+    RangeResponse read(RangeRequest.Builder request, long revision) throws InterruptedException;
+  }
+
+  private final Reads copy;
   private final RevisionQueue.Change change;
   private final List<Event> events;
 
-  private RevisionWrites(ShadowKeyspace keyspace, RevisionQueue.Change change) {
-    this.keyspace = keyspace;
+  /// The effect of the converted events on the number of keys, by key.
+  private final TreeMap<Bytes, Integer> countChanges = new TreeMap<>();
+
+  /// The keys that the remaining events put.
+  private final TreeSet<Bytes> laterPuts = new TreeSet<>();
+
+  private RevisionWrites(Reads copy, RevisionQueue.Change change) {
+    this.copy = copy;
     this.change = change;
     events = change.events();
+    events.stream()
+        .filter(event -> !isDeletion(event))
+        .forEach(put -> laterPuts.add(bytes(put.getKv().getKey())));
   }
 
   /// One operation for each event.
@@ -37,51 +61,77 @@ final class RevisionWrites {
     return commit(change.events().stream().map(RevisionWrites::operation).toList());
   }
 
-  /// A change with at most `maxOperations` operations if there is one, else [#plain].
+  /// A change with few deletions. Only a range without an end covers a key that is put later,
+  /// because etcd rejects any other as a duplicate key.
   ///
-  /// @param keyspace it must have the revision before `change`
   /// @param endsWith whether the copy's keys with this lease are those that `change` deletes
+  /// @param omitsValues whether to omit large unchanged values, as the client may have done
   static Mutation compact(
-      RevisionQueue.Change change,
-      ShadowKeyspace keyspace,
-      int maxOperations,
-      LongPredicate endsWith)
+      RevisionQueue.Change change, Reads copy, LongPredicate endsWith, boolean omitsValues)
       throws InterruptedException {
-    try {
-      return new RevisionWrites(keyspace, change).compact(maxOperations, endsWith);
-    } catch (RevisionReads.Compacted unknown) {
-      return plain(change);
-    }
+    return new RevisionWrites(copy, change).compact(endsWith, omitsValues);
   }
 
-  private Mutation compact(int maxOperations, LongPredicate endsWith) throws InterruptedException {
-    long lease = endOfRange(0) == events.size() - 1 ? 0 : commonLease();
-    if (lease != 0 && endsWith.test(lease)) {
-      return new Mutation.RevokeLease(lease);
-    }
+  private Mutation compact(LongPredicate endsWith, boolean omitsValues)
+      throws InterruptedException {
     var operations = new ArrayList<Operation>();
+    int ranges = 0;
+    int runEnd = -1;
     int from = 0;
-    while (from < events.size() && operations.size() < maxOperations) {
-      int last = endOfRange(from);
-      operations.add(
-          last == from
-              ? operation(events.get(from))
-              : new Operation.DeleteRange(
-                  new Span(bytes(key(from)), bytes(KeySpan.after(key(last)))), false));
-      from = last + 1;
+    while (from < events.size()) {
+      long lease = operations.size() == USUAL_OPERATIONS ? commonLease() : 0;
+      if (lease != 0 && endsWith.test(lease)) {
+        return new Mutation.RevokeLease(lease);
+      }
+      var event = events.get(from);
+      if (isDeletion(event)) {
+        runEnd = from > runEnd ? endOfRun(from) : runEnd;
+        var span =
+            ranges < MAX_RANGES || laterPuts.contains(keyBytes(from))
+                ? range(from, runEnd)
+                : span(from, from);
+        operations.add(new Operation.DeleteRange(span, false));
+        ranges += span.single() ? 0 : 1;
+        while (from <= runEnd && span.contains(keyBytes(from))) {
+          countChanges.merge(keyBytes(from++), -1, Integer::sum);
+        }
+      } else {
+        var key = keyBytes(from++);
+        operations.add(
+            omitsValues && keepsLargeValue(event)
+                ? new Operation.Put(key, Bytes.EMPTY, event.getKv().getLease(), false, true, false)
+                : operation(event));
+        laterPuts.remove(key);
+        countChanges.merge(key, event.getKv().getVersion() == 1 ? 1 : 0, Integer::sum);
+      }
     }
-    return from == events.size() ? commit(operations) : plain(change);
+    return commit(operations);
   }
 
-  /// The last event that one deletion of a range causes together with the event `from`.
-  private int endOfRange(int from) throws InterruptedException {
+  private boolean keepsLargeValue(Event put) throws InterruptedException {
+    var pair = put.getKv();
+    return pair.getVersion() > 1
+        && pair.getValue().size() >= LARGE_VALUE_BYTES
+        && before(RangeRequest.newBuilder().setKey(pair.getKey())).getKvsList().stream()
+            .anyMatch(old -> old.getValue().equals(pair.getValue()));
+  }
+
+  /// The longest range whose deletion causes the events from `from` to at most `runEnd`.
+  private Span range(int from, int runEnd) throws InterruptedException {
+    if (coversPut(span(from, runEnd))) {
+      var unbounded = new Span(keyBytes(from), bytes(KeySpan.ZERO));
+      if (count(unbounded) == runEnd - from + 1) {
+        return unbounded;
+      }
+    }
     int good = from;
     int step = 1;
-    int limit = endOfRun(from);
+    int limit = runEnd;
     boolean grows = true;
     while (step > 0 && good < limit) {
       int tried = Math.min(limit, good + step);
-      if (hasNoOtherKeys(from, tried)) {
+      var span = span(from, tried);
+      if (!coversPut(span) && count(span) == tried - from + 1) {
         good = tried;
       } else {
         limit = tried - 1;
@@ -89,7 +139,7 @@ final class RevisionWrites {
       }
       step = grows ? step * 8 : Math.ceilDiv(limit - good, 2);
     }
-    return good;
+    return span(from, good);
   }
 
   /// The last of the deletions from `from` on whose keys ascend.
@@ -105,9 +155,28 @@ final class RevisionWrites {
     return last;
   }
 
-  private boolean hasNoOtherKeys(int from, int last) throws InterruptedException {
-    var range = RangeRequest.newBuilder().setKey(key(from)).setRangeEnd(KeySpan.after(key(last)));
-    return before(range.setCountOnly(true)).getCount() == last - from + 1;
+  private Span span(int from, int last) {
+    return from == last
+        ? Span.of(keyBytes(from))
+        : new Span(keyBytes(from), keyBytes(last).successor());
+  }
+
+  private boolean coversPut(Span span) {
+    var put = laterPuts.ceiling(span.key());
+    return put != null && span.contains(put);
+  }
+
+  /// The number of keys in `span` after the converted events.
+  private long count(Span span) throws InterruptedException {
+    var request =
+        RangeRequest.newBuilder()
+            .setKey(ByteString.copyFrom(span.key().toByteBuffer()))
+            .setRangeEnd(ByteString.copyFrom(span.end().toByteBuffer()));
+    var end = span.upper();
+    var changed =
+        end == null ? countChanges.tailMap(span.key()) : countChanges.subMap(span.key(), end);
+    return before(request.setCountOnly(true)).getCount()
+        + changed.values().stream().mapToLong(Integer::longValue).sum();
   }
 
   /// The lease whose end may have caused all events; 0: none.
@@ -124,11 +193,15 @@ final class RevisionWrites {
   }
 
   private RangeResponse before(RangeRequest.Builder request) throws InterruptedException {
-    return keyspace.read(request, change.revision() - 1);
+    return copy.read(request, change.revision() - 1);
   }
 
   private ByteString key(int place) {
     return events.get(place).getKv().getKey();
+  }
+
+  private Bytes keyBytes(int place) {
+    return bytes(key(place));
   }
 
   static boolean isDeletion(Event event) {

@@ -93,6 +93,11 @@ record ShadowPrinter(ResultOutput out, OutputFormat format) {
                   report.getBases()));
       if (!switched) {
         fact("Lag", status.getLagMillis() + " ms");
+        fact(
+            "Writes",
+            "%d per second, at most %d; the way back copies about %d"
+                .formatted(
+                    report.getWriteRate(), report.getPeakWriteRate(), CopyRates.WAY_BACK_LIMIT));
       }
     }
     fact(

@@ -17,6 +17,7 @@ record StoreCopy(ShadowParts parts, ShadowDirection direction, ResponseCompariso
     return new Source() {
       @Override
       public ShadowCopy open(FollowerTerm term) {
+        renewal.rescheduleAll();
         var parts = new ShadowParts(etcd, keyspace, term, new CopyProgress(), workDirectory);
         return new StoreCopy(
             parts,
@@ -28,8 +29,7 @@ record StoreCopy(ShadowParts parts, ShadowDirection direction, ResponseCompariso
 
       @Override
       public void renewLeases() throws InterruptedException {
-        etcd.leases().forEach(renewal::add);
-        renewal.renew();
+        renewal.renewDue();
       }
     };
   }

@@ -1,6 +1,5 @@
 package io.concordkv.cli.shadow;
 
-import com.google.protobuf.ByteString;
 import io.concordkv.cli.print.GoText;
 import io.concordkv.cli.source.CopyProgress;
 import io.concordkv.cli.source.EtcdCluster;
@@ -9,7 +8,6 @@ import io.concordkv.cli.source.RevisionReads;
 import io.concordkv.client.ClientException;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.proto.etcdserverpb.CompactionRequest;
-import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.proto.v1.ShadowReport;
 import io.concordkv.shadow.FollowerJobs;
 import io.concordkv.shadow.FollowerTerm;
@@ -20,22 +18,18 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Lets an etcd follow the keyspace: one [EtcdTransaction] for each revision.
 ///
-/// Several transactions are in flight. Each requires the previous one, so one that overtakes it
-/// fails and is sent again. Each response must have the expected revision. After a response that is
-/// missing or wrong, the events of both stores are compared.
+/// The transactions of a [RevisionBatch] are in flight together. Each response must have the
+/// expected revision. After a missing response, the events of both stores are compared.
 final class ToEtcd implements ShadowDirection {
-  /// etcd's default for `--max-txn-ops`.
-  private static final int MAX_OPERATIONS = 128;
-
-  private static final int MAX_IN_FLIGHT = 32;
   private static final int MAX_FLIGHT_BYTES = 1 << 20;
   private static final Duration POLL = Duration.ofMillis(500);
   private static final Duration PATIENCE = Duration.ofSeconds(10);
@@ -44,10 +38,10 @@ final class ToEtcd implements ShadowDirection {
   private final EtcdCluster etcd;
   private final FollowerTerm term;
   private final CopyProgress progress;
-  private final ReentrantLock writing = new ReentrantLock(true);
+  private final EtcdWriteGuard guard;
   private final EtcdLeases leases;
   private final EtcdUsers users;
-  private int window = 1;
+  private final CopyRates rates = new CopyRates();
   private volatile long compacted;
 
   ToEtcd(ShadowParts parts, EtcdKeepAlive renewal) {
@@ -56,7 +50,8 @@ final class ToEtcd implements ShadowDirection {
     term = parts.term();
     progress = parts.progress();
     users = new EtcdUsers(parts);
-    leases = new EtcdLeases(parts, renewal, writing);
+    guard = new EtcdWriteGuard(parts);
+    leases = new EtcdLeases(parts, renewal, guard);
     progress.reach(term.figures().getEtcdRevision());
   }
 
@@ -68,16 +63,26 @@ final class ToEtcd implements ShadowDirection {
     }
     var waiting = new ArrayDeque<RevisionQueue.Change>();
     try (var queue =
-        parts.keyspace().call(client -> new RevisionQueue(client, progress.position() + 1, true))) {
+        parts
+            .keyspace()
+            .call(client ->
+                new RevisionQueue(
+                    client, progress.position() + 1, true, RevisionQueue.BACKLOG_BYTES))) {
+      guard.run(leases::refresh);
       while (term.phase() != ShadowReport.Phase.SWITCHED) {
         fill(waiting, queue);
         boolean idle = waiting.isEmpty();
-        if (idle ? etcd.header().getRevision() != progress.position() : !write(waiting)) {
-          return;
-        } else if (!idle || progress.source() <= progress.position()) {
+        if (idle) {
+          guard.check();
+        } else {
+          guard.run(() -> write(waiting));
+        }
+        if (!idle || progress.source() <= progress.position()) {
           term.problem(FollowerJobs.COPY, "");
         }
       }
+    } catch (EtcdWriteGuard.Unconfirmed changed) {
+      var _ = synchronize();
     } catch (ClientException.Compacted missed) {
       term.difference("the keyspace no longer has the revision " + (progress.position() + 1));
     }
@@ -87,7 +92,7 @@ final class ToEtcd implements ShadowDirection {
   private void fill(ArrayDeque<RevisionQueue.Change> waiting, RevisionQueue queue)
       throws InterruptedException {
     long bytes = waiting.stream().mapToLong(RevisionQueue.Change::bytes).sum();
-    while (waiting.size() < window && bytes < MAX_FLIGHT_BYTES) {
+    while (waiting.size() < RevisionBatch.MAX_REVISIONS && bytes < MAX_FLIGHT_BYTES) {
       var next = queue.poll(waiting.isEmpty() ? POLL : Duration.ZERO);
       if (next == null) {
         return;
@@ -123,9 +128,22 @@ final class ToEtcd implements ShadowDirection {
         confirm(revision);
       }
     } catch (ClientException.Compacted unchecked) {
-      // The comparisons of responses and that of the switch cover these revisions.
-      confirm(header.getRevision());
+      return confirmByKeys(header.getRevision());
     }
+    return true;
+  }
+
+  /// Checks revisions whose events are compacted. Returns false after a difference.
+  private boolean confirmByKeys(long revision) throws InterruptedException {
+    try {
+      new ResponseComparison(etcd, parts.keyspace(), term::difference).compareAll(() -> revision);
+    } catch (RevisionReads.Compacted unchecked) {
+      // The comparisons of responses and that of the rollback cover these revisions.
+    }
+    if (term.figures().getOpenDifferences() > 0) {
+      return false;
+    }
+    confirm(revision);
     return true;
   }
 
@@ -150,45 +168,33 @@ final class ToEtcd implements ShadowDirection {
     progress.reach(revision);
   }
 
-  /// Writes the first of `waiting` and some after it, and removes those that etcd has. Returns
-  /// false if etcd is not in the expected state.
-  private boolean write(ArrayDeque<RevisionQueue.Change> waiting) throws InterruptedException {
+  /// Writes the first of `waiting` and some after it, and removes those that etcd has.
+  private void write(ArrayDeque<RevisionQueue.Change> waiting) throws InterruptedException {
     var first = waiting.getFirst();
     if (first.revision() != progress.position() + 1) {
       term.difference("the revision of the keyspace has jumped to " + first.revision());
-      return false;
+      return;
     }
-    var writes =
-        isLarge(first)
-            ? RevisionWrites.compact(
-                first, parts.keyspace(), MAX_OPERATIONS, lease -> hasKeysOf(first, lease))
-            : RevisionWrites.plain(first);
-    writing.lockInterruptibly();
-    try {
+    var batches = RevisionBatch.plan(waiting);
+    if (batches.isEmpty()) {
+      var writes =
+          RevisionWrites.compact(
+              first,
+              (request, revision) ->
+                  RevisionReads.read(etcd.client().kv()::range, request, revision),
+              lease -> hasKeysOf(first, lease),
+              first.bytes() > MAX_FLIGHT_BYTES);
+      guard.check();
       if (writes instanceof Mutation.RevokeLease(var lease)) {
-        return accept(waiting, leases.revoke(lease));
+        accept(waiting, Map.of(leases.revoke(lease), first.revision()));
+        return;
       }
-      var requests = new ArrayList<TxnRequest>();
-      ByteString afterKey = null;
-      for (var change : waiting) {
-        if (!requests.isEmpty()
-            && (afterKey == null || isLarge(change) || requests.size() == window)) {
-          break;
-        }
-        leases.prepare(change);
-        requests.add(
-            EtcdTransaction.of(
-                change, requests.isEmpty() ? writes : RevisionWrites.plain(change), afterKey));
-        afterKey = EtcdTransaction.witness(change);
-      }
-      return send(requests, waiting);
-    } finally {
-      writing.unlock();
+      batches = List.of(RevisionBatch.of(first, writes));
     }
-  }
-
-  private static boolean isLarge(RevisionQueue.Change change) {
-    return change.events().size() > MAX_OPERATIONS;
+    if (leases.prepare(batches.stream().flatMap(batch -> batch.changes().stream()).toList())) {
+      guard.check();
+    }
+    send(batches, waiting);
   }
 
   private boolean hasKeysOf(RevisionQueue.Change change, long lease) {
@@ -196,37 +202,49 @@ final class ToEtcd implements ShadowDirection {
     return new HashSet<>(leases.keys(lease)).equals(deleted.collect(Collectors.toSet()));
   }
 
-  private boolean send(List<TxnRequest> requests, ArrayDeque<RevisionQueue.Change> waiting)
+  private void send(List<RevisionBatch> batches, ArrayDeque<RevisionQueue.Change> waiting)
       throws InterruptedException {
-    term.requireCurrent();
-    var responses = requests.stream().map(etcd.client().kv()::txnAsync).toList();
-    int written = 0;
-    try {
-      CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new))
-          .exceptionally(_ -> null)
-          .get();
-      while (written < responses.size() && responses.get(written).get().getSucceeded()) {
-        if (!accept(waiting, responses.get(written++).get().getHeader().getRevision())) {
-          return false;
-        }
+    var applied = new ConcurrentHashMap<Long, Long>();
+    var calls = new ArrayList<CompletableFuture<?>>();
+    for (var batch : batches) {
+      for (int i = 0; i < batch.changes().size(); i++) {
+        term.requireCurrent();
+        calls.add(
+            etcd.client()
+                .kv()
+                .txnAsync(batch.request())
+                .thenAccept(response -> {
+                  long revision = batch.applied(response);
+                  if (revision != 0) {
+                    applied.put(response.getHeader().getRevision(), revision);
+                  }
+                }));
       }
+    }
+    try {
+      CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new)).get();
     } catch (ExecutionException failed) {
+      accept(waiting, applied);
       throw explain(failed.getCause(), progress.position() + 1);
     }
-    window = Math.min(MAX_IN_FLIGHT, written == requests.size() ? window * 2 : written + 2);
-    if (written == 0 && etcd.header().getRevision() == progress.position()) {
+    accept(waiting, applied);
+    if (applied.isEmpty()) {
+      guard.check();
       var key = waiting.getFirst().events().getFirst().getKv().getKey();
-      term.difference("the key %s has another version in etcd".formatted(GoText.quoted(key)));
+      term.difference(
+          "the key %s, or one that is changed soon after it, has another version in etcd"
+              .formatted(GoText.quoted(key)));
     }
-    return written > 0;
   }
 
-  private boolean accept(ArrayDeque<RevisionQueue.Change> waiting, long etcdRevision) {
-    boolean expected = waiting.removeFirst().revision() == etcdRevision;
-    if (expected) {
-      confirm(etcdRevision);
+  /// @param applied the keyspace's revisions that were written, by the revision that etcd gave them
+  private void accept(ArrayDeque<RevisionQueue.Change> waiting, Map<Long, Long> applied) {
+    while (applied.getOrDefault(progress.position() + 1, 0L) == progress.position() + 1) {
+      confirm(waiting.removeFirst().revision());
     }
-    return expected;
+    if (applied.entrySet().stream().anyMatch(each -> !each.getKey().equals(each.getValue()))) {
+      var _ = foreignWrite(progress.position() + 1);
+    }
   }
 
   private static RuntimeException explain(@Nullable Throwable failure, long revision) {
@@ -254,24 +272,31 @@ final class ToEtcd implements ShadowDirection {
 
   @Override
   public void tick() throws InterruptedException {
-    var _ = sourceRevision();
+    rates.report(parts, sourceRevision());
   }
 
   @Override
   public void align(Care care) throws InterruptedException {
-    if (term.figures().getOpenDifferences() > 0
-        || (care == Care.USUAL && term.phase() != ShadowReport.Phase.FOLLOWING)
-        || etcd.header().getClusterId() != term.figures().getEtcdCluster()) {
+    if (care == Care.USUAL && term.phase() != ShadowReport.Phase.FOLLOWING) {
       return;
     }
-    leases.align(care);
-    if (care == Care.USUAL) {
-      compact();
+    try {
+      leases.align(care);
+      if (care == Care.USUAL) {
+        guard.run(this::compact);
+      }
+    } catch (EtcdWriteGuard.Unconfirmed changed) {
+      if (care == Care.USUAL) {
+        // The copy either confirms the change, or reports it.
+        return;
+      }
+      throw new ShadowObstacle("etcd may differ from the keyspace. See `concord shadow status`");
     }
     users.compare(care);
   }
 
-  /// Only revisions that the stored report confirms: the next follower checks the later ones.
+  /// Compacts etcd, but never past the revision in the stored report: the next follower checks the
+  /// later ones.
   private void compact() {
     var stored = term.known();
     long revision = stored.getCompactRevision();

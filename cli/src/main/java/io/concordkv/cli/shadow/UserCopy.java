@@ -30,6 +30,11 @@ final class UserCopy {
   private final ShadowParts parts;
   private final FollowerTerm term;
   private final ReentrantLock aligning = new ReentrantLock();
+  private final SnapshotBackoff backoff = new SnapshotBackoff();
+
+  /// Why the last snapshot was not stored, or null. It stays the job's problem during the backoff.
+  private @Nullable RuntimeException failure;
+
   private volatile @Nullable AuthCopy stored;
   private volatile long listedNanos = System.nanoTime() - LISTING_PERIOD.toNanos();
   private volatile long snapshotNanos = System.nanoTime();
@@ -73,6 +78,7 @@ final class UserCopy {
     try {
       boolean usual = care == ShadowDirection.Care.USUAL;
       if (usual
+          && failure == null
           && term.figures().getEtcdUsers().startsWith(LISTED)
           && !hasPassed(listedNanos, LISTING_PERIOD)) {
         return;
@@ -85,13 +91,37 @@ final class UserCopy {
       if (!term.known().getCopiesUsers()) {
         note(stamp, 0);
       } else if (blind || !isStored(stamp)) {
-        store(owner, EtcdSnapshot.users(parts.etcd(), parts.workDirectory()), stamp);
+        copy(owner, stamp, usual);
+      } else {
+        failure = null;
+        backoff.reset();
       }
       if (care == ShadowDirection.Care.FINAL && !stamp().equals(stamp)) {
         throw new ShadowObstacle("another client is changing the users of etcd");
       }
     } finally {
       aligning.unlock();
+    }
+  }
+
+  private void copy(long owner, Stamp stamp, boolean mayWait) throws InterruptedException {
+    if (mayWait && backoff.remaining(System.nanoTime()).isPositive()) {
+      if (failure != null) {
+        throw failure;
+      }
+      return;
+    }
+    EtcdSnapshot.requireSpace(parts);
+    try {
+      store(owner, EtcdSnapshot.users(parts.etcd(), parts.workDirectory()), stamp);
+      failure = null;
+      // Frequent changes must not delay a revoked permission for minutes.
+      backoff.reset();
+    } catch (RuntimeException failed) {
+      failure = failed;
+      throw failed;
+    } finally {
+      backoff.attempted(System.nanoTime());
     }
   }
 

@@ -15,21 +15,35 @@ import org.jspecify.annotations.Nullable;
 /// The whole revisions of a store from one on. A thread reads ahead, so that the next batch
 /// collects while the previous one is written.
 public final class RevisionQueue implements AutoCloseable {
-  /// Limit of the revisions that wait. A larger revision waits alone.
+  /// A limit for readers that must outlast compactions: a quarter of the heap, and at most 1 GiB.
+  public static final int BACKLOG_BYTES =
+      (int) Math.min(1 << 30, Runtime.getRuntime().maxMemory() / 4);
+
   private static final int MAX_QUEUED_BYTES = 16 << 20;
 
   private static final int EVENT_BYTES = 32;
+
+  /// The approximate heap size of an event's objects.
+  private static final long OBJECT_BYTES = 256;
 
   /// @param bytes about the size of its keys and values
   public record Change(long revision, List<Event> events, long bytes) {}
 
   private final BlockingQueue<Change> queue = new LinkedBlockingQueue<>();
-  private final Semaphore room = new Semaphore(MAX_QUEUED_BYTES);
+  private final Semaphore room;
+  private final int maxBytes;
   private final Thread reader;
   private volatile @Nullable RuntimeException failure;
 
   /// @param fragments as in [EventStream]
   public RevisionQueue(ConcordClient store, long first, boolean fragments) {
+    this(store, first, fragments, MAX_QUEUED_BYTES);
+  }
+
+  /// @param maxBytes limit of the memory for waiting revisions. A larger revision waits alone
+  public RevisionQueue(ConcordClient store, long first, boolean fragments, int maxBytes) {
+    this.maxBytes = maxBytes;
+    room = new Semaphore(maxBytes);
     reader = Thread.ofVirtual().start(() -> read(store, first, fragments));
   }
 
@@ -68,8 +82,8 @@ public final class RevisionQueue implements AutoCloseable {
     queue.add(change);
   }
 
-  private static int permits(Change change) {
-    return (int) Math.min(change.bytes, MAX_QUEUED_BYTES);
+  private int permits(Change change) {
+    return (int) Math.min(change.bytes + OBJECT_BYTES * change.events.size(), maxBytes);
   }
 
   /// Returns the next revision, or null after `timeout`.

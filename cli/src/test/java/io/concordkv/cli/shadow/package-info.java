@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.cli.shadow;
+
+import org.jspecify.annotations.NullMarked;
