@@ -5,6 +5,7 @@ import io.concordkv.bench.BenchCluster;
 import io.concordkv.bench.BenchVariables;
 import io.concordkv.bench.ClusterAccess;
 import io.concordkv.bench.ClusterBench;
+import io.concordkv.bench.ParallelTasks;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
@@ -21,9 +22,11 @@ import java.util.stream.Stream;
 /// Measures a shadow of etcd, with three members on each side. docs/benchmarks.md has the method.
 ///
 /// Environment variables: ETCD (the program), RATE (1,000 puts a second), SECONDS_PER (8 for each
-/// figure), ROUNDS (3 for the CPU time), COUNT (20000,200000 keys at a switch), BENCH_DIR.
+/// figure), ROUNDS (3 for the CPU time), COUNT (20000,200000 keys at a switch), BENCH_DIR, and ONLY
+/// (`forward`, `back` or `snapshot`).
 public final class ShadowBench {
   private static final Duration SECOND = Duration.ofSeconds(1);
+  private static final int LEASES = 5000;
 
   private final Path etcd;
   private final int rate = positive("RATE", BenchVariables.number("RATE", 1000));
@@ -68,19 +71,41 @@ public final class ShadowBench {
     var directory = BenchCluster.directory("shadow");
     try (var concord = BenchCluster.start("concordkv", ours, directory, ClusterAccess.OPEN)) {
       System.out.println("| measurement | result |\n|---|---:|");
-      try (var pair = new ShadowPair(etcd, concord, "following")) {
-        measureFollowing(pair);
-        try (var unfollowed = new ShadowPair(etcd, concord, "unfollowed")) {
-          measureCpu(pair, unfollowed);
+      if (includes("forward")) {
+        measureForward(concord);
+      }
+      if (includes("back")) {
+        try (var pair = new ShadowPair(etcd, concord, "reverse")) {
+          measureReverse(pair);
+          measureRollback(pair);
         }
       }
-      for (int i = 0; i < sizes.size(); i++) {
-        try (var pair = new ShadowPair(etcd, concord, "switch-" + i)) {
-          measureSwitch(pair, sizes.get(i));
+      for (int i = 0; includes("snapshot") && i < sizes.size(); i++) {
+        try (var pair = new ShadowPair(etcd, concord, "snapshot-" + i)) {
+          measureSnapshotReturn(pair, sizes.get(i));
         }
       }
-      try (var pair = new ShadowPair(etcd, concord, "reverse")) {
-        measureReverse(pair);
+    }
+  }
+
+  private static boolean includes(String part) {
+    var only = System.getenv().getOrDefault("ONLY", "");
+    if (!List.of("", "forward", "back", "snapshot").contains(only)) {
+      throw new IllegalArgumentException("ONLY must be forward, back or snapshot");
+    }
+    return only.isEmpty() || only.equals(part);
+  }
+
+  private void measureForward(BenchCluster concord) {
+    try (var pair = new ShadowPair(etcd, concord, "following")) {
+      measureFollowing(pair);
+      try (var unfollowed = new ShadowPair(etcd, concord, "unfollowed")) {
+        measureCpu(pair, unfollowed);
+      }
+    }
+    for (int i = 0; i < sizes.size(); i++) {
+      try (var pair = new ShadowPair(etcd, concord, "switch-" + i)) {
+        measureSwitch(pair, sizes.get(i));
       }
     }
   }
@@ -180,6 +205,28 @@ public final class ShadowBench {
         (last - first) * 1e9 / (System.nanoTime() - startNanos));
     measureLag("lag of the way back", pair.keyspace, pair.etcd);
     var _ = pair.requireEqual();
+  }
+
+  private static void measureRollback(ShadowPair pair) {
+    ParallelTasks.run(
+        LEASES,
+        100,
+        _ -> {
+          var _ = pair.keyspace.lease().grant(3600);
+        });
+    pair.rollBack();
+    row(
+        "rollback with %,d leases: reported pause | %d ms",
+        LEASES, pair.requireEqual().getPauseMillis());
+  }
+
+  private void measureSnapshotReturn(ShadowPair pair, int keys) {
+    var _ = PacedPuts.fill(pair.keyspace, keys);
+    long startNanos = System.nanoTime();
+    pair.returnThroughSnapshot(etcd);
+    row(
+        "rollback through a snapshot with %,d keys: all steps | %.1f s",
+        keys, (System.nanoTime() - startNanos) / 1e9);
   }
 
   private static long revision(ConcordClient store) {

@@ -7,14 +7,17 @@ import io.concordkv.bench.process.ServerCpu;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.v1.ShadowReport;
+import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.ProcessBuilder.Redirect;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 
 /// A new etcd cluster, a new keyspace, and the commands of `concord shadow` between them.
 final class ShadowPair implements AutoCloseable {
@@ -48,10 +51,14 @@ final class ShadowPair implements AutoCloseable {
 
   /// Starts `concord shadow` with these words.
   Process command(String... words) {
-    var command = new ArrayList<>(List.of(BenchCluster.root() + "/bin/concord", "shadow"));
-    command.addAll(List.of(words));
-    command.add("--endpoints=" + concord.endpoints());
-    command.add("--keyspace=" + name);
+    var arguments = new ArrayList<>(List.of(words));
+    arguments.add("--endpoints=" + concord.endpoints());
+    arguments.add("--keyspace=" + name);
+    return start(arguments, BenchCluster.root() + "/bin/concord", "shadow");
+  }
+
+  private Process start(List<String> lastWords, String... firstWords) {
+    var command = Stream.concat(Stream.of(firstWords), lastWords.stream()).toList();
     var builder = new ProcessBuilder(command).redirectErrorStream(true);
     try {
       commands.add(builder.redirectOutput(Redirect.appendTo(log.toFile())).start());
@@ -77,6 +84,51 @@ final class ShadowPair implements AutoCloseable {
   /// Starts the way back, and does not wait for it.
   Process reverse() {
     return command("reverse", "--yes", "--etcd=" + etcdMembers.endpoints());
+  }
+
+  /// Runs `concord shadow rollback` to its end.
+  void rollBack() {
+    finish(command("rollback", "--yes"));
+  }
+
+  /// Restores a snapshot of the keyspace into a new etcd with one member, and rolls back to it.
+  void returnThroughSnapshot(Path etcdProgram) {
+    var snapshot = log.resolveSibling("back.db").toString();
+    var ports = LoopbackPorts.free(2);
+    var url = "http://127.0.0.1:" + ports.getFirst();
+    var peer = "http://127.0.0.1:" + ports.getLast();
+    var identity =
+        List.of(
+            "--data-dir=" + log.resolveSibling("back"),
+            "--initial-advertise-peer-urls=" + peer,
+            "--initial-cluster=default=" + peer);
+    var source =
+        List.of("--endpoints=" + concord.endpoints().split(",", -1)[0], "--keyspace=" + name);
+    finish(start(source, BenchCluster.root() + "/bin/concord", "snapshot", "save", snapshot));
+    var utility = etcdProgram.resolveSibling("etcdutl");
+    finish(
+        start(
+            identity,
+            Files.exists(utility) ? utility.toString() : "etcdctl",
+            "snapshot",
+            "restore",
+            snapshot));
+    var follower = command("reverse", "--yes", "--etcd=" + url);
+    var _ =
+        start(
+            identity,
+            etcdProgram.toString(),
+            "--listen-peer-urls=" + peer,
+            "--listen-client-urls=" + url,
+            "--advertise-client-urls=" + url);
+    await(follower, () -> keyspace.shadow().status().getOwner() != 0);
+    rollBack();
+  }
+
+  private void finish(Process command) {
+    if (command.onExit().join().exitValue() != 0) {
+      throw new IllegalStateException("a command has failed: see " + log);
+    }
   }
 
   /// Waits for an effect of `command`.
