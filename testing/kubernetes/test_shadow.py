@@ -75,11 +75,13 @@ class Store:
         usage = subprocess.run([self.program, "--help"], capture_output=True, text=True, check=False)
         if self.program == ETCD and progress not in usage.stdout + usage.stderr:
             progress = "--experimental" + progress[1:]
+        # A closed keyspace serves only serializable reads.
+        again = bool(self.members)
         for member, port in enumerate(self.ports):
             flags = [f"--listen-client-urls={urls([port])}", f"--advertise-client-urls={urls([port])}"]
             flags += [f"--listen-peer-urls={urls([port + 10])}", f"{progress}=5s", *self.identity(member)]
             self.members.append(start(stack, f"{self.name}-{member}", self.program, *flags))
-        until(f"{self.name} serves", lambda: self.range(key=b"any").header.revision, 90)
+        until(f"{self.name} serves", lambda: self.range(key=b"any", serializable=again).header.revision, 90)
 
     def stop(self):
         for member in self.members:
@@ -95,6 +97,9 @@ class Store:
 
     def range(self, **fields):
         return self.call("Range", rpc.RangeRequest(**fields), rpc.RangeResponse)
+
+    def revision(self):
+        return self.range(key=b"any").header.revision
 
     def pairs(self, key=b"\0", end=b"\0", revision=0):
         pairs = []
@@ -193,7 +198,7 @@ class Migration:
         loads = cache_loads(self.api)
         since = time.monotonic()
         errors = {name for writer in self.writers for name in writer.errors}
-        words = [str(word) for word in (*self.concord, "shadow", "switch", "--yes")]
+        words = [str(word) for word in (*self.concord, "shadow", what, "--yes")]
         command = subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         self.stack.enter_context(command)
         self.stack.callback(command.kill)
@@ -226,6 +231,31 @@ class Migration:
         until("the API server is ready", lambda: self.api.text("GET", "/readyz") == "ok", 30)
         assert not cache_loads(self.api) - loads, "the API server has listed resources again"
 
+    def force_rollback(self, follower, keyspace, restored):
+        """Kills ConcordKV under the writers, and follows the runbook. Returns the number of lost revisions."""
+        keyspace.stop()
+        for writer in self.writers:
+            writer.stopped.set()
+        words = [*self.concord[:2], "shadow", "rollback", "--force", "--yes", f"--etcd={urls(restored.ports)}"]
+        forced = subprocess.run(words, capture_output=True, text=True, check=False)
+        assert forced.returncode == 7, forced
+        copied = int(re.search(r"etcd is at revision (\d+)", forced.stdout)[1])
+        pairs = restored.pairs(revision=copied)
+        self.proxy.redirect(restored.ports)
+        writer = ObjectWriter(self.api, f"{LIVE}/secrets", "s", {})
+        self.stack.callback(writer.stopped.set)
+        writer.start()
+        writer.proceeds()
+
+        keyspace.start(self.stack)
+        assert follower.wait(90) == 0
+        status = subprocess.run([*self.concord, "shadow", "status", "-w", "json"], capture_output=True, check=False)
+        state = json.loads(status.stdout)
+        assert state["mode"] == "CLOSED" and int(state["report"]["switched_revision"]) == copied, state
+        assert keyspace.pairs(revision=copied) == pairs
+        assert status.returncode == (int(state["revision"]) > copied), state
+        return int(state["revision"]) - copied
+
     def check_stored(self, versions):
         """The API server reads a single object from the store, and a list from its cache."""
         for name in list(versions)[:: max(1, COUNT // 100)]:
@@ -249,11 +279,19 @@ class Migration:
             watch.check(own, stored)
 
 
+@pytest.fixture(scope="module")
+def proxy(network):
+    return StoreProxy(PROXY_PORTS, [])
+
+
 @pytest.mark.timeout(1800)
-def test_an_api_server_moves_to_a_shadow_and_back(network, report):
+@pytest.mark.parametrize("rollback", ["planned", "forced"])
+def test_an_api_server_moves_to_a_shadow_and_back(proxy, report, rollback):
     assert shutil.which(ETCD), f"ETCD={ETCD} is no program: give its absolute path"
     # etcdctl 3.4 stores the members where etcd 3.6 no longer reads them, so they never elect a leader.
     assert RESTORE_TOOL != "etcdctl" or re.search(r"Version: 3\.[45]\.", run(ETCD, "--version")), "install etcdutl"
+    if DIRECTORY.exists():
+        DIRECTORY.rename(f"{DIRECTORY}-before-{rollback}")
     DIRECTORY.mkdir(parents=True)
     began = time.monotonic()
     etcd, keyspace = Store("etcd", ETCD, 3100), Store("concord", ROOT / "bin/etcd", 3200)
@@ -263,7 +301,7 @@ def test_an_api_server_moves_to_a_shadow_and_back(network, report):
         etcd.fill()
         versions = etcd.versions(STORED)
         assert len(versions) == COUNT
-        proxy = StoreProxy(PROXY_PORTS, etcd.ports)
+        proxy.redirect(etcd.ports)
         api = start_api_server(stack)
         keyspace.start(stack)
         migration = Migration(stack, keyspace, proxy, api, report)
@@ -271,8 +309,9 @@ def test_an_api_server_moves_to_a_shadow_and_back(network, report):
 
         follower = migration.shadow("start", f"--etcd={urls(etcd.ports)}")
         logs("shadow-start", follower, "loaded a snapshot")
-        compacted = etcd.awaits_compaction()
-        until("the shadow follows the compaction", lambda: keyspace.has_compacted(compacted - 1), 60)
+        if rollback == "planned":
+            compacted = etcd.awaits_compaction()
+            until("the shadow follows the compaction", lambda: keyspace.has_compacted(compacted - 1), 60)
         migration.switch("switch", follower, etcd, keyspace, etcd.stop)
         migration.check_stored(versions)
 
@@ -285,9 +324,15 @@ def test_an_api_server_moves_to_a_shadow_and_back(network, report):
         restored.restore(DIRECTORY / "way-back.db")
         restored.start(stack)
         logs("shadow-reverse", follower, "etcd follows the keyspace")
+        if rollback == "forced":
+            until("etcd catches up", lambda: keyspace.revision() - restored.revision() < 20, 60)
+            lost = migration.force_rollback(follower, keyspace, restored)
+            migration.check_stored(versions)
+            report(f"forced rollback: {lost} revisions were lost and reported", time.monotonic() - began)
+            return
         compacted = keyspace.awaits_compaction()
         until("etcd follows the compaction", lambda: restored.has_compacted(compacted - 1), 60)
-        migration.switch("return", follower, keyspace, restored)
+        migration.switch("rollback", follower, keyspace, restored)
         keyspace.stop()
         migration.check_stored(versions)
 

@@ -105,7 +105,12 @@ final class ActiveFollower {
 
   private void checkMarker() throws InterruptedException {
     long startNanos = term.host.nanos();
-    RollbackMarker.obey(term, etcd.any(), term.figures().getEtcdCluster());
+    var report = term.figures();
+    if (RollbackMarker.isSet(etcd.any(), report)
+        && etcd.any().header().getClusterId() == report.getEtcdCluster()) {
+      var _ = term.update(edit -> edit.force(report.getEtcdCluster(), term.host.millis()));
+      throw new FollowerTerm.Ended();
+    }
     term.foundNoMarker(startNanos);
   }
 

@@ -44,11 +44,8 @@ final class FenceGuard {
     } else if (fenced.isPresent()) {
       var header = etcd.at(fenced.get()).header();
       if (header.getClusterId() == old.getCluster()) {
-        members.noteRevision(fenced.get(), header.getRevision());
-        if (header.getRevision() == old.getRevision()
-            || header.getRevision() <= term.figures().getOldEtcd().getLostRevision()) {
-          members.verify(startNanos);
-        }
+        members.noteRevision(header.getRevision());
+        members.verify(startNanos);
       }
     }
   }
@@ -60,11 +57,22 @@ final class FenceGuard {
     }
     members.doubt();
     var member = etcd.at(address);
-    RollbackMarker.obey(term, member, old.getCluster());
-    if (ShadowReports.hasClients(term.report().getReport())) {
+    if (!isMarked(member) && ShadowReports.hasClients(term.report().getReport())) {
       EtcdFence.of(member, old.getCluster(), old.getFence(), 0).restore(old);
       term.event("the old etcd had no fence at %s: raised it again".formatted(address));
     }
+  }
+
+  /// Clients can reach the old etcd, so its marker is only reported, and never closes the keyspace.
+  private boolean isMarked(EtcdAccess.Calls member) {
+    var report = term.figures();
+    boolean marked = RollbackMarker.isSet(member, report);
+    if (marked && !report.getOldEtcd().getReused()) {
+      term.loss(
+          "a rollback to the old etcd was forced while the keyspace was open (repeating `concord shadow rollback --force` closes it)",
+          "");
+    }
+    return marked;
   }
 
   /// Unfences the way back, which may be the old etcd or a restored snapshot of it.
@@ -91,8 +99,7 @@ final class FenceGuard {
     var member = etcd.at(address.get());
     var list = member.members();
     boolean changed = !old.getUsers().isEmpty() && !member.usersStamp().equals(old.getUsers());
-    RollbackMarker.obey(term, member, old.getCluster());
-    if (member.header().getClusterId() != old.getCluster()) {
+    if (member.header().getClusterId() != old.getCluster() || isMarked(member)) {
       return;
     }
     term.edit(report -> {

@@ -86,7 +86,7 @@ final class OldMembers {
     var seen = host.map(report.getMemberAddressesList(), etcd::probe);
     for (var each : seen) {
       if (each.shows(report.getOldEtcd().getCluster())) {
-        noteRevision(each.address(), each.header().getRevision());
+        noteRevision(each.header().getRevision());
       }
     }
     term.edit(figures -> judge(figures, seen, startNanos));
@@ -140,12 +140,10 @@ final class OldMembers {
     return voters.isEmpty() || running > voters.size() / 2;
   }
 
-  /// Records a loss if the member at `address` has a revision after the switch.
-  void noteRevision(String address, long revision) {
+  /// Records a loss if a member has shown a revision after the switch.
+  void noteRevision(long revision) {
     var old = term.figures().getOldEtcd();
-    if (old.getReused()
-        || revision <= Math.max(old.getRevision(), old.getLostRevision())
-        || isMarked(address)) {
+    if (old.getReused() || revision <= Math.max(old.getRevision(), old.getLostRevision())) {
       return;
     }
     var subject =
@@ -156,18 +154,5 @@ final class OldMembers {
       report.getOldEtcdBuilder().setLostRevision(highest);
       term.loss(subject, highest + ". Its fence was lifted, and the keyspace lacks them");
     });
-  }
-
-  /// After a forced rollback, clients write to etcd by right.
-  private boolean isMarked(String address) {
-    try {
-      boolean marked = RollbackMarker.isSet(etcd.at(address), term.figures());
-      if (marked) {
-        doubt();
-      }
-      return marked;
-    } catch (RuntimeException silent) {
-      return false;
-    }
   }
 }

@@ -24,13 +24,4 @@ public final class RollbackMarker {
   static boolean isSet(EtcdAccess.Calls etcd, ShadowReport report) {
     return !report.getEarlierMarkersList().containsAll(all(etcd));
   }
-
-  /// Closes the keyspace and ends the term if `etcd` is `cluster`, and has a new marker.
-  static void obey(FollowerTerm term, EtcdAccess.Calls etcd, long cluster)
-      throws InterruptedException {
-    if (isSet(etcd, term.figures()) && etcd.header().getClusterId() == cluster) {
-      var _ = term.update(edit -> edit.force(cluster, term.host.millis()));
-      throw new FollowerTerm.Ended();
-    }
-  }
 }

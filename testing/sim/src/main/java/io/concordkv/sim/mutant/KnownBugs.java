@@ -16,7 +16,7 @@ import java.util.TreeMap;
 /// split shards, and for leases over shards. D is for datacenters.
 ///
 /// J is for journals, promotions and standby clusters. B is for backups. L is for liveness under
-/// partial failures, and W for the connections between members.
+/// partial failures, and W for the connections between members. G is for migrations from etcd.
 final class KnownBugs {
   private KnownBugs() {}
 
@@ -38,6 +38,7 @@ final class KnownBugs {
     span(rows, "B", 1, 11);
     span(rows, "L", 1, 11);
     span(rows, "W", 1, 3);
+    span(rows, "G", 1, 10);
     return rows;
   }
 

@@ -178,7 +178,7 @@ final class MigrationWorld {
       }
       etcd.expireLease(simulation.nanos());
     }
-    if (!writable.isEmpty() && random.nextInt(isOpen() ? 5 : 60) == 0) {
+    if (!writable.isEmpty() && random.nextInt(isOpen() ? 2 : 60) == 0) {
       writeEtcd(any(writable));
     }
     if (status.getVersion() != 0 && !forced && random.nextInt(20) == 0) {

@@ -118,7 +118,7 @@ public final class ShadowRun {
             .toList();
     pause(3);
     for (int step = 0; step < STEPS; step++) {
-      if (random.nextInt(5) < 2) {
+      if (world.status.getVersion() == 0 || random.nextInt(5) < 2) {
         proceed();
       } else {
         inflict(world.any(mishaps));
@@ -166,7 +166,7 @@ public final class ShadowRun {
       world.old().members.forEach(this::start);
       commands.switchOver();
     } else if (!left.isEmpty()) {
-      (random.nextBoolean() ? left : List.of(world.any(left))).forEach(this::stop);
+      retire(left);
     } else if (switched && report.getRepeatsWithWait() && random.nextInt(4) > 0) {
       commands.switchOver();
     } else if (switched && reuses && report.getLossesCount() == 0) {
@@ -177,6 +177,22 @@ public final class ShadowRun {
     } else if (random.nextBoolean()) {
       commands.rollBack();
     }
+  }
+
+  /// Mistakes cost most while the old members stop, so they are more frequent there.
+  private void retire(List<EtcdModel.Server> left) {
+    var first = world.any(left);
+    if (left.size() > 1 && random.nextBoolean()) {
+      stop(first);
+    }
+    for (var mishap :
+        List.of(Mishap.KILL, Mishap.REVERSE_TO_OLD, Mishap.DISARM, Mishap.TOGGLE_NOSPACE)) {
+      if (random.nextInt(3) == 0) {
+        inflict(mishap);
+        pause(random.nextInt(7));
+      }
+    }
+    (random.nextBoolean() ? left : List.of(first)).forEach(this::stop);
   }
 
   private void inflict(Mishap mishap) {
@@ -339,12 +355,10 @@ public final class ShadowRun {
       world.simulation.reached("shadow/reuse");
     }
     if (world.isOpen()) {
-      boolean reached =
-          report.getReversed()
-              || etcd.members.stream()
-                  .anyMatch(each -> report.getMemberAddressesList().contains(each.address()));
       Violation.unless(
-          !marked || !reached, "shadow.forced", "the keyspace stays open after a forced rollback");
+          !marked || !report.getReversed(),
+          "shadow.forced",
+          "the keyspace stays open after a forced rollback");
       Violation.unless(
           world.forced
               || world.writable().stream()

@@ -1,0 +1,31 @@
+package io.concordkv.sim.shadow;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@Tag("heavy")
+class ShadowRunTest {
+  @Test
+  void migrations_survive_a_careless_operator() {
+    var marks = new TreeSet<String>();
+    for (long seed = 1; seed <= 20; seed++) {
+      var report = ShadowRun.run(seed, _ -> {});
+      assertThat(report.violation()).as("seed " + seed).isNull();
+      marks.addAll(report.marks());
+    }
+    assertThat(marks).contains("shadow/switch", "shadow/rollback", "shadow/force/INCOMPLETE");
+  }
+
+  @Test
+  void a_seed_repeats_its_run() {
+    var first = new ArrayList<String>();
+    var second = new ArrayList<String>();
+    assertThat(ShadowRun.run(21, first::add).trace())
+        .isEqualTo(ShadowRun.run(21, second::add).trace());
+    assertThat(second).isNotEmpty().isEqualTo(first);
+  }
+}
