@@ -89,7 +89,11 @@ final class FromEtcd implements ShadowDirection {
     EtcdSnapshot.requireSpace(parts);
     try (var member = parts.etcd().clientForEvents()) {
       var header = member.kv().range(RevisionReads.PROBE).getHeader();
-      try (var queue = watch(member, header.getRevision())) {
+      // A watch from a given revision may first have to catch up, and a compaction would end it.
+      try (var queue = watch(member, 0)) {
+        if (!queue.awaitStart(parts.etcd().options().callTimeout())) {
+          throw new ShadowObstacle("etcd does not start a watch");
+        }
         try {
           new BaseLoader(parts, users).load(header.getClusterId());
         } finally {
@@ -100,8 +104,8 @@ final class FromEtcd implements ShadowDirection {
     }
   }
 
-  private RevisionQueue watch(ConcordClient member, long afterRevision) {
-    return new RevisionQueue(member, afterRevision + 1, fragments, RevisionQueue.BACKLOG_BYTES);
+  private RevisionQueue watch(ConcordClient member, long first) {
+    return new RevisionQueue(member, first, fragments, RevisionQueue.BACKLOG_BYTES);
   }
 
   /// @param buffered the revisions since the start of a load, or null to open a new watch
@@ -119,7 +123,7 @@ final class FromEtcd implements ShadowDirection {
       follow(owner, buffered, status);
     } else if (follows()) {
       try (var member = parts.etcd().clientForEvents();
-          var queue = watch(member, status.getRevision())) {
+          var queue = watch(member, status.getRevision() + 1)) {
         follow(owner, queue, status);
       }
     }

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -32,6 +33,7 @@ public final class RevisionQueue implements AutoCloseable {
   private final BlockingQueue<Change> queue = new LinkedBlockingQueue<>();
   private final Semaphore room;
   private final int maxBytes;
+  private final CountDownLatch started = new CountDownLatch(1);
   private final Thread reader;
   private volatile @Nullable RuntimeException failure;
 
@@ -40,6 +42,7 @@ public final class RevisionQueue implements AutoCloseable {
     this(store, first, fragments, MAX_QUEUED_BYTES);
   }
 
+  /// @param first the first revision, or 0 for the next change after [#awaitStart]
   /// @param maxBytes limit of the memory for waiting revisions. A larger revision waits alone
   public RevisionQueue(ConcordClient store, long first, boolean fragments, int maxBytes) {
     this.maxBytes = maxBytes;
@@ -52,7 +55,11 @@ public final class RevisionQueue implements AutoCloseable {
         new EventStream(store, KeySpan.of(ByteString.EMPTY), first, false, fragments)) {
       var open = new ArrayList<Event>();
       while (true) {
-        var message = stream.poll(Duration.ofMinutes(1));
+        if (stream.next() != 0) {
+          started.countDown();
+        }
+        var message =
+            stream.poll(started.getCount() == 0 ? Duration.ofMinutes(1) : Duration.ofMillis(10));
         for (var part : message == null ? List.<EventStream.Part>of() : message.parts()) {
           // A fragment may end exactly with its revision.
           if (!open.isEmpty() && open.getFirst().getKv().getModRevision() != part.revision()) {
@@ -66,6 +73,7 @@ public final class RevisionQueue implements AutoCloseable {
       }
     } catch (RuntimeException ended) {
       failure = ended;
+      started.countDown();
     } catch (InterruptedException closed) {
       // The queue is no longer read.
     }
@@ -84,6 +92,11 @@ public final class RevisionQueue implements AutoCloseable {
 
   private int permits(Change change) {
     return (int) Math.min(change.bytes + OBJECT_BYTES * change.events.size(), maxBytes);
+  }
+
+  /// Returns whether the watch has started, or failed, within `timeout`.
+  public boolean awaitStart(Duration timeout) throws InterruptedException {
+    return started.await(timeout.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   /// Returns the next revision, or null after `timeout`.
