@@ -87,7 +87,9 @@ final class EtcdConnections implements EtcdAccess, AutoCloseable {
 
     @Override
     public long raise(AlarmMember alarm) {
-      return client.maintenance().raise(alarm).getHeader().getClusterId();
+      long cluster = client.maintenance().raise(alarm).getHeader().getClusterId();
+      // The response of etcd 3.4 has no header.
+      return cluster == 0 ? header().getClusterId() : cluster;
     }
 
     @Override
