@@ -1,6 +1,7 @@
 package io.concordkv.cli.command;
 
 import io.concordkv.base.NetworkUrl;
+import io.concordkv.cli.members.ClusterContact;
 import io.concordkv.cli.members.ClusterShrink;
 import io.concordkv.cli.members.PlannedRemoval;
 import io.concordkv.cli.members.StopCheck;
@@ -210,8 +211,14 @@ final class MemberCommand {
         names = "--if-running",
         paramLabel = "HOST:PORT",
         description =
-            "for hooks: succeed if no member listens at this name, or if none is left over, also without a quorum")
+            "for hooks: also succeed without a quorum if no member is surplus, or if this name has at most COUNT addresses and all refuse connections")
     private String ifRunning = "";
+
+    @Option(
+        names = "--wait",
+        paramLabel = "30s",
+        description = "how long to wait for a cluster that does not respond (default: 30s)")
+    private String wait = "30s";
 
     @Override
     public void run() throws InterruptedException {
@@ -219,23 +226,26 @@ final class MemberCommand {
         throw badArguments("at least one member must stay");
       }
       var given = options().client(session());
+      var contact =
+          new ClusterContact(GlobalOptions.duration("--wait", wait), session().err()::println);
       if (!ifRunning.isEmpty()
-          && !ClusterShrink.isRunning(Endpoint.parse(ifRunning), given.dialTimeout())) {
+          && !contact.isRunning(Endpoint.parse(ifRunning), given.dialTimeout(), count)) {
         out().line("No member accepts a connection. Nothing was checked or removed");
         return;
       }
       var shrink = new ClusterShrink(client(), session().err()::println);
       boolean fits =
-          !ifRunning.isEmpty() && client().cluster().members(false).getMembersCount() <= count;
-      var surplus = fits ? List.<Member>of() : shrink.surplus(count);
+          !ifRunning.isEmpty()
+              && contact.read(() -> client().cluster().members(false)).getMembersCount() <= count;
+      var surplus = fits ? List.<Member>of() : contact.read(() -> shrink.surplus(count));
       if (!surplus.isEmpty() && !yes) {
         var names = surplus.stream().map(ClusterShrink::name).toList();
         throw new CommandFailure(
             ExitCode.ERROR, "this would remove " + String.join(", ", names) + ". Add --yes");
       }
-      for (; !surplus.isEmpty(); surplus = shrink.surplus(count)) {
-        shrink.remove(surplus.getLast());
-        out().line("Removed " + ClusterShrink.name(surplus.getLast()));
+      for (; !surplus.isEmpty(); surplus = contact.read(() -> shrink.surplus(count))) {
+        var removed = shrink.removeOne(surplus);
+        out().line("Removed " + ClusterShrink.name(removed));
         out().flush();
       }
       out().line("No surplus members remain");

@@ -8,18 +8,15 @@ import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Endpoint;
 import io.concordkv.proto.etcdserverpb.Member;
-import java.io.IOException;
+import io.concordkv.proto.v1.Node;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.Socket;
-import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /// Selects and removes the members with the last names.
 ///
@@ -56,22 +53,13 @@ public record ClusterShrink(ConcordClient client, Consumer<String> progress) {
   }
 
   /// Whether any address of `name` accepts a connection. It needs no certificate.
+  ///
+  /// @deprecated use [ClusterContact#isRunning], which does not mistake a network failure for a
+  ///   stopped cluster
+  @Deprecated
   public static boolean isRunning(Endpoint name, Duration timeout) {
-    try {
-      return Stream.of(InetAddress.getAllByName(name.host()))
-          .anyMatch(address -> accepts(new InetSocketAddress(address, name.port()), timeout));
-    } catch (UnknownHostException e) {
-      return false;
-    }
-  }
-
-  private static boolean accepts(InetSocketAddress address, Duration timeout) {
-    try (var socket = new Socket()) {
-      socket.connect(address, (int) timeout.toMillis());
-      return true;
-    } catch (IOException e) {
-      return false;
-    }
+    return new MemberProbe(name, timeout, InetAddress::getAllByName).run()
+        instanceof MemberProbe.Running;
   }
 
   /// Orders `n9` before `n10`.
@@ -81,26 +69,61 @@ public record ClusterShrink(ConcordClient client, Consumer<String> progress) {
         .replaceAll(digits -> "0".repeat(18 - digits.group().length()) + digits.group());
   }
 
+  /// @deprecated use [#removeOne]
+  @Deprecated
   public void remove(Member member) throws InterruptedException {
+    var _ = removeOne(List.of(member));
+  }
+
+  /// Removes one of the `surplus` members, and returns it.
+  public Member removeOne(List<Member> surplus) throws InterruptedException {
     var removal = new PlannedRemoval(client, progress);
+    var contact = new ClusterContact(PATIENCE, progress);
     long start = System.nanoTime();
     while (true) {
+      // A member may fail between two attempts.
+      var member = surplus.size() == 1 ? surplus.getFirst() : contact.read(() -> next(surplus));
       try {
         var _ = removal.remove(member.getID());
-        return;
+        return member;
       } catch (ClientException failure) {
         var error = failure instanceof ClientException.Rejected it ? it.errorName() : "";
         if (error.equals("MEMBER_NOT_FOUND")) {
-          return;
+          return member;
         }
         boolean passes =
-            PASSING.contains(error) || failure instanceof ClientException.OutcomeUnknown;
+            PASSING.contains(error)
+                || failure instanceof ClientException.OutcomeUnknown
+                || failure instanceof ClientException.Unreachable;
         if (!passes || System.nanoTime() - start > PATIENCE.toNanos()) {
           throw failure;
         }
         Thread.sleep(PAUSE);
       }
     }
+  }
+
+  /// The last disconnected member, or else the last member. The cluster refuses to remove a healthy
+  /// member if the others would have no quorum.
+  private Member next(List<Member> surplus) {
+    var connected = new HashSet<Long>();
+    try {
+      client.placement().nodes().stream()
+          .filter(Node::getConnected)
+          .map(Node::getId)
+          .forEach(connected::add);
+      // Witnesses are no nodes.
+      client.placement().shards().forEach(shard -> connected.addAll(shard.getCurrentVotersList()));
+    } catch (ClientException.Rejected rejected) {
+      // etcd and older releases do not report their connections.
+      if (!rejected.isUnsupported()) {
+        throw rejected;
+      }
+    }
+    return surplus.reversed().stream()
+        .filter(each -> !connected.contains(each.getID()))
+        .findFirst()
+        .orElse(surplus.getLast());
   }
 
   public static String name(Member member) {

@@ -3,9 +3,12 @@ package io.concordkv.cli.secure;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.cli.cluster.TestCluster;
+import io.concordkv.cli.members.ClusterContact;
+import io.concordkv.cli.programs.InProcessServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -103,12 +106,14 @@ final class SetupIT {
       assertThat(cluster.refused("member shrink 1 --yes --if-running=" + cluster.address(0)))
           .contains("has not started");
       assertThat(cluster.ok("member list").lines()).hasSize(2);
-      var hook = "member shrink 1 --yes --if-running=" + cluster.address(0);
+      var hook = "member shrink 1 --yes --wait=1ms --if-running=" + cluster.address(0);
       assertThat(cluster.refused(hook + " --endpoints=127.0.0.1:1 --dial-timeout=1s"))
           .contains("refused");
       cluster.member(0).stop();
       assertThat(cluster.ok(hook + " --cert=missing --key=missing"))
           .contains("Nothing was checked");
+      assertThat(cluster.refused("member shrink 1 --yes --wait=1ms --dial-timeout=1s"))
+          .contains("refused");
     }
   }
 
@@ -129,6 +134,26 @@ final class SetupIT {
           .contains("no response from");
       one.ok("member add n0 --learner --peer-urls=https://127.0.0.1:1", root);
       assertThat(one.refused("setup", root)).contains("does not consist of 1 voters");
+    }
+  }
+
+  @Test
+  void a_shrink_waits_for_a_cluster_that_responds_late() throws IOException, InterruptedException {
+    try (var cluster = start("a", false);
+        var client = cluster.client(Duration.ofSeconds(1))) {
+      cluster.member(0).stop();
+      var contact = new ClusterContact(TestCluster.READY, _ -> cluster.restart(0));
+      assertThat(contact.read(() -> client.cluster().members(true)).getMembersCount()).isOne();
+    }
+  }
+
+  @Test
+  void a_shrink_removes_a_stopped_member_before_a_healthy_one() {
+    try (var cluster = TestCluster.in(directory, 3).withTls().found()) {
+      cluster.member(1).stop();
+      assertThat(cluster.ok("member shrink 1 --yes")).contains("Removed n2\nRemoved n3");
+      ((InProcessServer) cluster.member(2)).stopRemoved();
+      cluster.ok("put k v");
     }
   }
 }
