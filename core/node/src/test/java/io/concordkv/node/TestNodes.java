@@ -66,6 +66,9 @@ public final class TestNodes {
     /// Whether the frames of this node are lost.
     public boolean mute;
 
+    /// The member to which it has no connection; 0: none.
+    public long unreached;
+
     /// Whether the frames to this node are lost.
     boolean deaf;
 
@@ -92,6 +95,9 @@ public final class TestNodes {
       return new Transport() {
         @Override
         public void send(long toNode, Frame original) {
+          if (toNode == unreached) {
+            return;
+          }
           var frame = rewrites.apply(original);
           if (mute) {
             return;
@@ -121,7 +127,7 @@ public final class TestNodes {
 
         @Override
         public boolean connected(long node) {
-          return opened.connected(node);
+          return node != unreached && opened.connected(node);
         }
 
         @Override

@@ -170,6 +170,12 @@ public final class ClusterPlacement {
     return survey.shardVoters();
   }
 
+  /// Reports the voters and witnesses to which other nodes may be connected, while this node is
+  /// not. It is internal to the node, and runs on the loop.
+  public void unreachedVoters(Consumer<List<Member>> then) {
+    survey.unreachedVoters(then);
+  }
+
   private ShardState state(ShardMap map, ShardDescriptor shard) {
     var keyspace = map.keyspace(shard.keyspace());
     var known = survey.reports().replica(shard.id());

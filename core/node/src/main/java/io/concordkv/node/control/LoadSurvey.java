@@ -15,6 +15,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /// Asks all nodes for their replicas, and answers such questions. On the loop.
 final class LoadSurvey {
@@ -119,6 +120,27 @@ final class LoadSurvey {
       found.put(shard, new ClusterPlacement.Voters(all, current));
     });
     return found;
+  }
+
+  /// See [ClusterPlacement#unreachedVoters].
+  void unreachedVoters(Consumer<List<Member>> then) {
+    long startNanos = env.clock().nanos();
+    gather(() ->
+        then.accept(
+            members().stream()
+                .filter(member -> member.type() != MemberType.LEARNER && !isAlive(member.id()))
+                .filter(member -> mayRun(member.id(), startNanos))
+                .toList()));
+  }
+
+  /// Whether another node has reported a connection to `member`, or all asked nodes are silent.
+  private boolean mayRun(long member, long sinceNanos) {
+    var asked = voters().stream().filter(node -> node != self && isAlive(node)).toList();
+    var reporters =
+        asked.stream().filter(node -> reports.hasReportedSince(node, sinceNanos)).toList();
+    return reporters.isEmpty()
+        ? !asked.isEmpty()
+        : reporters.stream().anyMatch(node -> !reports.unreached(node).contains(member));
   }
 
   private boolean needs(List<Long> voters, long node) {

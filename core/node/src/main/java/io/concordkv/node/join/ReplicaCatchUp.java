@@ -18,7 +18,8 @@ import java.util.function.Consumer;
 /// writes of its shard. Until then, the stop of another member could cost a keyspace its quorum.
 ///
 /// A replica with a leader is awaited without a limit. Any other counts for [#PATIENCE], so that a
-/// keyspace without a quorum does not keep the member unready.
+/// keyspace without a quorum does not keep the member unready. Afterwards, it awaits the
+/// [VoterConnections].
 public final class ReplicaCatchUp {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private static final Duration POLL = Duration.ofMillis(100);
@@ -30,6 +31,7 @@ public final class ReplicaCatchUp {
 
   private final Env env;
   private final Node node;
+  private final VoterConnections connections;
   private final TreeSet<Long> current = new TreeSet<>();
   private final TreeSet<Long> reading = new TreeSet<>();
   private List<String> behind = List.of("default");
@@ -39,6 +41,7 @@ public final class ReplicaCatchUp {
   private ReplicaCatchUp(Node node) {
     env = node.env();
     this.node = node;
+    connections = new VoterConnections(node);
   }
 
   /// Any thread may call it.
@@ -48,17 +51,19 @@ public final class ReplicaCatchUp {
     return catchUp;
   }
 
-  /// Reports the keyspaces that are awaited to `then`, on the loop; empty: none. Any thread may
+  /// Reports the awaited keyspaces or voters to `then`, on the loop; empty: none. Any thread may
   /// call it.
   public void check(Consumer<String> then) {
     env.loop().post(() -> check(POLLS_OF_PROBE, then));
   }
 
   private void check(int polls, Consumer<String> then) {
-    if (behind.isEmpty()) {
-      then.accept("");
-    } else if (polls == 0 || stopped) {
-      then.accept("the replicas of these keyspaces are catching up: " + String.join(", ", behind));
+    var problem =
+        behind.isEmpty()
+            ? connections.problem()
+            : "the replicas of these keyspaces are catching up: " + String.join(", ", behind);
+    if (problem.isEmpty() || polls == 0 || stopped) {
+      then.accept(problem);
     } else {
       env.loop().after(POLL, () -> check(polls - 1, then));
     }
@@ -69,7 +74,9 @@ public final class ReplicaCatchUp {
   }
 
   private void advanced(boolean done) {
-    if (!done) {
+    if (done) {
+      connections.start();
+    } else {
       env.loop().after(POLL, this::sweep);
     }
   }
