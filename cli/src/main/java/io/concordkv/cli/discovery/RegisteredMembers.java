@@ -4,8 +4,10 @@ import com.google.protobuf.ByteString;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.cli.options.DiscoveryOptions;
+import io.concordkv.cli.outcome.TransientFailures;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
+import io.concordkv.client.failure.RetryBackoff;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
@@ -28,6 +30,8 @@ import org.slf4j.LoggerFactory;
 /// - `/_etcd/registry/TOKEN/members/ID` has `name=url` of a member, several separated by commas.
 final class RegisteredMembers {
   private static final Logger LOG = LoggerFactory.getLogger(RegisteredMembers.class);
+  private static final long FIRST_PAUSE_MILLIS = 250;
+  private static final long MAX_PAUSE_MILLIS = 10_000;
 
   private final ConcordClient client;
   private final String prefix;
@@ -44,7 +48,7 @@ final class RegisteredMembers {
             .map(Object::toString)
             .collect(Collectors.joining(","));
     try (var client = ConcordClient.open(registry.client())) {
-      return new RegisteredMembers(client, registry.token()).join(name, own);
+      return new RegisteredMembers(client, registry.token()).joinWithRetries(name, own);
     } catch (ClientException e) {
       throw refused(
           "cannot register this member at "
@@ -54,6 +58,25 @@ final class RegisteredMembers {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw refused("interrupted while waiting for the other members at " + places);
+    }
+  }
+
+  /// Waits for the discovery service without a limit, as for the other members. A repeated
+  /// registration writes the same key, and keeps its place in the order.
+  private SortedMap<String, List<String>> joinWithRetries(String name, List<String> own)
+      throws InterruptedException {
+    for (long pauseMillis = FIRST_PAUSE_MILLIS;
+        ;
+        pauseMillis = Math.min(2 * pauseMillis, MAX_PAUSE_MILLIS)) {
+      try {
+        return join(name, own);
+      } catch (ClientException failure) {
+        if (!TransientFailures.includes(failure)) {
+          throw failure;
+        }
+        LOG.warn("waiting for the discovery service problem=\"{}\"", failure.getMessage());
+        Thread.sleep(RetryBackoff.jitter(pauseMillis));
+      }
     }
   }
 

@@ -1,11 +1,16 @@
 package io.concordkv.cli.secure;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.cli.programs.InProcessServer;
 import io.concordkv.transport.LoopbackPorts;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -39,6 +44,37 @@ final class SecureDiscoveryIT {
       try (var member = new InProcessServer(flags)) {
         member.awaitReady(LIMIT);
       }
+    }
+  }
+
+  @Test
+  void a_member_waits_for_a_late_service_but_not_after_a_rejected_login(@TempDir Path directory) {
+    var threads = Executors.newSingleThreadExecutor();
+    try (var registry = TestCluster.in(directory, 1, "--bcrypt-cost=4").withUsers().found();
+        var cluster =
+            TestCluster.single(
+                directory.resolve("a"),
+                "--discovery-token=t1",
+                "--discovery-endpoints=" + registry.url(0));
+        var observer = TestCluster.single(directory.resolve("observer")).found()) {
+      registry.ok("put /_etcd/registry/t1/_config/size 1");
+      assertThat(threads.submit(() -> cluster.startInProcess(0, "--discovery-user=root:wrong")))
+          .failsWithin(LIMIT)
+          .withThrowableThat()
+          .withMessageContaining("authentication failed");
+
+      registry.member(0).stop();
+      var start =
+          threads.submit(
+              () -> cluster.startInProcess(0, "--discovery-user=root:" + TestCluster.PASSWORD));
+      // The output of a running server has the log of the whole process.
+      Eventually.until(
+          observer.member(0)::output, log -> log.contains("waiting for the discovery service"));
+      registry.restart(0);
+      assertThat(start).succeedsWithin(LIMIT);
+      cluster.ok("put k v");
+    } finally {
+      threads.shutdownNow();
     }
   }
 }
