@@ -119,13 +119,14 @@ def test_an_external_cluster_with_the_settings_for_systemd(network):
         ["sh", "-e"], input=located(certificates), cwd=directory / "tls", check=True, text=True, capture_output=True
     )
     packaged = yaml.safe_load((ROOT / "packaging/debian/server.yaml").read_text())
-    (example,) = blocks("installation.md", "A cluster under systemd")
+    (example,) = blocks("production.md", "2. Write the configuration")
     members = []
     for number, node in enumerate(nodes, 1):
-        own, common = example.split("\n\n")
+        # The later blocks have the compaction, the backups and the standby.
+        own, cluster, access = example.split("\n\n")[:3]
         own = own.replace("e1", f"e{number}").replace("10.0.1.1", f"10.0.1.{number}")
         (directory / f"e{number}.yaml").write_text(
-            yaml.safe_dump(packaged | yaml.safe_load(located(f"{own}\n{common}")))
+            yaml.safe_dump(packaged | yaml.safe_load(located(f"{own}\n{cluster}\n{access}")))
         )
         volumes = {"/etc/concordkv": directory, "/var/lib/concordkv": directory / f"e{number}"}
         volumes["/var/lib/concordkv"].mkdir()
@@ -142,12 +143,11 @@ def test_an_external_cluster_with_the_settings_for_systemd(network):
     plane = ControlPlane(directory / "control", network.hosts, yaml.safe_load(located(external)), {})
     try:
         run(*members[0].prefix, *command, "cluster", "init", "--config-file=/etc/concordkv/e1.yaml", "--wait=240")
-        # The example has no client certificate, so this takes one that is no member's.
         plane.path(PKI).mkdir(parents=True)
         for source, target in (
             ("ca.pem", "etcd/ca.crt"),
-            ("w1.pem", "apiserver-etcd-client.crt"),
-            ("w1.key", "apiserver-etcd-client.key"),
+            ("root.pem", "apiserver-etcd-client.crt"),
+            ("root.key", "apiserver-etcd-client.key"),
         ):
             plane.path(f"/etc/kubernetes/pki/{target}").write_bytes((directory / "tls" / source).read_bytes())
         # The checks of the node fail, since it has no kubelet.

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.concordkv.cli.LocalCommand;
 import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.TestCluster;
+import io.concordkv.cli.join.InitCommand;
 import io.concordkv.cli.process.RecoverCommand;
 import io.concordkv.cli.programs.Ran;
 import java.io.IOException;
@@ -35,10 +36,15 @@ final class Runbook implements AutoCloseable {
   private final ArrayDeque<String> blocks = new ArrayDeque<>();
   private final Map<String, String> variables = new HashMap<>();
 
+  Runbook(String section, Map<String, String> environment) throws IOException {
+    var text = Files.readString(PAGE).split("\n##+ " + section + "\n", 2)[1].split("\n##", 2)[0];
+    BLOCK.matcher(text).results().forEach(block -> blocks.add(block.group(1)));
+    variables.putAll(environment);
+  }
+
   /// Sets the variables of the page for the first member of `cluster`.
   Runbook(String section, TestCluster cluster) throws IOException {
-    var text = Files.readString(PAGE).split("\n## " + section + "\n", 2)[1].split("\n## ", 2)[0];
-    BLOCK.matcher(text).results().forEach(block -> blocks.add(block.group(1)));
+    this(section, Map.of());
     set("CONCORD_ENDPOINTS", cluster.url(0));
     set("CONCORD_CACERT", cluster.certificates().file("authority.pem"));
     set("CONCORD_CERT", cluster.certificates().file("client.pem"));
@@ -50,6 +56,11 @@ final class Runbook implements AutoCloseable {
 
   void set(String variable, Object value) {
     variables.put(variable, value.toString());
+  }
+
+  /// Omits a block that does not apply to the cluster.
+  void skip() {
+    blocks.remove();
   }
 
   /// Runs the next block, and returns the output of its last command.
@@ -78,12 +89,21 @@ final class Runbook implements AutoCloseable {
   private Ran run(String command) {
     var parts = command.split("(?= [|>] )", 2);
     var words = Stream.of(parts[0].split(" ", -1)).skip(1).map(this::expand).toList();
-    var ran =
-        words.getFirst().equals("recover")
-            ? LocalCommand.printing(
-                RecoverCommand::run, words.stream().skip(1).toArray(String[]::new))
-            : LocalCommand.run(variables, "", words);
+    var ran = execute(variables, "", words);
     return parts.length == 1 ? ran : pipe(ran, parts[1]);
+  }
+
+  /// Runs a command of the manual, including those that are no clients.
+  static Ran execute(Map<String, String> environment, String input, List<String> words) {
+    return switch (words.getFirst()) {
+      case "recover" ->
+          LocalCommand.printing(RecoverCommand::run, words.stream().skip(1).toArray(String[]::new));
+      case "cluster" ->
+          LocalCommand.printing(
+              flags -> InitCommand.run(flags, environment, System.out, System.err),
+              words.stream().skip(2).toArray(String[]::new));
+      default -> LocalCommand.run(environment, input, words);
+    };
   }
 
   private String expand(String word) {

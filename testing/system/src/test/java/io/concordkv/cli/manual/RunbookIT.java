@@ -52,6 +52,65 @@ final class RunbookIT {
   }
 
   @Test
+  void the_production_configuration_recovers_from_one_two_and_three_lost_disks()
+      throws IOException {
+    try (var east = new ProductionClusters(directory)) {
+      east.setUpPrimary();
+      east.follow("concord keyspace create shop");
+      east.follow("concord --keyspace=shop put order/1 paid");
+      east.environment.put("REPOSITORY", repository().resolve("east").toString());
+
+      long lost = east.await("e3").member();
+      east.loseDisks("e3");
+      try (var runbook = new Runbook("Lost member", east.environment)) {
+        runbook.step();
+      }
+      assertThat(east.await("e3").member()).isNotEqualTo(lost);
+      east.follow("concord member can-stop e1");
+      east.follow("concord backup status --wait=1m");
+
+      east.loseDisks("e2", "e3");
+      try (var runbook = new Runbook("Lost quorum", east.environment)) {
+        runbook.set("DATA", east.data("e1"));
+        runbook.set("CLUSTER", Long.toHexString(east.await("e1").cluster()));
+        east.stop("e1");
+        runbook.step();
+        runbook.step();
+        runbook.step();
+        east.start("e1");
+        runbook.step();
+      }
+      east.follow("concord member can-stop e1");
+      east.follow("concord --keyspace=shop put order/1 shipped");
+      east.follow("concord backup status --wait=1m");
+
+      east.loseDisks("e1", "e2", "e3");
+      try (var runbook = new Runbook("Lost cluster", east.environment)) {
+        runbook.set("CONFIG", east.configuration("e1"));
+        runbook.step();
+        runbook.step();
+        assertThat(runbook.step()).contains("the saved users: root, standby");
+        assertThat(runbook.step()).contains("shipped");
+      }
+    }
+  }
+
+  @Test
+  void the_production_configuration_fails_over_to_its_standby() throws IOException {
+    try (var clusters = new ProductionClusters(directory)) {
+      clusters.setUpPrimary();
+      clusters.follow("concord keyspace create shop");
+      clusters.follow("concord --keyspace=shop put order/1 paid");
+      clusters.setUpStandby();
+      Stream.of("e1", "e2", "e3").forEach(clusters::stop);
+      clusters.follow("export CONCORD_ENDPOINTS=https://10.0.2.1:2379");
+      try (var runbook = new Runbook("Lost site", clusters.environment)) {
+        assertThat(runbook.step()).contains("paid");
+      }
+    }
+  }
+
+  @Test
   void a_wrong_deletion_is_undone_in_both_ways() throws IOException {
     try (var cluster = cluster("east", 1).withUsers().found();
         var runbook = new Runbook("Wrong deletion", cluster)) {
@@ -82,7 +141,7 @@ final class RunbookIT {
       fill(cluster);
       schedule(cluster);
       cluster.member(2).stop();
-      try (var runbook = new Runbook("Lost member", cluster)) {
+      try (var runbook = new Runbook("Lost member without join", cluster)) {
         var finding = runbook.step();
         assertThat(finding).contains("recovery.md#lost-member");
         runbook.set("ID", find("member replace (\\w+)", finding));
@@ -163,6 +222,7 @@ final class RunbookIT {
         runbook.step();
         lost.restart(0);
         lost.member(0).awaitReady(TestCluster.READY);
+        runbook.skip();
         assertThat(runbook.step()).contains("the saved users: root, web");
         runbook.step();
       }
