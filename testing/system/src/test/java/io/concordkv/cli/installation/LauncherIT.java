@@ -136,6 +136,15 @@ final class LauncherIT {
     }
   }
 
+  @Test
+  void the_start_up_cache_has_no_code_for_one_processor() {
+    var variables = Map.of("CONCORD_JAVA_OPTS", "-XX:+PrintCommandLineFlags");
+
+    var said = run(variables, "concord", "server", "--version").succeeded();
+
+    assertThat(said).contains("-XX:-AOTAdapterCaching", "-XX:-AOTStubCaching");
+  }
+
   @ParameterizedTest
   @CsvSource({"-Xmx100m, true", "-Xmx32m, false", "-Xmn8m, false"})
   void a_restore_has_a_large_young_generation_unless_the_user_decides(
