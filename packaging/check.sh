@@ -1,7 +1,8 @@
 #!/bin/sh
 # Tries the programs of examples/failover as a new user does, in an empty directory: first with nothing but the archive
 # of `make dist`, then with nothing but the Git URL of the last commit. Before that, it tries the archive with a runtime
-# where no other Java can be found. $1 may be `records`, `runtime`, `archive` or `repository` for one part.
+# where no other Java can be found. $1 may be `records`, `runtime`, `archive` or `repository` for one part, or
+# `containers` for the image, the Debian package and other processors.
 set -eu
 root=$(CDPATH='' cd -- "$(dirname -- "$0")/.." && pwd -P)
 java=$("$root/bin/find-jdk")/bin/java
@@ -200,7 +201,15 @@ with_repository() {
   try_programs
 }
 
-for part in ${1:-records runtime archive repository}; do
+with_containers() {
+  cd "$work"
+  quietly "$root/packaging/deb.sh"
+  set -- "$root/packaging/containers/check.sh" image debian processors
+  [ "$(id -u)" -eq 0 ] || set -- sudo --preserve-env=DEBIAN_MIRROR,PREVIOUS_DEB "$@"
+  "$@"
+}
+
+for part in ${1:-records runtime archive repository containers}; do
   "with_$part"
 done
 echo "test-package: passed"
