@@ -91,6 +91,10 @@ public final class CommandExamples {
       concord shadow abort
       concord shadow reload
       concord shadow reverse --etcd=http://spare1:2379 --yes
+      concord shadow rollback
+      concord shadow rollback --force --etcd=http://spare1:2379
+      concord shadow reopen --etcd=http://spare1:2379
+      concord shadow acknowledge
       concord shadow stop
       concord migrate from-etcd --endpoints=etcd1:2379 --to=n1:2379 --dry-run
       concord make-mirror 10.0.1.1:2379 --prefix=config/

@@ -95,6 +95,7 @@ final class CiStagesTest {
           .results()
           .forEach(found -> tagged.add(found.group(1) + "," + name));
     }
-    assertThat(tagged).isNotEmpty().isSubsetOf(inMakefile(".*call long-tests,([\\w,]+)"));
+    var named = String.join("|", inMakefile(".*call long-tests,([\\w,*]+)")).replace("*", ".*");
+    assertThat(tagged).isNotEmpty().allMatch(each -> each.matches(named));
   }
 }
