@@ -4,10 +4,12 @@ import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.ShownText;
 import io.concordkv.cli.source.EtcdCluster;
+import io.concordkv.cli.source.RevisionReads;
 import io.concordkv.client.ClientException;
 import io.concordkv.shadow.ForcedRollback;
 import io.concordkv.shadow.ShadowOperator;
 import io.concordkv.shadow.ShadowStore;
+import java.util.concurrent.atomic.AtomicBoolean;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -26,20 +28,39 @@ final class RollbackShadowCommand extends ShadowCommands.Moving {
       description = "return to the etcd at --etcd even if it lacks revisions")
   private boolean force;
 
+  @Option(
+      names = "--lift-fence",
+      description =
+          "with --force: return to the old, fenced etcd, and lose all writes since the switch")
+  private boolean liftFence;
+
   @Override
   void run(ShadowOperator operator, ShadowKeyspace keyspace) throws InterruptedException {
     if (force) {
       try (var etcd = new EtcdCluster(etcdOptions.client(session()));
           var access = new EtcdConnections(etcd)) {
         var _ = FollowerCommand.identify(etcd);
-        new ForcedRollback(operator, access).run();
+        new ForcedRollback(
+                operator, access, liftFence, revision -> differ(etcd, keyspace, revision))
+            .run();
       }
-    } else if (etcdOptions.isGiven()) {
+    } else if (etcdOptions.isGiven() || liftFence) {
       throw badArguments(
-          "--etcd is only for --force. Without it, the follower of `concord shadow reverse` calls etcd");
+          "--etcd and --lift-fence are only for --force. Without it, the follower of `concord shadow reverse` calls etcd");
     } else {
       rollBack(operator);
     }
+  }
+
+  private boolean differ(EtcdCluster etcd, ShadowKeyspace keyspace, long revision)
+      throws InterruptedException {
+    var found = new AtomicBoolean();
+    try {
+      new ResponseComparison(etcd, keyspace, _ -> found.set(true)).compareAll(() -> revision);
+    } catch (RevisionReads.Compacted compacted) {
+      say("The keys were not compared, because revision " + revision + " is compacted.");
+    }
+    return found.get();
   }
 
   private void rollBack(ShadowOperator operator) throws InterruptedException {

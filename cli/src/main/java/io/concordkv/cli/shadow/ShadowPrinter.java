@@ -45,7 +45,7 @@ record ShadowPrinter(ResultOutput out, OutputFormat format) {
     if (status.getHasStandby() && !status.getMode().equals(ShadowMode.OPEN.name())) {
       fact("Warning", STANDBY_WARNING);
     }
-    report.getWarningsList().forEach(warning -> fact("Warning", warning));
+    ShadowReports.warnings(report).forEach(warning -> fact("Warning", warning));
     if (!ShadowReports.doubts(status).isEmpty()
         && !status.getProblem().contains(ShadowReports.doubts(status))) {
       fact(
@@ -112,7 +112,9 @@ record ShadowPrinter(ResultOutput out, OutputFormat format) {
         "Differences",
         open == report.getDifferences()
             ? Long.toString(open)
-            : "%d, and %d before the last snapshot"
+            : (report.getReversed()
+                    ? "%d, and %d outside this way back"
+                    : "%d, and %d before the last snapshot")
                 .formatted(open, report.getDifferences() - open));
     if (!report.getReversed()) {
       fact("Users", status.getCopiesUsers() ? "those of etcd" : "those of the keyspace");

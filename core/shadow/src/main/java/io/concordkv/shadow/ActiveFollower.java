@@ -62,7 +62,7 @@ final class ActiveFollower {
         jobs.start("the removal of fences", ALIGN_PERIOD, guard::lift);
         jobs.start("the check for a forced rollback", TICK, this::checkMarker);
       } else {
-        jobs.repeat("the survey of members", SURVEY_PERIOD, 0, () -> survey(copy));
+        jobs.repeat("the survey of members", SURVEY_PERIOD, 0, this::survey);
         jobs.repeat("the removal of fences", ALIGN_PERIOD, 0, this::liftFences);
       }
       jobs.repeat(FollowerJobs.COPY, POLL, 0, direction::copy);
@@ -94,7 +94,7 @@ final class ActiveFollower {
         "the report",
         () -> {
           try {
-            leases.hear(term.report().getReport());
+            leases.hear(term.report());
           } catch (RuntimeException failure) {
             throw term.keyspace.classify(failure) == ShadowStore.Failure.NO_KEYSPACE
                 ? new FollowerTerm.Ended()
@@ -108,14 +108,14 @@ final class ActiveFollower {
     var report = term.figures();
     if (RollbackMarker.isSet(etcd.any(), report)
         && etcd.any().header().getClusterId() == report.getEtcdCluster()) {
-      var _ = term.update(edit -> edit.force(report.getEtcdCluster(), term.host.millis()));
+      long limit = RollbackMarker.revision(etcd.any(), report);
+      var _ = term.update(edit -> edit.force(report.getEtcdCluster(), limit, term.host.millis()));
       throw new FollowerTerm.Ended();
     }
     term.foundNoMarker(startNanos);
   }
 
-  private void survey(ShadowCopy copy) throws InterruptedException {
-    copy.measure();
+  private void survey() throws InterruptedException {
     new EtcdSurvey(term.host, etcd, term.figures()).warn(term, etcd);
   }
 

@@ -75,12 +75,6 @@ final class EtcdSurvey {
         fragile && EtcdFence.hasOtherAlarm(etcd.any(), AlarmType.NOSPACE, old.getFence())
             ? "etcd has the alarm NOSPACE. Disarm it before the switch: in this release of etcd, doing so afterwards can lift the fence"
             : "");
-    var report = term.figures();
-    term.warning(
-        "users",
-        report.getEtcdRequiresLogin() && report.getEtcdVersion().startsWith("3.4.")
-            ? "while it is fenced, etcd 3.4 lets any client change its users and roles. Stop it right after the switch"
-            : "");
   }
 
   /// Adds new members to `old`, and returns their URLs. Known members keep their first URLs.

@@ -69,7 +69,7 @@ final class FenceGuard {
     boolean marked = RollbackMarker.isSet(member, report);
     if (marked && !report.getOldEtcd().getReused()) {
       term.loss(
-          "a rollback to the old etcd was forced while the keyspace was open (repeating `concord shadow rollback --force` closes it)",
+          "a rollback to the old etcd was forced while the keyspace was open, so both could accept writes",
           "");
     }
     return marked;

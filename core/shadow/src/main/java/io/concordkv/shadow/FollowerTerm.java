@@ -194,6 +194,9 @@ public final class FollowerTerm {
       for (var known : report.getLossesBuilderList()) {
         if (known.getText().startsWith(subject)) {
           known.setText(subject + extent);
+          report.getDifferenceNotesBuilderList().stream()
+              .filter(each -> each.getText().startsWith(subject))
+              .forEach(each -> each.setText(subject + extent));
           return;
         }
       }

@@ -7,7 +7,15 @@ import java.util.function.Supplier;
 
 /// Returns the clients to etcd although it may lack revisions. It needs neither ConcordKV nor a
 /// follower, and may be repeated.
-public record ForcedRollback(ShadowOperator operator, EtcdAccess etcd) {
+///
+/// @param liftsFence whether the operator means the old etcd, and not the way back
+public record ForcedRollback(
+    ShadowOperator operator, EtcdAccess etcd, boolean liftsFence, Comparison comparison) {
+  public interface Comparison {
+    /// Whether the keys of both stores differ at `revision`; false if one has compacted it.
+    boolean differsAt(long revision) throws InterruptedException;
+  }
+
   public void run() throws InterruptedException {
     var host = operator.host();
     var terminal = operator.terminal();
@@ -15,6 +23,10 @@ public record ForcedRollback(ShadowOperator operator, EtcdAccess etcd) {
     long cluster = calls.header().getClusterId();
     var first = ifAvailable(operator::current);
     first.ifPresent(status -> requireTarget(ShadowReports.upgraded(status), cluster));
+    if (!liftsFence && !EtcdFence.activeOfAnyShadow(calls).isEmpty()) {
+      throw ShadowObstacle.unchanged(
+          "this etcd is fenced, so it lacks all writes since the switch. Give the etcd of `concord shadow reverse`, or add --lift-fence to lose them");
+    }
     var earlier = RollbackMarker.all(calls);
     earlier.forEach(
         marker -> terminal.say("etcd has the record of an earlier forced rollback: " + marker));
@@ -24,7 +36,9 @@ public record ForcedRollback(ShadowOperator operator, EtcdAccess etcd) {
                 String.join(",", etcd.endpoints()),
                 calls.header().getRevision(),
                 first.map(status -> ", which is at revision " + status.getRevision()).orElse("")));
-    var closed = first.flatMap(status -> ifAvailable(() -> close(status.getReport(), cluster)));
+    long limit = first.map(status -> RollbackMarker.revision(calls, status.getReport())).orElse(0L);
+    var closed =
+        first.flatMap(status -> ifAvailable(() -> close(status.getReport(), cluster, limit)));
     if (closed.isEmpty() || !RollbackMarker.isSet(calls, closed.get().getReport())) {
       RollbackMarker.add(calls, host.wall(), calls.header().getRevision());
     }
@@ -36,6 +50,11 @@ public record ForcedRollback(ShadowOperator operator, EtcdAccess etcd) {
           ShadowObstacle.Outcome.UNKNOWN,
           "etcd has an alarm, and would reject writes. See `etcdctl alarm list`, remove its cause, and repeat this command");
     }
+    if (closed.isPresent()
+        && comparison.differsAt(closed.get().getReport().getSwitchedRevision())) {
+      terminal.say("etcd has another history than the keyspace, so it may lack any revision.");
+      closed = Optional.of(close(closed.get().getReport(), cluster, 1));
+    }
     terminal.say(
         closed.isPresent()
             ? "The keyspace is closed. The last revision known to be copied is %d."
@@ -43,8 +62,8 @@ public record ForcedRollback(ShadowOperator operator, EtcdAccess etcd) {
             : "etcd is at revision %d. That is the last copied revision, unless clients have written to etcd."
                 .formatted(calls.header().getRevision()));
     terminal.say(
-        "The followers no longer write to etcd or renew its leases. Point the clients to etcd now.");
-    ShadowOperator.requireNoDoubt(
+        "No follower writes to this etcd or renews its leases. Point the clients to it now, and stop any other etcd.");
+    ShadowOperator.requireCleanReturn(
         closed.orElseThrow(() ->
             ShadowObstacle.incomplete(
                 "the keyspace is not closed, and may have later revisions. Keep clients away from ConcordKV, and repeat this command when it runs again")));
@@ -62,7 +81,7 @@ public record ForcedRollback(ShadowOperator operator, EtcdAccess etcd) {
     }
   }
 
-  /// The old etcd is no choice beside a way back that works, unless the clients already use it.
+  /// Beside a way back, the old etcd must be an explicit choice.
   private void requireTarget(ShadowReport report, long cluster) {
     if (!ShadowReports.hasClients(report) && !ShadowReports.hasReturned(report)) {
       throw ShadowObstacle.unchanged(
@@ -70,8 +89,7 @@ public record ForcedRollback(ShadowOperator operator, EtcdAccess etcd) {
     }
     boolean old = ShadowReports.hasClients(report) && cluster == report.getOldEtcd().getCluster();
     if (cluster != report.getEtcdCluster()
-        && !(old
-            && (report.getOpenDifferences() > 0 || RollbackMarker.isSet(etcd.any(), report)))) {
+        && !(old && (liftsFence || RollbackMarker.isSet(etcd.any(), report)))) {
       throw ShadowObstacle.unchanged(
           "--etcd names another cluster than the etcd of this keyspace, at "
               + String.join(",", report.getEtcdEndpointsList()));
@@ -79,16 +97,14 @@ public record ForcedRollback(ShadowOperator operator, EtcdAccess etcd) {
   }
 
   /// It always writes, which defeats a concurrent [KeyspaceReopening].
-  private ShadowStatus close(ShadowReport confirmed, long cluster) {
+  private ShadowStatus close(ShadowReport confirmed, long cluster, long limit) {
     return operator
         .keyspace()
         .update(edit -> {
           ShadowOperator.requireSame(edit.continues(confirmed));
           edit.report.setAttempt(edit.report.getAttempt() + 1);
-          ShadowOperator.requireSame(
-              ShadowReports.hasReturned(edit.report)
-                  ? edit.report.getEtcdCluster() == cluster
-                  : edit.force(cluster, operator.host().millis()));
+          ShadowOperator.requireSame(edit.force(cluster, limit, operator.host().millis()));
+          edit.report.clearEtcdEndpoints().addAllEtcdEndpoints(etcd.endpoints());
           return true;
         });
   }

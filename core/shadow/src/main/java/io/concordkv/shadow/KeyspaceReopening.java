@@ -31,7 +31,7 @@ public record KeyspaceReopening(ShadowOperator operator, EtcdAccess etcd, Runnab
           : new ShadowObstacle(
               ShadowObstacle.Outcome.UNKNOWN,
               host.describe(failure)
-                  + ". etcd may be fenced. Repeat this command, or stay with etcd by `concord shadow rollback --force`");
+                  + ". etcd may be fenced. Repeat this command, or stay with etcd by `concord shadow rollback --force --lift-fence`");
     }
     operator
         .terminal()

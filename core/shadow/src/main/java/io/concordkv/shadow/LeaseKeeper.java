@@ -1,6 +1,7 @@
 package io.concordkv.shadow;
 
 import io.concordkv.proto.v1.ShadowReport;
+import io.concordkv.proto.v1.ShadowStatus;
 import java.time.Duration;
 
 /// Renews the leases of an etcd for as long as it is a copy of the keyspace. Spares do so, too.
@@ -14,13 +15,21 @@ final class LeaseKeeper implements Runnable {
   /// The last write of a follower arrives within this time after the keyspace has failed.
   private static final Duration SETTLED = FollowerTerm.TAKEOVER;
 
+  /// The same for a follower that has caught up.
+  private static final Duration IDLE = Duration.ofMillis(1500);
+
   private final ShadowHost host;
   private final EtcdAccess.Calls etcd;
   private final ShadowCopy.Source copies;
   private volatile ShadowReport report;
   private volatile long heardNanos;
   private volatile String problem = "";
+  private volatile long keyspaceRevision = Long.MAX_VALUE;
+
+  /// The last revision of etcd that a follower may have written, and whether it is final.
   private long revision;
+
+  private boolean settled;
 
   /// Why no lease is renewed; empty: they are.
   private String pause = "";
@@ -35,8 +44,9 @@ final class LeaseKeeper implements Runnable {
   }
 
   /// The keyspace has just responded with `stored`.
-  void hear(ShadowReport stored) {
-    report = stored;
+  void hear(ShadowStatus stored) {
+    report = stored.getReport();
+    keyspaceRevision = stored.getRevision();
     heardNanos = host.nanos();
   }
 
@@ -77,7 +87,10 @@ final class LeaseKeeper implements Runnable {
 
   private String reasonToPause() {
     var header = etcd.header();
-    if (revision == 0 || !host.hasPassed(heardNanos, SETTLED)) {
+    boolean silent = host.hasPassed(heardNanos, IDLE);
+    if (!silent || !settled) {
+      boolean idle = revision == header.getRevision() && revision >= keyspaceRevision;
+      settled = (silent && idle) || host.hasPassed(heardNanos, SETTLED);
       revision = header.getRevision();
     }
     if (header.getClusterId() != report.getEtcdCluster()) {

@@ -147,7 +147,7 @@ final class OldMembers {
       return;
     }
     var subject =
-        "etcd has accepted changes after the switch, from revision %d to "
+        "the old etcd has accepted changes after the switch, from revision %d to "
             .formatted(old.getRevision() + 1);
     term.edit(report -> {
       long highest = Math.max(revision, report.getOldEtcd().getLostRevision());

@@ -24,7 +24,7 @@ import java.time.Duration;
 /// | to etcd | `FOLLOWING` | `OPEN` | `request`, `reverse`, `force`, `stop` |
 /// | | `COMPARING` | `OPEN` | `fence`, `abort`, `force` |
 /// | | `FENCING` | `CLOSED` | `commit`, `abort`, `force` |
-/// | | `SWITCHED` | `CLOSED` | `reopen`, `stop` |
+/// | | `SWITCHED` | `CLOSED` | `reopen`, `force`, `stop` |
 /// | either | `STOPPING` | `LOADING` | `endStop` |
 public final class ShadowEdit {
   public final ShadowReport.Builder report;
@@ -147,7 +147,7 @@ public final class ShadowEdit {
   /// etcd, and the earlier differences.
   boolean reverse(ShadowHost host, EtcdAccess etcd, ResponseHeader header) {
     FollowerTerm.closeDifferences(report);
-    if (report.getRunningMembersCount() > 0 && !report.getOldEtcd().getStopped()) {
+    if (report.getRunningMembersCount() > 0) {
       report.setRepeatsWithWait(true).setRepeatsWithoutWait(true);
     }
     report
@@ -173,7 +173,14 @@ public final class ShadowEdit {
   }
 
   /// Closes the keyspace, whatever `cluster` lacks. That is the way back or the old etcd.
-  boolean force(long cluster, long nowMillis) {
+  ///
+  /// @param limit its highest possible copied revision. An older copy may have the same cluster id
+  boolean force(long cluster, long limit, long nowMillis) {
+    if (ShadowReports.hasReturned(report)) {
+      report.setForced(report.getForced() || limit < report.getSwitchedRevision());
+      report.setSwitchedRevision(Math.min(limit, report.getSwitchedRevision()));
+      return cluster == report.getEtcdCluster();
+    }
     boolean allowed = ShadowReports.hasClients(report);
     if (!report.getReversed() || cluster != report.getEtcdCluster()) {
       report.setEtcdCluster(cluster).setEtcdRevision(report.getOldEtcd().getRevision());
@@ -189,6 +196,7 @@ public final class ShadowEdit {
         .setRepeatsWithWait(true)
         .setRepeatsWithoutWait(true)
         .setSwitchedMillis(nowMillis)
+        .setEtcdRevision(Math.min(limit, report.getEtcdRevision()))
         .setSwitchedRevision(report.getEtcdRevision())
         .clearPauseMillis()
         .clearLagMillis()

@@ -88,7 +88,7 @@ public final class ShadowFollower {
           version = status.getVersion();
           sinceNanos = host.nanos();
         }
-        leases.hear(status.getReport());
+        leases.hear(status);
         if (status.getOwner() == 0 || startNanos - sinceNanos >= FollowerTerm.TAKEOVER.toNanos()) {
           long owner = FollowerTerm.newOwner(host);
           var taken = keyspace.update(edit -> claim(edit, status.getVersion(), owner));

@@ -173,7 +173,21 @@ public record ShadowOperator(ShadowHost host, ShadowStore keyspace, Terminal ter
   static void requireNoDoubt(ShadowStatus status) {
     var doubts = ShadowReports.doubts(status);
     if (!doubts.isEmpty()) {
-      throw ShadowObstacle.incomplete(doubts);
+      throw ShadowObstacle.incomplete(
+          ShadowReports.needsAcknowledgement(status) ? doubts : "as acknowledged, " + doubts);
     }
+  }
+
+  /// After a rollback, no follower observes the old etcd.
+  static void requireCleanReturn(ShadowStatus status) {
+    var report = status.getReport();
+    if (report.getRunningMembersCount() > 0 && !report.getOldEtcd().getStopped()) {
+      var doubts = ShadowReports.doubts(status);
+      throw ShadowObstacle.incomplete(
+          "the old etcd %s, and no follower checks its fence any more: stop it%s"
+              .formatted(
+                  ShadowReports.oldEtcd(status), doubts.isEmpty() ? "" : ". Also, " + doubts));
+    }
+    requireNoDoubt(status);
   }
 }

@@ -7,6 +7,7 @@ import io.concordkv.proto.v1.ShadowStatus;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.List;
 
 /// Interprets the stored state of a shadow.
 public final class ShadowReports {
@@ -70,8 +71,11 @@ public final class ShadowReports {
     report.getLossesList().forEach(note -> doubts.add(note.getText()));
     if (hasUncopiedRevisions(status)) {
       doubts.add(
-          "the rollback was forced at revision %d, so etcd may lack the keyspace's later changes, up to revision %d"
-              .formatted(report.getSwitchedRevision(), status.getRevision()));
+          "the rollback was forced at revision %d, so etcd may lack the keyspace's revisions %d to %d"
+              .formatted(
+                  report.getSwitchedRevision(),
+                  report.getSwitchedRevision() + 1,
+                  status.getRevision()));
     }
     boolean observed = hasClients(report) && report.getRunningMembersCount() > 0;
     if (!observed && (hasClients(report) || hasReturned(report))) {
@@ -95,6 +99,19 @@ public final class ShadowReports {
   public static boolean needsAcknowledgement(ShadowStatus status) {
     var doubts = doubts(status);
     return !doubts.isEmpty() && !doubts.equals(status.getReport().getAcknowledged());
+  }
+
+  /// What the operator should know before a switch.
+  public static List<String> warnings(ShadowReport report) {
+    var warnings = new ArrayList<>(report.getWarningsList());
+    if (!report.getReversed()
+        && !isOver(report)
+        && report.getEtcdRequiresLogin()
+        && report.getEtcdVersion().startsWith("3.4.")) {
+      warnings.add(
+          "while it is fenced, etcd 3.4 lets any client change its users and roles. Stop it right after the switch");
+    }
+    return warnings;
   }
 
   /// What the follower has last seen of the old etcd; empty: it observes none.

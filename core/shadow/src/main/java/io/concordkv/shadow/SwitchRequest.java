@@ -93,14 +93,7 @@ public final class SwitchRequest {
     }
     announce("etcd has all data", status.getReport());
     terminal.say("Point the clients to etcd now, and close their connections to the keyspace.");
-    ShadowOperator.requireNoDoubt(status);
-    if (status.getReport().getRunningMembersCount() > 0
-        && !status.getReport().getOldEtcd().getStopped()) {
-      throw ShadowObstacle.incomplete(
-          "the old etcd "
-              + ShadowReports.oldEtcd(status)
-              + ". Stop it: no follower checks its fence any more");
-    }
+    ShadowOperator.requireCleanReturn(status);
   }
 
   private void announce(String result, ShadowReport report) {
@@ -131,7 +124,7 @@ public final class SwitchRequest {
     boolean begun = report.getPhase() == Phase.SWITCHED || ShadowReports.isSwitching(report);
     if (!begun) {
       requireReady(first);
-      report.getWarningsList().forEach(each -> terminal.say("Warning: " + each + "."));
+      ShadowReports.warnings(report).forEach(each -> terminal.say("Warning: " + each + "."));
       if (!report.getReversed() && first.getAuthEnabled() && !first.getCopiesUsers()) {
         terminal.say(
             "The keyspace has its own users. Clients of etcd without one will be denied access.");
@@ -281,7 +274,7 @@ public final class SwitchRequest {
     ShadowOperator.requireNoDoubt(status);
     if (report.getRunningMembersCount() > 0) {
       throw ShadowObstacle.incomplete(
-          "the keyspace is open, but etcd %s. A running etcd serves stale reads, and renews leases. Stop it, and repeat this command while the follower runs"
+          "the keyspace is open, but etcd %s. A running etcd serves stale reads, and renews leases. Stop it, and repeat this command unchanged while the follower runs"
               .formatted(ShadowReports.oldEtcd(status)));
     }
   }

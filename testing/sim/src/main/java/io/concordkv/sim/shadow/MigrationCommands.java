@@ -224,9 +224,15 @@ final class MigrationCommands {
     run(
         "force",
         target,
-        (operator, _, etcd) -> {
+        (operator, keyspace, etcd) -> {
           try {
-            new ForcedRollback(operator, etcd).run();
+            new ForcedRollback(
+                    operator,
+                    etcd,
+                    true,
+                    revision ->
+                        Collections.indexOfSubList(target.keys, keyspace.keys(revision)) != 0)
+                .run();
             returned("rollback --force");
           } catch (ShadowObstacle obstacle) {
             if (obstacle.outcome() == ShadowObstacle.Outcome.INCOMPLETE) {

@@ -91,6 +91,12 @@ final class EtcdProcesses implements AutoCloseable {
     }
   }
 
+  /// Restarts all members with their ids, but without data.
+  void wipe() throws IOException {
+    close();
+    start();
+  }
+
   /// Restarts a member at another client URL.
   void move(int member) {
     kill(member);

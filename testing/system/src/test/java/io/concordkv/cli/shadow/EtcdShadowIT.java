@@ -242,6 +242,8 @@ final class EtcdShadowIT {
         .as(switched.err())
         .contains("The keyspace is open")
         .doesNotContain("will be denied access");
+    assertThat(switched.out().contains("lets any client change its users"))
+        .isEqualTo(into.shadow().status().getReport().getEtcdVersion().startsWith("3.4."));
     assertThat(target.ok("get a --user=ann:new")).contains("1");
     assertThat(target.refused("get a --user=ann:old")).contains("authentication failed");
     assertThat(target.refused("put a 2 --user=ann:new")).contains("permission denied");

@@ -10,12 +10,15 @@ import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.etcdserverpb.AlarmType;
+import java.io.IOException;
 import java.util.ArrayDeque;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Mistakes and emergencies of a migration, with real etcd clusters.
 @Tag("protocol")
@@ -111,7 +114,7 @@ final class EtcdShadowMistakesIT {
     run("shadow rollback --yes").endsWith(7, "accepted changes after the switch");
     reverse.endsWith(0, "returned to etcd, but");
     target.ok("shadow acknowledge --yes");
-    run("shadow status").endsWith(0, "Acknowledged: etcd has accepted changes");
+    run("shadow status").endsWith(0, "Acknowledged: the old etcd has accepted changes");
   }
 
   @Test
@@ -163,14 +166,33 @@ final class EtcdShadowMistakesIT {
     var etcd = client(back, 0);
     assertThatThrownBy(() -> etcd.kv().put("b", "1")).hasMessageContaining("corrupt cluster");
 
-    run("shadow rollback --yes --force --etcd=" + back.endpoints())
-        .endsWith(7, "forced at revision 2");
+    var force = "shadow rollback --yes --force --etcd=" + back.endpoints();
+    run(force).endsWith(1, "this etcd is fenced");
+    run(force + " --lift-fence").endsWith(7, "forced at revision 2");
     var _ = etcd.kv().put("b", "1");
     run(reopen).endsWith(1, "etcd has changed since the rollback");
     var _ = etcd.kv().put("b", "2");
-    run("shadow stop --yes").endsWith(1, "up to revision 3");
+    run("shadow stop --yes").endsWith(1, "revisions 3 to 3");
     target.ok("shadow acknowledge --yes");
     target.ok("shadow stop --yes");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_forced_rollback_to_an_older_copy_with_the_same_ids_is_no_success(boolean written)
+      throws IOException {
+    var back = open(new EtcdProcesses(program, 1)).start();
+    try (var _ = reverse(back)) {
+      target.ok("put a 1");
+      var _ = Stores.awaitShadow(into, now -> now.getReport().getEtcdRevision() == 2);
+    }
+    back.wipe();
+    var etcd = client(back, 0);
+    if (written) {
+      var _ = etcd.kv().put("b", "1");
+    }
+    run("shadow rollback --yes --force --etcd=" + back.endpoints())
+        .endsWith(7, "forced at revision 1");
   }
 
   @Test
