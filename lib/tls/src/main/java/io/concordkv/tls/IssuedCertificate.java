@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
+import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.security.Signature;
 import java.security.cert.X509Certificate;
@@ -14,6 +15,7 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
@@ -25,6 +27,10 @@ public record IssuedCertificate(X509Certificate certificate, KeyPair keys) {
   private static final int LINE = 64;
   private static final Instant LAST_TIME = Instant.parse("9999-12-31T23:59:59Z");
   private static final Der ORGANIZATION = Der.hex(Der.OID, "55040a");
+  private static final Der SUBJECT_KEY_ID = Der.hex(Der.OID, "551d0e");
+  private static final Der AUTHORITY_KEY_ID = Der.hex(Der.OID, "551d23");
+  private static final int KEY_ID_TAG = 0x80;
+  private static final int KEY_ID_BYTES = 20;
   private static final Der ECDSA_WITH_SHA256 =
       Der.of(Der.SEQUENCE, Der.hex(Der.OID, "2a8648ce3d040302"));
 
@@ -37,6 +43,7 @@ public record IssuedCertificate(X509Certificate certificate, KeyPair keys) {
   /// The content of a new certificate.
   ///
   /// @param commonName empty: none
+  /// @param organization may be empty if there is a common name
   /// @param hosts host names and IP addresses; empty: none
   /// @param authority whether it may sign others
   public record Request(
@@ -49,6 +56,17 @@ public record IssuedCertificate(X509Certificate certificate, KeyPair keys) {
     public Request {
       hosts = List.copyOf(hosts);
     }
+  }
+
+  /// Reads a certificate and its key from PEM text, to issue others with them.
+  ///
+  /// @param origin names the text in errors
+  /// @throws TlsException if either is missing or damaged
+  public static IssuedCertificate parse(String origin, String pem, String keyPem) {
+    var certificate =
+        CertificateFile.parse(new PemFile(origin, pem.getBytes(StandardCharsets.UTF_8))).get(0);
+    var key = PrivateKeyFile.parse(new PemFile(origin, keyPem.getBytes(StandardCharsets.UTF_8)));
+    return new IssuedCertificate(certificate, new KeyPair(certificate.getPublicKey(), key));
   }
 
   /// Issues a certificate with a new EC key.
@@ -83,7 +101,7 @@ public record IssuedCertificate(X509Certificate certificate, KeyPair keys) {
               Der.of(Der.SEQUENCE, time(request.from()), time(request.to())),
               subject,
               Der.parse(keys.getPublic().getEncoded()),
-              Der.of(Der.EXPLICIT + 3, extensions(request)));
+              Der.of(Der.EXPLICIT + 3, extensions(request, keys, issuer)));
       return new IssuedCertificate(sign(content, issuer == null ? keys : issuer.keys), keys);
     } catch (GeneralSecurityException | Der.Mismatch e) {
       throw new TlsException("cannot make a certificate: " + e.getMessage(), e);
@@ -91,6 +109,9 @@ public record IssuedCertificate(X509Certificate certificate, KeyPair keys) {
   }
 
   private static Der subject(Request request) {
+    if (request.organization().isEmpty() && !request.commonName().isEmpty()) {
+      return Der.of(Der.SEQUENCE, attribute(CertificateNames.COMMON_NAME, request.commonName()));
+    }
     var organization = attribute(ORGANIZATION, request.organization());
     return request.commonName().isEmpty()
         ? Der.of(Der.SEQUENCE, organization)
@@ -115,8 +136,27 @@ public record IssuedCertificate(X509Certificate certificate, KeyPair keys) {
         text.substring(brief ? 2 : 0).getBytes(StandardCharsets.US_ASCII));
   }
 
-  private static Der extensions(Request request) {
-    var all = new ArrayList<Der>();
+  /// RFC 5280 requires key identifiers, and strict clients such as Python 3.13 check for them.
+  private static List<Der> keyIdentifiers(KeyPair keys, @Nullable IssuedCertificate issuer)
+      throws GeneralSecurityException, Der.Mismatch {
+    var hash = MessageDigest.getInstance("SHA-256").digest(keys.getPublic().getEncoded());
+    var own =
+        extension(SUBJECT_KEY_ID, new Der(Der.OCTET_STRING, Arrays.copyOf(hash, KEY_ID_BYTES)));
+    var ofIssuer = issuer == null ? null : issuer.certificate.getExtensionValue("2.5.29.14");
+    if (ofIssuer == null) {
+      return List.of(own);
+    }
+    var id = Der.parse(Der.parse(ofIssuer).content(Der.OCTET_STRING)).content(Der.OCTET_STRING);
+    return List.of(own, extension(AUTHORITY_KEY_ID, Der.of(Der.SEQUENCE, new Der(KEY_ID_TAG, id))));
+  }
+
+  private static Der extension(Der id, Der value) {
+    return Der.of(Der.SEQUENCE, id, Der.of(Der.OCTET_STRING, value));
+  }
+
+  private static Der extensions(Request request, KeyPair keys, @Nullable IssuedCertificate issuer)
+      throws GeneralSecurityException, Der.Mismatch {
+    var all = new ArrayList<>(keyIdentifiers(keys, issuer));
     all.add(
         CertificateExtension.BASIC_CONSTRAINTS.with(
             true,
