@@ -110,6 +110,7 @@ public final class CommandExamples {
       concord auth enable
       concord auth status --user=root
       concord auth disable --user=root
+      concord issue-secrets --ca=concord-ca concord-root=root concord-user-app=app
       concord setup --yes --grant=app:readwrite:/app/ --cacert=ca.pem --cert=root.pem --key=root.key
       concord encryption new-key first >> keys.txt
       concord encryption status data

@@ -12,7 +12,7 @@ public enum CommandGroup {
   HEALTH("Check a cluster", "status doctor top du endpoint alarm watchers connections check"),
   COPIES(
       "Back up and move data", "backup snapshot standby import export shadow migrate make-mirror"),
-  ACCESS("Control access", "user role auth tenant setup encryption audit"),
+  ACCESS("Control access", "user role auth tenant setup issue-secrets encryption audit"),
   APPLICATIONS("Build applications", "keyspace transaction lock elect index series validator sink"),
   MEMBERS(
       "Change members and placement", "member move-leader node shard datacenter upgrade downgrade"),

@@ -18,6 +18,7 @@ import io.concordkv.cli.keyspace.KeyspaceCommand;
 import io.concordkv.cli.keyspace.NodeCommand;
 import io.concordkv.cli.keyspace.ShardCommand;
 import io.concordkv.cli.keyspace.TenantCommand;
+import io.concordkv.cli.kubernetes.IssueSecretsCommand;
 import io.concordkv.cli.lock.ElectCommand;
 import io.concordkv.cli.lock.LockCommand;
 import io.concordkv.cli.maintenance.AlarmCommand;
@@ -65,6 +66,7 @@ public final class SharedCommands {
             new RoleCommand(),
             new AuthCommand(),
             new SetupCommand(),
+            new IssueSecretsCommand(),
             new EndpointCommand(),
             new DefragCommand(),
             new AlarmCommand(),

@@ -1,0 +1,6 @@
+/// The command `concord issue-secrets`, with which the Helm chart keeps its certificates outside of
+/// the release.
+@NullMarked
+package io.concordkv.cli.kubernetes;
+
+import org.jspecify.annotations.NullMarked;
