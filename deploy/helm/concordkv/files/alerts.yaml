@@ -1,10 +1,10 @@
-# Alert rules of Prometheus for servers of ConcordKV. Label the scrape job with a name that contains "concord" or
-# "etcd", or adapt the first two rules.
+# Prometheus alert rules for ConcordKV. The name of the scrape job must contain "concord": etcd and other gRPC services
+# export some of the same metrics.
 groups:
   - name: concordkv
     rules:
       - alert: ConcordMemberDown
-        expr: up{job=~".*(concord|etcd).*"} == 0
+        expr: up{job=~".*concord.*"} == 0
         for: 3m
         labels:
           severity: warning
@@ -14,9 +14,9 @@ groups:
 
       - alert: ConcordQuorumAtRisk
         expr: >-
-          count by (job) (up{job=~".*(concord|etcd).*"} == 0)
-          >= ceil(count by (job) (up{job=~".*(concord|etcd).*"}) / 2) - 1
-          and count by (job) (up{job=~".*(concord|etcd).*"}) > 2
+          count by (job) (up{job=~".*concord.*"} == 0)
+          >= ceil(count by (job) (up{job=~".*concord.*"}) / 2) - 1
+          and count by (job) (up{job=~".*concord.*"}) > 2
         for: 3m
         labels:
           severity: critical
@@ -24,7 +24,7 @@ groups:
           summary: "{{ $value }} members of {{ $labels.job }} are down: with one more failure, the cluster stops."
 
       - alert: ConcordNoLeader
-        expr: etcd_server_has_leader == 0
+        expr: etcd_server_has_leader{job=~".*concord.*"} == 0
         for: 1m
         labels:
           severity: critical
@@ -40,7 +40,7 @@ groups:
           summary: "{{ $value }} keyspaces have no leader that {{ $labels.instance }} knows, and refuse writes there."
 
       - alert: ConcordLeaderChanges
-        expr: increase(etcd_server_leader_changes_seen_total[15m]) >= 4
+        expr: increase(etcd_server_leader_changes_seen_total{job=~".*concord.*"}[15m]) >= 4
         for: 5m
         labels:
           severity: warning
@@ -49,7 +49,7 @@ groups:
           description: "Slow disks, a slow network or long pauses of the JVM cause elections."
 
       - alert: ConcordFailedWrites
-        expr: rate(etcd_server_proposals_failed_total[15m]) * 3600 > 5
+        expr: rate(etcd_server_proposals_failed_total{job=~".*concord.*"}[15m]) * 3600 > 5
         for: 15m
         labels:
           severity: warning
@@ -59,8 +59,8 @@ groups:
       - alert: ConcordFailedCalls
         expr: >-
           sum by (job, instance, grpc_service, grpc_method)
-          (rate(grpc_server_handled_total{grpc_code=~"Unknown|Internal|DataLoss|Unavailable|DeadlineExceeded"}[5m]))
-          / sum by (job, instance, grpc_service, grpc_method) (rate(grpc_server_handled_total[5m])) > 0.05
+          (rate(grpc_server_handled_total{job=~".*concord.*",grpc_code=~"Unknown|Internal|DataLoss|Unavailable|DeadlineExceeded"}[5m]))
+          / sum by (job, instance, grpc_service, grpc_method) (rate(grpc_server_handled_total{job=~".*concord.*"}[5m])) > 0.05
         for: 10m
         labels:
           severity: warning
@@ -70,7 +70,7 @@ groups:
       - alert: ConcordSlowLogSync
         expr: >-
           histogram_quantile(0.99, sum by (job, instance, le)
-          (rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m]))) > 0.5
+          (rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~".*concord.*"}[5m]))) > 0.5
         for: 10m
         labels:
           severity: warning
@@ -143,7 +143,7 @@ groups:
       - alert: ConcordSlowNetwork
         expr: >-
           histogram_quantile(0.99, sum by (job, instance, To, le)
-          (rate(etcd_network_peer_round_trip_time_seconds_bucket[5m]))) > 0.15
+          (rate(etcd_network_peer_round_trip_time_seconds_bucket{job=~".*concord.*"}[5m]))) > 0.15
         for: 10m
         labels:
           severity: warning
@@ -267,7 +267,7 @@ groups:
           description: "`concord shadow status` prints the cause and the next step."
 
       - alert: ConcordFewFileDescriptors
-        expr: process_open_fds{job=~".*(concord|etcd).*"} / process_max_fds > 0.8
+        expr: process_open_fds{job=~".*concord.*"} / process_max_fds{job=~".*concord.*"} > 0.8
         for: 10m
         labels:
           severity: warning
@@ -319,3 +319,30 @@ groups:
         annotations:
           summary: "The memory of {{ $labels.instance }} was nearly full, so it has refused or cancelled large calls."
           description: "Set a larger heap with CONCORD_JAVA_OPTS=-Xmx..., and see docs/reference/limits.md."
+
+      - alert: ConcordCertificateExpiring
+        expr: concordkv_certificate_expiry_timestamp_seconds - time() < 21 * 86400
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The certificate in --{{ $labels.setting }} of {{ $labels.instance }} is valid for less than 21 days."
+          description: "Renew it. The member reloads it without a restart."
+
+      - alert: ConcordCertificateNearlyExpired
+        expr: concordkv_certificate_expiry_timestamp_seconds - time() < 3 * 86400
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The certificate in --{{ $labels.setting }} of {{ $labels.instance }} is valid for less than 3 days."
+          description: "Renew it. The member reloads it without a restart."
+
+      - alert: ConcordJobNotCovered
+        expr: count by (job) (concord_build_info{job!~".*concord.*"}) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The alerts for availability and latency ignore the ConcordKV members in the job {{ $labels.job }}."
+          description: "Add concord to the name of the scrape job, or change the job selector in these rules."

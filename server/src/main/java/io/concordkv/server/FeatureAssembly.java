@@ -7,6 +7,7 @@ import io.concordkv.server.feature.ServerContext;
 import io.concordkv.server.feature.ServerFeature;
 import io.concordkv.server.index.IndexService;
 import io.concordkv.server.index.LocalIndexes;
+import io.concordkv.server.inspection.cluster.CertificateMetrics;
 import io.concordkv.server.inspection.load.Hotspots;
 import io.concordkv.server.inspection.load.LoadRecorder;
 import io.concordkv.server.keyspace.RequestProxy;
@@ -67,6 +68,7 @@ record FeatureAssembly(
             load,
             tracing == null ? new ServerFeature() {} : tracing,
             InspectionAssembly.of(server, config, others, load, hotspots, shadows),
+            new CertificateMetrics(InspectionAssembly.certificates(config)),
             new TenantService(node, server.keyspaces(), config.tls()),
             new BackupService(node),
             new JournalService(node),

@@ -63,15 +63,18 @@ final class InspectionAssembly {
     return (service, keyspace) -> subjects.forEach(each -> each.bind(service, keyspace));
   }
 
+  static OwnCertificates certificates(ServerConfig config) {
+    var tls = config.tls();
+    return new OwnCertificates(tls == null ? null : tls.context(), config.settings());
+  }
+
   private static LocalReport localReport(
       Node node, ServerConfig config, LoadRecorder load, ShadowService shadows) {
-    var tls = config.tls();
-    var certificates = new OwnCertificates(tls == null ? null : tls.context(), config.settings());
     boolean open = isOpenToWebPages(config);
     return new LocalReport(
         node,
         config.settings(),
-        certificates,
+        certificates(config),
         report -> {
           var syncs = load.recentLogSyncs();
           report

@@ -49,6 +49,8 @@ final class MonitoringFilesIT {
     // Only a shadow has these. ShadowIT reads them.
     List.of("lag_seconds", "has_problem")
         .forEach(name -> labels.put("concordkv_shadow_" + name, Set.of("job", "keyspace")));
+    // Only a member with TLS has this. The tests of the chart read it.
+    labels.put("concordkv_certificate_expiry_timestamp_seconds", ADDED);
     // Only a schedule has this. BackupEvidenceIT reads it.
     labels.put("concordkv_backup_gap_seconds", Set.of("job", "instance", "schedule"));
     try (var cluster = TestCluster.inProcess("monitoring", 2);

@@ -10,6 +10,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +20,8 @@ import org.jspecify.annotations.Nullable;
 /// @param settings may name the certificate of the ports for peers
 public record OwnCertificates(@Nullable TlsContext clients, List<SettingValue> settings) {
   private static final String PEER_FILE = "peer-cert-file";
+  private static final List<String> AUTHORITY_FILES =
+      List.of("trusted-ca-file", "peer-trusted-ca-file");
 
   /// Reads the files, so it blocks.
   List<CertificateExpiry> expiries() {
@@ -28,6 +31,26 @@ public record OwnCertificates(@Nullable TlsContext clients, List<SettingValue> s
         .filter(setting -> setting.name().equals(PEER_FILE) && !setting.value().isEmpty())
         .forEach(setting -> add(found, PEER_FILE, read(setting.value())));
     return found;
+  }
+
+  /// Adds the CA that expires last in each trusted file: a bundle may still list a retired one.
+  List<CertificateExpiry> expiriesWithAuthorities() {
+    var found = new ArrayList<>(expiries());
+    settings.stream()
+        .filter(setting -> AUTHORITY_FILES.contains(setting.name()) && !setting.value().isEmpty())
+        .forEach(setting -> add(found, setting.name(), readLatest(setting.value())));
+    return found;
+  }
+
+  private static @Nullable X509Certificate readLatest(String file) {
+    try (var in = Files.newInputStream(Path.of(file))) {
+      return CertificateFactory.getInstance("X.509").generateCertificates(in).stream()
+          .map(X509Certificate.class::cast)
+          .max(Comparator.comparing(each -> each.getNotAfter().toInstant()))
+          .orElse(null);
+    } catch (IOException | CertificateException _) {
+      return null;
+    }
   }
 
   private static void add(
