@@ -1,8 +1,13 @@
-"""The network of all tests, and the table of their times."""
+"""The network and the Kubernetes cluster of all tests, and the table of their times."""
+
+import os
 
 import pytest
+import yaml
 
-from standin.control_plane import fresh
+from manual import blocks
+from standin.control_plane import ControlPlane, fresh
+from standin.kubelet import Kubelet
 from standin.network import Network
 from standin.support import WORK
 
@@ -15,6 +20,22 @@ def network():
     (directory / "nsswitch.conf").write_text("hosts: files\n")
     (directory / "host.conf").write_text("multi on\n")
     return Network(directory / "hosts")
+
+
+@pytest.fixture(scope="session")
+def kubernetes(network):
+    """The API and the kubelet for all tests of the chart. Tests with another control plane must run before them."""
+    patch, init = blocks("kubernetes-store.md", "As kubeadm's static pod")
+    plane = ControlPlane(WORK / "run/control", network.hosts, {}, yaml.safe_load(init))
+    plane.path("/etc/kubernetes/patches").mkdir()
+    plane.path("/etc/kubernetes/patches/etcd.yaml").write_text(patch)
+    api = plane.start("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler")
+    os.environ["KUBECONFIG"] = str(plane.kubeconfig)
+    kubelet = Kubelet(api, network, WORK / "run")
+    kubelet.start()
+    yield api, kubelet
+    kubelet.stopped.set()
+    plane.stop()
 
 
 @pytest.fixture

@@ -6,10 +6,10 @@ import json
 import yaml
 from concordkv import Client, Tls
 
+from charts import CHART
 from standin.api import CORE
-from standin.support import ROOT, WORK, run, until
+from standin.support import WORK, run, until
 
-CHART = ROOT / "deploy/helm/concordkv"
 NAME = "concord"
 
 
@@ -25,10 +25,32 @@ class Release:
     def helm(self, *words, stdin=""):
         return run("helm", "--namespace", self.namespace, *words, stdin=stdin)
 
-    def apply(self, verb, *flags, **changes):
+    def apply(self, verb, *flags, chart=CHART, **changes):
         """Runs `helm install` or `helm upgrade`."""
         self.values |= changes
-        self.helm(verb, NAME, CHART, "--values=-", *flags, stdin=yaml.safe_dump(self.values))
+        self.helm(verb, NAME, chart, "--values=-", *flags, stdin=yaml.safe_dump(self.values))
+
+    def sync(self, *flags, chart=CHART, **changes):
+        """Runs `helm template | kubectl apply`, and waits for the Jobs."""
+        self.values |= changes
+        rendered = self.helm("template", NAME, chart, "--values=-", *flags, stdin=yaml.safe_dump(self.values))
+        self.kubectl("apply", "--filename=-", stdin=rendered)
+        jobs = f"/apis/batch/v1/namespaces/{self.namespace}/jobs"
+        until(
+            "all Jobs succeed",
+            lambda: all(job["status"].get("succeeded") for job in self.api.call("GET", jobs)["items"]),
+        )
+
+    def names(self, kind):
+        return set(self.kubectl("get", kind, "--output=jsonpath={.items[*].metadata.name}").split())
+
+    def secrets(self):
+        """The content of all Secrets but Helm's records."""
+        listed = self.api.call("GET", f"{CORE}/namespaces/{self.namespace}/secrets")["items"]
+        return {each["metadata"]["name"]: each["data"] for each in listed if "tls.crt" in each["data"]}
+
+    def delete_namespace(self):
+        self.api.call("DELETE", f"{CORE}/namespaces/{self.namespace}")
 
     def apply_and_wait(self, verb, **changes):
         self.apply(verb, "--wait", **changes)

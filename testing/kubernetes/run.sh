@@ -51,6 +51,8 @@ if [ ! "$work/image/concord.aot" -nt "$root/cli/target/concord.jar" ]; then
   "$work/image/bin/start-up-cache"
 fi
 
+[ $# -gt 0 ] || set -- test_kubeadm.py test_objects.py test_dependency.py test_chart.py
+case $* in *test_chart.py*) python released.py ;; esac
+
 # The test has a network of its own, and all its processes end with it.
-[ $# -gt 0 ] || set -- test_chart.py test_kubeadm.py
 exec unshare --map-root-user --net --mount --pid --fork --kill-child --mount-proc pytest -x -v "$@"

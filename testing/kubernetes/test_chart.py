@@ -2,7 +2,6 @@
 
 import concurrent.futures
 import contextlib
-import os
 import re
 import socket
 import ssl
@@ -13,25 +12,17 @@ import yaml
 from concordkv import ConcordError, prefix
 
 from manual import blocks
-from release import CHART, NAME, Release
+from release import NAME, Release
+from released import released_chart
 from standin.api import CORE, ApiError
-from standin.control_plane import ControlPlane
-from standin.kubelet import Kubelet
 from standin.probes import http_get
-from standin.support import IS_SAMPLE, WORK, until
+from standin.support import IS_SAMPLE, RELEASED, until
 from writes import Writer
 
 
 @pytest.fixture(scope="module")
-def release(network):
-    patch, init = blocks("kubernetes-store.md", "As kubeadm's static pod")
-    plane = ControlPlane(WORK / "run/control", network.hosts, {}, yaml.safe_load(init))
-    plane.path("/etc/kubernetes/patches").mkdir()
-    plane.path("/etc/kubernetes/patches/etcd.yaml").write_text(patch)
-    api = plane.start("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler")
-    os.environ["KUBECONFIG"] = str(plane.kubeconfig)
-    kubelet = Kubelet(api, network, WORK / "run")
-    kubelet.start()
+def release(kubernetes):
+    api, kubelet = kubernetes
     values = yaml.safe_load(blocks("kubernetes.md", "Installing")[0])
     del values["envFrom"]
     values["settings"] = {"rejoin-after": "60s"}
@@ -43,22 +34,15 @@ def release(network):
     api.call(
         "POST", f"{CORE}/namespaces/store/persistentvolumeclaims", {"metadata": {"name": "backups"}, "spec": claim}
     )
-    yield release
-    kubelet.stopped.set()
-    plane.stop()
+    return release
 
 
 @pytest.fixture(scope="module")
 def writers(release):
-    """They write as a user to `default`, and as root to `shop`."""
-    # The first attempt starts no pod.
-    with pytest.raises(AssertionError, match="FAILED"):
-        release.apply("install", "--set=nodeSelector.wrong=label", "--wait", "--timeout=3s")
-    with concurrent.futures.ThreadPoolExecutor() as pool:
-        upgrading = pool.submit(release.apply_and_wait, "upgrade")
-        until("a new pod", lambda: any("nodeSelector" not in pod["spec"] for pod in release.pods().values()))
-        release.kubectl("delete", "pod", f"{NAME}-0", f"{NAME}-1")
-        upgrading.result()
+    """Installs the last release. The writers write as a user to `default`, and as root to `shop`."""
+    policy = release.values.pop("networkPolicy", {})
+    release.apply("install", f"--set=image.tag={RELEASED}", "--wait", chart=released_chart())
+    release.values["networkPolicy"] = policy
     release.concord("keyspace create shop --replicas=3")
     both = [Writer(lambda: release.client("user-app")), Writer(lambda: release.client("root", keyspace="shop"))]
     for writer in both:
@@ -87,6 +71,37 @@ def event(writers, report):
             writer.check()
 
     return during
+
+
+def test_a_rolling_upgrade_from_the_last_release(release, event):
+    def state():
+        return release.members(), release.secrets(), release.names("pvc")
+
+    def roll(name, tag, action):
+        with event(name):
+            action()
+            release.settle(3)
+        assert {pod["spec"]["containers"][0]["image"].split(":")[-1] for pod in release.pods().values()} == {tag}
+        assert state() == before
+
+    before = state()
+    roll("upgrade from the last release", "0.1.0", lambda: release.apply_and_wait("upgrade"))
+    if not IS_SAMPLE:
+        roll("rollback to the last release", RELEASED, lambda: release.helm("rollback", NAME, "--wait"))
+        roll("second upgrade", "0.1.0", lambda: release.apply_and_wait("upgrade"))
+    release.concord("upgrade finalize")
+
+
+def test_a_rolling_restart_behind_cached_dns(release, event, report):
+    members, old = release.members(), [release.kubelet.pod(name) for name in release.pods()]
+    with event("rolling restart"):
+        release.kubectl("rollout", "restart", "statefulset", NAME)
+        release.kubectl("rollout", "status", "statefulset", NAME)
+        release.settle(3)
+    new = [release.kubelet.pod(name) for name in release.pods()]
+    assert not {pod.network.address for pod in old} & {pod.network.address for pod in new}
+    assert release.members() == members
+    report("longest time from the start of a pod until it is ready", max(pod.ready_at - pod.started_at for pod in new))
 
 
 def test_an_installation_is_ready_for_production(release, writers):
@@ -150,20 +165,6 @@ def test_a_failed_upgrade_grants_nothing_and_its_removed_member_returns(release,
     release.helm("test", NAME)
 
 
-def test_a_deleted_pod_returns_at_a_new_address(release, event, report):
-    members = release.members()
-    for number in range(1 if IS_SAMPLE else 3):
-        name = f"{NAME}-{number}"
-        old = release.kubelet.pod(name)
-        with event(f"{name} is deleted"):
-            release.kubectl("delete", "pod", name)
-            release.settle(3)
-        new = release.kubelet.pod(name)
-        assert new.network.address != old.network.address
-        report(f"from the start of {name} until it is ready", new.ready_at - new.started_at)
-    assert release.members() == members
-
-
 def test_a_member_with_a_lost_volume_replaces_itself(release, event):
     members = release.members()
     with event("a volume is lost"):
@@ -173,20 +174,6 @@ def test_a_member_with_a_lost_volume_replaces_itself(release, event):
     with release.client("root", keyspace="shop") as client:
         key = next(iter(client.scan(prefix("/app/")))).text
     assert key in release.concord(f"--keyspace=shop get {key} --consistency=s", pod=1)
-
-
-def test_a_rolling_upgrade_and_its_rollback(release, event):
-    def images():
-        return {pod["spec"]["containers"][0]["image"].split(":")[-1] for pod in release.pods().values()}
-
-    with event("rolling upgrade"):
-        release.apply("upgrade", "--set=image.tag=next", "--wait")
-        release.settle(3)
-        assert images() == {"next"}
-    with event("helm rollback"):
-        release.helm("rollback", NAME, "--wait")
-        release.settle(3)
-        assert images() == {"0.1.0"}
 
 
 def test_only_one_member_is_evicted_at_a_time(release, event):
@@ -214,9 +201,9 @@ def test_renewed_certificates_need_no_restart(release, event):
             return ssl.DER_cert_to_PEM_cert(connection.getpeercert(binary_form=True)).encode()
 
     old = release.secret("member")["tls.crt"]
-    assert served(f"{NAME}-0") == old
+    assert until("a current address", lambda: served(f"{NAME}-0")) == old
     with event("renewed certificates"):
-        release.kubectl("delete", "secret", f"{NAME}-member")
+        release.kubectl("delete", "secret", f"{NAME}-member", f"{NAME}-root")
         release.apply_and_wait("upgrade")
         new = release.secret("member")["tls.crt"]
         assert new != old
@@ -273,7 +260,7 @@ def test_two_lost_volumes_found_no_empty_cluster(release, writers):
     assert name_the_runbook()
     # The first hook does not block an upgrade that may be the repair.
     with pytest.raises(AssertionError, match="post-upgrade"):
-        release.apply("upgrade", "--timeout=45s")
+        release.apply("upgrade", "--timeout=5s")
     release.kubectl("delete", "job", f"{NAME}-setup")
 
 
@@ -321,11 +308,9 @@ def test_an_installation_from_a_backup_has_all_data(release, writers):
     release.values["backup"]["adopt"] = True
     release.values["bootstrap"] = {"restoreFrom": "/backups/prod"}
 
-    # As Argo CD does, this renders the chart, runs the hook first, and applies the rest.
-    rendered = release.helm("template", NAME, CHART, "--values=-", "--skip-tests", stdin=yaml.safe_dump(release.values))
-    (hook,) = [each for each in yaml.safe_load_all(rendered) if each and each["metadata"]["name"] == f"{NAME}-shrink"]
-    release.kubectl("create", "--filename=-", stdin=yaml.safe_dump(hook))
-    release.kubectl("wait", "--for=condition=Complete", "--timeout=4m", f"job/{NAME}-shrink")
+    # The first attempt starts no pod, so an upgrade has to found, restore and adopt.
+    with pytest.raises(AssertionError, match="FAILED"):
+        release.apply("install", "--set=nodeSelector.wrong=label", "--wait", "--timeout=3s")
 
     # An application that still runs must never see the cluster before the restore.
     def first_response():
@@ -333,7 +318,9 @@ def test_an_installation_from_a_backup_has_all_data(release, writers):
             return [client.count(prefix("/app/"))]
 
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        installing = pool.submit(release.apply, "install")
+        installing = pool.submit(release.apply, "upgrade")
+        until("a new pod", lambda: any("nodeSelector" not in pod["spec"] for pod in release.pods().values()))
+        release.kubectl("delete", "pod", f"{NAME}-0", f"{NAME}-1")
         assert until("a response", first_response) == [len(saved[0])]
         installing.result()
     release.settle(3)

@@ -5,26 +5,36 @@ import re
 import pytest
 import yaml
 
+from charts import CHART, parent_chart
 from manual import blocks
 from standin.support import ROOT, run
 
-CHART = ROOT / "deploy/helm/concordkv"
 EVERYTHING = {
     "tls": {"source": "cert-manager", "dnsNames": ["kv.example.com"]},
     "users": {"123": [{"access": "read", "prefix": "/a: b/$(HOME)\n"}]},
     "monitoring": {"serviceMonitor": True, "alerts": True, "labels": {"release": "prometheus"}},
     "backup": {"target": "s3://bucket/prod?region=eu&profile=x", "adopt": True},
-    "settings": {"authenticators": {"a": {"b": "$c"}}, "peer-transport": "grpc"},
+    "settings": {"authenticators": {"a": {"b": "$c"}}, "peer-transport": "grpc", "quota-backend-bytes": 8589934592},
     "spread": {"nodes": "preferred", "zones": "required"},
     "nodeSelector": {"disk": "ssd"},
     "tolerations": [{"operator": "Exists"}],
     "podAnnotations": {"a": "b"},
-    "image": {"pullSecrets": [{"name": "registry"}]},
+    "image": {"pullSecrets": [{"name": "registry"}], "digest": "sha256:" + "a" * 64},
+    "imagePullSecrets": [{"name": "mirror"}],
+    "commonLabels": {"team": "a"},
+    "commonAnnotations": {"owner": "b"},
+    "podLabels": {"tier": "data", "app.kubernetes.io/instance": "other"},
+    "affinity": {"nodeAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": []}},
+    "topologySpreadConstraints": [{"topologyKey": "rack"}],
+    "securityContext": {"readOnlyRootFilesystem": False},
+    "service": {"type": "NodePort", "port": 443, "nodePort": 30379, "annotations": {"c": "d"}},
+    "serviceAccount": {"create": True},
+    "networkPolicy": {"metricsFrom": [{"podSelector": {}}], "clientsFrom": [{"namespaceSelector": {}}]},
 }
 
 
-def render(values, *flags, name="concord"):
-    text = run("helm", "template", name, CHART, "--values=-", *flags, stdin=yaml.safe_dump(values))
+def render(values, *flags, name="concord", chart=CHART):
+    text = run("helm", "template", name, chart, "--values=-", *flags, stdin=yaml.safe_dump(values))
     return [each for each in yaml.safe_load_all(text) if each]
 
 
@@ -62,21 +72,107 @@ def test_values_stay_text_and_numbers_keep_their_digits():
     assert variables(objects)["CONCORD_QUOTA_BACKEND_BYTES"] == "8589934592"
     assert variables(objects)["CONCORD_AUTHENTICATORS"] == '{"a":{"b":"$$c"}}'
     assert find(objects, "Certificate", "user-123")["spec"]["commonName"] == "123"
-    assert find(objects, "PrometheusRule")["spec"] == yaml.safe_load(
-        (ROOT / "deploy/monitoring/alerts.yaml").read_text()
-    )
 
 
-def test_only_an_installation_adopts_a_repository():
-    assert "--adopt" in steps(render(EVERYTHING))["schedule"]
-    assert "--adopt" not in steps(render(EVERYTHING, "--is-upgrade"))["schedule"]
-    later = steps(render(EVERYTHING | {"bootstrap": {"enabled": False}}))
-    assert "--adopt" not in later["schedule"]
-    assert "init" not in later
+def test_the_usual_values_reach_all_objects_and_no_selector():
+    objects = render(EVERYTHING | {"tls": {}}) + render(EVERYTHING, "--show-only=templates/cert-manager.yaml")
+    for each in objects:
+        assert (each["metadata"]["labels"]["team"], each["metadata"]["annotations"]["owner"]) == ("a", "b")
+        if pod := each.get("spec", {}).get("template"):
+            assert (
+                pod["metadata"]["labels"].items() >= {"tier": "data", "app.kubernetes.io/instance": "concord"}.items()
+            )
+            assert pod["spec"]["imagePullSecrets"] == [{"name": "registry"}, {"name": "mirror"}]
+            assert pod["spec"]["automountServiceAccountToken"] == (pod["spec"]["serviceAccountName"] != "concord")
+            (container,) = pod["spec"]["containers"]
+            assert container["image"].endswith("@" + EVERYTHING["image"]["digest"])
+            assert not container["securityContext"]["readOnlyRootFilesystem"]
+    members, plain = (find(each, "StatefulSet")["spec"] for each in (objects, render({})))
+    assert all(members[key] == plain[key] for key in ("selector", "volumeClaimTemplates"))
+    pod = members["template"]["spec"]
+    assert set(pod["affinity"]) == {"nodeAffinity", "podAntiAffinity"}
+    assert pod["topologySpreadConstraints"] == [{"topologyKey": "rack", "labelSelector": members["selector"]}]
+    (service,) = [each for each in objects if each.get("spec", {}).get("type") == "NodePort"]
+    assert service["spec"]["ports"] == [{"name": "client", "port": 443, "targetPort": 2379, "nodePort": 30379}]
+    clients, peers, metrics = (rule["from"] for rule in find(objects, "NetworkPolicy")["spec"]["ingress"])
+    assert (clients, metrics) == ([{"namespaceSelector": {}}, *peers], [{"podSelector": {}}])
 
 
-@pytest.mark.parametrize("source", ["cert-manager", "existing"])
-def test_two_renderings_are_equal_without_generated_certificates(source):
+def test_a_member_starts_without_the_secret_of_root():
+    volumes = find(render({}), "StatefulSet")["spec"]["template"]["spec"]["volumes"]
+    assert [each["name"] for each in volumes if each.get("secret", {}).get("optional")] == ["root-tls"]
+
+
+def test_optional_objects_can_be_omitted():
+    objects = render({"rbac": {"create": False}, "podDisruptionBudget": {"enabled": False}})
+    assert {each["kind"] for each in objects} == {"NetworkPolicy", "Service", "StatefulSet", "Job"}
+
+
+def test_dependencies_have_their_own_names(tmp_path):
+    parent = parent_chart(tmp_path, "kv", "myLocks")
+
+    def names(**values):
+        objects = render(values, name="shop", chart=parent)
+        assert len({(each["kind"], each["metadata"]["name"]) for each in objects}) == len(objects)
+        return {each["metadata"]["name"] for each in objects if each["kind"] == "StatefulSet"}
+
+    assert names() == {"shop-kv", "shop-mylocks"}
+    assert names(kv={"enabled": False}) == {"shop-mylocks"}
+    assert names(kv={"nameOverride": "a"}, myLocks={"fullnameOverride": "b"}) == {"shop-a", "b"}
+    with pytest.raises(AssertionError, match="two dependencies"):
+        names(myLocks={"nameOverride": "kv"})
+    with pytest.raises(AssertionError, match="set kv.fullnameOverride"):
+        names(kv={"tls": {"source": "existing"}})
+
+
+@pytest.mark.parametrize("size, disk", [("20Gi", 20 << 30), ("10.5G", 10.5e9), ("10000000000", 1e10), ("1Ti", 1 << 40)])
+def test_the_quota_fits_the_volume(size, disk):
+    quota = int(variables(render({"storage": {"size": size}}))["CONCORD_QUOTA_BACKEND_BYTES"])
+    assert quota == min(8 << 30, int((disk - 3e9) / 5.5))
+
+
+@pytest.mark.parametrize("bootstrap", [{"enabled": False}, {"restoreFrom": "s3://bucket"}])
+def test_unknown_data_gets_the_largest_quota(bootstrap):
+    assert variables(render({"bootstrap": bootstrap}))["CONCORD_QUOTA_BACKEND_BYTES"] == str(8 << 30)
+
+
+def test_the_chart_knows_the_settings_of_the_server():
+    documented = re.findall(r"(?m)^\| `--([-\w]+)`", (ROOT / "docs/reference/settings.md").read_text())
+    source = ROOT / "cli/src/main/java/io/concordkv/cli/config/UnsupportedFlags.java"
+    of_etcd = re.findall(r'entry\("([-\w]+)"', source.read_text())
+    others = ["java-opts", "command-timeout", "dial-timeout", "experimental-snapshot-catch-up-entries"]
+    assert set((CHART / "files/settings.txt").read_text().split()) == {*documented, *of_etcd, *others}
+
+
+def test_alerts_select_only_our_jobs():
+    def selectors(rules):
+        text = " ".join(rule["expr"] for group in rules["groups"] for rule in group["rules"])
+        found = re.findall(r"\b(up\b|(?:concord|etcd|grpc_server|process)\w*_\w+)(\{.*?})?", text)
+        assert len(found) > 40
+        return found
+
+    plain = yaml.safe_load((ROOT / "deploy/monitoring/alerts.yaml").read_text())
+    assert find(render({"monitoring": {"alerts": True}}), "PrometheusRule")["spec"] == plain
+    assert all(name.startswith("concord") or 'job=~".*concord.*"' in labels for name, labels in selectors(plain))
+    objects = render(EVERYTHING)
+    job = find(objects, "ServiceMonitor")["spec"]["endpoints"][0]["relabelings"][0]["replacement"]
+    assert all(f'job="{job}"' in labels for _, labels in selectors(find(objects, "PrometheusRule")["spec"]))
+
+
+def test_only_the_first_setup_adopts_a_repository():
+    objects = render(EVERYTHING)
+    assert "--adopt" in steps([find(objects, "Job", "first")])["schedule"]
+    hook = steps([find(objects, "Job", "setup")])
+    assert list(hook) == ["await", "setup", "schedule", "shrink"]
+    assert "--adopt" not in hook["schedule"]
+    assert "--adopt" not in str(render(EVERYTHING, "--is-upgrade"))
+    later = render(EVERYTHING | {"bootstrap": {"enabled": False}})
+    assert "--adopt" not in str(later)
+    assert not {"init", "await"} & set(steps(later))
+
+
+@pytest.mark.parametrize("source", ["helm", "cert-manager", "existing"])
+def test_two_renderings_are_equal(source):
     values = {"tls": {"source": source}}
     assert render(values) == render(values)
 
@@ -90,6 +186,10 @@ def test_the_longest_name_fits_the_limits_of_kubernetes():
 @pytest.mark.parametrize(
     "values, error",
     [
+        ({"settings": {"audit-log-directory": "/data"}}, "settings.audit-log-directory is unknown"),
+        ({"settings": {"experimental-force-new-cluster": True}}, "remove settings.force-new-cluster"),
+        ({"networkPolicy": {"metricsFrom": [{"namespace": "a"}]}}, "namespace"),
+        ({"image": {"digest": "latest"}}, "digest"),
         ({"replicas": 0}, "replicas"),
         ({"replicaCount": 5}, "replicaCount"),
         ({"users": {"root": [{"access": "read", "prefix": "/"}]}}, "root"),

@@ -1,5 +1,17 @@
 # docs/operate/kubernetes.md explains the chart.
 
+# A parent chart may set `enabled`, for the condition of its dependency.
+
+# Objects are named RELEASE, or RELEASE-ALIAS in a dependency. The name cannot change after the installation.
+# Names them RELEASE-nameOverride.
+nameOverride: ""
+# Replaces the whole name.
+fullnameOverride: ""
+
+# For all objects of the release.
+commonLabels: {}
+commonAnnotations: {}
+
 # The number of members. Change it with `helm upgrade`: `kubectl scale` removes no member.
 replicas: 3
 
@@ -8,23 +20,27 @@ image:
   repository: concordkv
   # Empty: the appVersion of the chart.
   tag: ""
+  # sha256:..., which takes precedence over the tag.
+  digest: ""
   pullPolicy: IfNotPresent
+  # As [{name: registry}]. The top-level value imagePullSecrets works, too.
   pullSecrets: []
 
-# For new volumes. The manual says how to enlarge existing ones.
+# For new volumes. 20Gi hold 3.3 GB of data with its test restores, and 50Gi hold 8 GiB.
+# The manual says how to enlarge existing ones.
 storage:
   size: 20Gi
   # Empty: the default class.
   className: ""
 
-# Of each member. The heap gets 40 % of the memory limit.
+# Of each member. The heap gets 40 % of the memory limit. With test restores, 2Gi hold 600,000 keys of 60 bytes.
 resources:
   requests: {cpu: 500m, memory: 2Gi}
   limits: {memory: 2Gi}
 
 # Clients and members always use mutual TLS.
 tls:
-  # helm: the chart generates certificates for ten years. cert-manager: it issues and renews them.
+  # helm: a hook generates certificates for ten years. cert-manager: it issues and renews them.
   # existing: you create the secrets.
   source: helm
   # For cert-manager. Empty: the chart creates an authority for this cluster alone.
@@ -44,7 +60,7 @@ backup:
   every: 24h
   keep: 7d
   proveEvery: 7d
-  # Take the target over from a lost cluster, during `helm install`. An upgrade ignores it.
+  # Take the target over from a lost cluster, during the first setup. Later upgrades ignore it.
   adopt: false
 
 bootstrap:
@@ -56,7 +72,8 @@ bootstrap:
 # Settings of the members, by the names of their flags: docs/reference/settings.md.
 settings:
   auto-compaction-retention: 1h
-  quota-backend-bytes: 8589934592
+  # auto: the data that fits storage.size, at most 8 GiB. `helm upgrade` never lowers it.
+  quota-backend-bytes: auto
   # A removed member whose pod stays joins again after this time. It must exceed the duration of a scale-down.
   rejoin-after: 10m
 
@@ -66,9 +83,40 @@ spread:
   # required: a pod waits for a zone with the fewest members.
   zones: preferred
 
+# Of the members. A podAntiAffinity replaces spread.nodes.
+affinity: {}
+# They replace spread.zones. The default labelSelector matches the members.
+topologySpreadConstraints: []
+
+podDisruptionBudget:
+  enabled: true
+
+# The Service for clients. It also takes nodePort, clusterIP, externalTrafficPolicy, loadBalancerClass and
+# loadBalancerSourceRanges. Add an external name to tls.dnsNames.
+service:
+  type: ClusterIP
+  port: 2379
+  labels: {}
+  annotations: {}
+
+# Of the members and the setup, for example for a cloud identity. They get no token for the API server.
+serviceAccount:
+  create: false
+  # Empty: serviceAccountName, or the name of the cluster with `create`.
+  name: ""
+  annotations: {}
+
+rbac:
+  # Hooks that call the API server get a service account and a Role. false: they use the existing account above.
+  create: true
+
 networkPolicy:
   # Only members reach the peer port.
   enabled: true
+  # The allowed sources, as in `from` of a NetworkPolicy. Empty: all.
+  clientsFrom: []
+  # The metrics need no certificate, and show the names and the load of all keyspaces.
+  metricsFrom: []
 
 # Both need the Prometheus Operator.
 monitoring:
@@ -79,16 +127,21 @@ monitoring:
 
 clusterDomain: cluster.local
 
-# These apply to the members and to the jobs, for example for the credentials and keys of backups.
+# These apply to the members and to the setup, for example for the credentials and keys of backups.
 env: []
 envFrom: []
 volumes: []
 volumeMounts: []
 serviceAccountName: ""
+
+# These apply to all pods.
 nodeSelector: {}
 tolerations: []
 priorityClassName: ""
+podLabels: {}
 podAnnotations: {}
+# Of the containers. It is merged into a read-only root file system without capabilities or privilege escalation.
+securityContext: {}
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 10001

@@ -10,7 +10,8 @@ import subprocess
 from collections.abc import Callable
 from pathlib import Path
 
-from standin.support import IS_SAMPLE, ROOT, WORK, Json
+from standin.network import HOST
+from standin.support import IS_SAMPLE, RELEASED, ROOT, WORK, Json
 
 _DOCKERFILE = (ROOT / "deploy/Dockerfile").read_text().replace("\\\n", " ")
 _SYSTEM = ["/usr", "/bin", "/sbin", "/lib", "/lib64", "/sys", "/etc/alternatives", "/etc/ssl"]
@@ -66,12 +67,14 @@ class Container:
             environment = dict(each.split("=", 1) for each in _instruction("ENV").split())
             environment["PATH"] = environment["PATH"].replace("$PATH", "/usr/bin:/bin")
             environment["JAVA_HOME"] = os.environ["JAVA_HOME"]
+            environment |= {"KUBERNETES_SERVICE_HOST": HOST, "KUBERNETES_SERVICE_PORT": "6443"}
             options = list(_JAVA_OPTIONS)
             if limit := spec.get("resources", {}).get("limits", {}).get("memory"):
                 options.append(f"-XX:MaxRAM={limit[:-2]}{_BINARY_UNITS[limit[-2:]]}")
             environment["CONCORD_JAVA_OPTS"] = " ".join(options)
             workdir = _instruction("WORKDIR")
-            words += ["--ro-bind", WORK / "image", "/opt/concordkv", "--dir", workdir, "--chdir", workdir]
+            image = WORK / RELEASED / "image" if spec["image"].endswith(f":{RELEASED}") else WORK / "image"
+            words += ["--ro-bind", image, "/opt/concordkv", "--dir", workdir, "--chdir", workdir]
         words += ["--uid", security.get("runAsUser", user)]
         for mount in spec.get("volumeMounts", []):
             words += ["--ro-bind" if mount.get("readOnly") else "--bind", volume(mount["name"]), mount["mountPath"]]

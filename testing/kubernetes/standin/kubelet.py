@@ -8,7 +8,17 @@ from standin import volumes
 from standin.api import CORE, Api, ApiError
 from standin.network import Network
 from standin.pod import Pod
-from standin.support import run
+from standin.support import Json, run
+
+
+def _without_programs(pod: Json) -> Json:
+    """A member is ready at once, and listens on no port. A job succeeds, unless it calls the API server: it then runs."""
+    spec = pod["spec"]
+    if spec.get("automountServiceAccountToken"):
+        return pod
+    command = ["sleep", "infinity"] if spec["restartPolicy"] == "Always" else ["true"]
+    container = {"image": "empty", "command": command}
+    return pod | {"spec": spec | {"initContainers": [], "containers": [container], "terminationGracePeriodSeconds": 0}}
 
 
 class Kubelet(threading.Thread):
@@ -25,6 +35,9 @@ class Kubelet(threading.Thread):
 
         # The names of pods that do not start or restart, as on a node that is down.
         self.held: set[str] = set()
+
+        # The namespaces of tests that need the objects of a release, but no cluster.
+        self.without_programs: set[str] = set()
 
         capacity = {"cpu": "8", "memory": "32Gi", "pods": "110"}
         for number, zone in enumerate("abcabc"):
@@ -45,6 +58,8 @@ class Kubelet(threading.Thread):
         listed = {pod["metadata"]["uid"]: pod for pod in self._api.items(f"{CORE}/pods")}
         for uid, pod in listed.items():
             if uid not in self._pods and pod["spec"].get("nodeName") and pod["metadata"]["name"] not in self.held:
+                if pod["metadata"]["namespace"] in self.without_programs:
+                    pod = _without_programs(pod)
                 self._pods[uid] = Pod(self._api, self._network, self._directory / "pods", pod, self.held)
                 self._pods[uid].start()
         for uid, running in self._pods.items():

@@ -7,17 +7,19 @@ import random
 import socket
 import subprocess
 import threading
+import time
 from pathlib import Path
 
+from standin.dns import DnsCache
 from standin.support import Json, run, until
 
 HOST = "10.99.0.1"
 
 
 class PodNetwork:
-    """A network namespace with one address."""
+    """A network namespace with one address. Its packets are lost during the first `offline_seconds`."""
 
-    def __init__(self, number: int) -> None:
+    def __init__(self, number: int, offline_seconds: float) -> None:
         self.address = f"10.99.{1 + number // 250}.{1 + number % 250}"
         self._link = f"pod{number}"
         self._holder = subprocess.Popen(["unshare", "--net", "sleep", "infinity"])
@@ -25,11 +27,17 @@ class PodNetwork:
         until("a namespace", lambda: os.readlink(namespace) != os.readlink("/proc/self/ns/net"))
         self.enter = ["nsenter", f"--net={namespace}"]
         run("ip", "link", "add", "name", self._link, "type", "veth", "peer", "name", "eth0", "netns", self._holder.pid)
-        run("ip", "link", "set", self._link, "master", "pods", "up")
+        run("ip", "link", "set", self._link, "up")
+        self._connecting = threading.Timer(offline_seconds, run, ["ip", "link", "set", self._link, "master", "pods"])
+        self._connecting.start()
+        if not offline_seconds:
+            self._connecting.join()
         steps = ["link set lo up", f"address add {self.address}/16 dev eth0", "link set eth0 up"]
         run(*self.enter, "ip", "-batch", "-", stdin="\n".join([*steps, f"route add default via {HOST}\n"]))
 
     def close(self) -> None:
+        self._connecting.cancel()
+        self._connecting.join()
         run("ip", "link", "delete", self._link)
         self._holder.kill()
         self._holder.wait()
@@ -48,15 +56,16 @@ class Network:
         hosts.touch()
         self._numbers = itertools.count()
         self._backends: dict[tuple[str, int], list[str]] = {}
+        self._dns = DnsCache()
         self.follow([], [])
         run("mount", "--bind", hosts, "/etc/hosts")
 
-    def attach(self) -> PodNetwork:
+    def attach(self, offline_seconds: float = 0) -> PodNetwork:
         """Never gives an address twice."""
-        return PodNetwork(next(self._numbers))
+        return PodNetwork(next(self._numbers), offline_seconds)
 
     def follow(self, services: list[Json], slices: list[Json]) -> None:
-        lines = ["127.0.0.1 localhost"]
+        records: dict[str, list[str]] = {}
         for service in services:
             name, namespace = service["metadata"]["name"], service["metadata"]["namespace"]
             ready = [
@@ -71,15 +80,17 @@ class Network:
             address = service["spec"]["clusterIP"]
             if address == "None":
                 for endpoint in ready:
-                    lines.append(f"{endpoint['addresses'][0]} {endpoint['hostname']}.{domain}")
-                    lines.append(f"{endpoint['addresses'][0]} {domain}")
+                    records[f"{endpoint['hostname']}.{domain}"] = endpoint["addresses"]
+                    records.setdefault(domain, []).extend(endpoint["addresses"])
             elif "selector" in service["spec"]:
-                lines.append(f"{address} {name}.{namespace}.svc")
+                records[f"{name}.{namespace}.svc"] = [address]
                 for port in service["spec"]["ports"]:
                     self._serve((address, port["port"]), [endpoint["addresses"][0] for endpoint in ready])
+        cached = {"localhost": ["127.0.0.1"]} | self._dns.resolve(records, time.monotonic())
+        lines = [f"{address} {name}" for name, addresses in cached.items() for address in addresses]
         # The file is mounted, so it cannot be replaced. One write of a fixed size never shows an empty file.
         with self.hosts.open("r+") as file:
-            file.write(("\n".join(lines) + "\n").ljust(4096, "\n"))
+            file.write(("\n".join(lines) + "\n").ljust(8192, "\n"))
 
     def _serve(self, front: tuple[str, int], backends: list[str]) -> None:
         is_new = front not in self._backends

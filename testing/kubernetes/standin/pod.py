@@ -10,10 +10,16 @@ from standin.api import Api, ApiError, path_of
 from standin.container import Container
 from standin.network import HOST, Network
 from standin.probes import Probes
-from standin.support import Json
+from standin.support import IS_SAMPLE, Json
 
 # The kubelet waits longer, and doubles the time.
 _RESTART_SECONDS = 3
+
+# A network plugin or a service mesh may connect a pod after its start.
+_OFFLINE_SECONDS = 2
+
+# The kubelet updates mounted Secrets about once a minute.
+_SYNC_SECONDS = 15 if IS_SAMPLE else 60
 
 
 def _now() -> str:
@@ -30,7 +36,7 @@ class Pod(threading.Thread):
         self._hosts = network.hosts
         self._directory = directory / pod["metadata"]["uid"]
         self.pod = pod
-        self.network = network.attach()
+        self.network = network.attach(_OFFLINE_SECONDS)
         self.log = directory / f"{pod['metadata']['name']}-{self.network.address}.log"
         self.log.touch()
         self.deleted = threading.Event()
@@ -52,9 +58,8 @@ class Pod(threading.Thread):
         self._insist("DELETE", "", options)
 
     def _mount(self) -> dict[str, Path]:
-        namespace = self.pod["metadata"]["namespace"]
         return {
-            each["name"]: volumes.mount(self._api, namespace, each, self._directory / each["name"])
+            each["name"]: volumes.mount(self._api, self.pod, each, self._directory / each["name"])
             for each in self.pod["spec"].get("volumes", [])
         }
 
@@ -91,11 +96,11 @@ class Pod(threading.Thread):
             self._report(phase, ready=probes.ready and phase == "Running")
 
     def _probe(self, container: Container, probes: Probes) -> None:
-        next_mount = time.monotonic() + 3
+        next_mount = time.monotonic() + _SYNC_SECONDS
         while container.exit_code() is None and not self.deleted.wait(0.1):
             probes.poll()
             if time.monotonic() > next_mount:
-                next_mount = time.monotonic() + 3
+                next_mount = time.monotonic() + _SYNC_SECONDS
                 with contextlib.suppress(ApiError):
                     self._mount()
 

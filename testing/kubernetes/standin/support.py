@@ -10,6 +10,9 @@ from typing import Any, TypeVar
 ROOT = Path(__file__).resolve().parents[3]
 WORK = ROOT / "target/kubernetes"
 
+# The last release. An image with this tag runs its build.
+RELEASED = "5f34d748"
+
 IS_SAMPLE = os.environ.get("AMOUNT") == "sample"
 
 Json = dict[str, Any]

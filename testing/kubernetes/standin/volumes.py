@@ -24,11 +24,12 @@ def provision(api: Api, directory: Path) -> None:
             (directory / uid).mkdir(parents=True)
 
 
-def mount(api: Api, namespace: str, volume: Json, own: Path) -> Path:
+def mount(api: Api, pod: Json, volume: Json, own: Path) -> Path:
     """Returns the directory of a volume, and renews the files of a secret. Fails if the volume is not available.
 
     `own` is a directory that only this volume of this pod uses.
     """
+    namespace = pod["metadata"]["namespace"]
     prefix = f"{CORE}/namespaces/{namespace}"
     if claim := volume.get("persistentVolumeClaim"):
         name = api.call("GET", f"{prefix}/persistentvolumeclaims/{claim['claimName']}")["spec"]["volumeName"]
@@ -40,6 +41,12 @@ def mount(api: Api, namespace: str, volume: Json, own: Path) -> Path:
         except ApiError as error:
             if error.status != 404 or not secret.get("optional"):
                 raise
+    elif "projected" in volume:
+        # The only projected volume is that of the service account.
+        token = api.call("POST", f"{prefix}/serviceaccounts/{pod['spec']['serviceAccountName']}/token", {"spec": {}})
+        files = api.call("GET", f"{prefix}/configmaps/kube-root-ca.crt")["data"]
+        files |= {"token": token["status"]["token"], "namespace": namespace}
+        write_secret(own, {name: base64.b64encode(text.encode()).decode() for name, text in files.items()})
     return own
 
 

@@ -1,9 +1,7 @@
 {{/* The name of the StatefulSet and of the service for clients. All other names begin with it. */}}
 {{- define "concordkv.name" -}}
-{{- if not (regexMatch "^[a-z][-a-z0-9]{0,44}$" .Release.Name) -}}
-{{- fail "the name of the release must begin with a letter, and have at most 45 letters, digits and hyphens" -}}
-{{- end -}}
-{{ .Release.Name }}
+{{- include "concordkv.lookUp" . -}}
+{{ .installed.name }}
 {{- end }}
 
 {{/* Resolves to all pods, and is the domain of each. */}}
@@ -13,12 +11,32 @@
 
 {{- define "concordkv.labels" -}}
 app.kubernetes.io/name: concordkv
-app.kubernetes.io/instance: {{ .Release.Name | quote }}
+app.kubernetes.io/instance: {{ include "concordkv.name" . | quote }}
 {{- end }}
 
 {{- define "concordkv.memberLabels" -}}
 {{ include "concordkv.labels" . }}
 app.kubernetes.io/component: member
+{{- end }}
+
+{{/* The metadata of an object: (list . NAME MORE). MORE is a map that may have labels and annotations. */}}
+{{- define "concordkv.metadata" -}}
+{{- $ := first . -}}
+{{- $more := last . -}}
+metadata:
+  name: {{ index . 1 }}
+  labels:
+    {{- merge (include "concordkv.labels" $ | fromYaml) ($more.labels | default dict) ($.Values.commonLabels | default dict) | toYaml | nindent 4 }}
+  {{- with merge dict ($more.annotations | default dict) ($.Values.commonAnnotations | default dict) }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+{{- end }}
+
+{{/* The service account of the members; empty: the default one. */}}
+{{- define "concordkv.serviceAccount" -}}
+{{- $account := .Values.serviceAccount | default dict -}}
+{{ or $account.name .Values.serviceAccountName (and $account.create (include "concordkv.name" .)) "" }}
 {{- end }}
 
 {{/* The certificates of the release, as YAML: the name of a secret, with a common name and DNS names. */}}

@@ -1,9 +1,9 @@
 {{/* The part of a pod that members and jobs share. It ends with the list of volumes. */}}
-{{- define "concordkv.pod" -}}
+{{- define "concordkv.basePod" -}}
 automountServiceAccountToken: false
 enableServiceLinks: false
 securityContext: {{ toJson .Values.podSecurityContext }}
-{{- range $key, $value := dict "imagePullSecrets" .Values.image.pullSecrets | merge (pick .Values "serviceAccountName" "nodeSelector" "tolerations" "priorityClassName") }}
+{{- range $key, $value := dict "imagePullSecrets" (concat (.Values.image.pullSecrets | default list) (.Values.imagePullSecrets | default list)) "serviceAccountName" (include "concordkv.serviceAccount" .) | merge (pick .Values "nodeSelector" "tolerations" "priorityClassName") }}
 {{- if $value }}
 {{ $key }}: {{ toJson $value }}
 {{- end }}
@@ -11,6 +11,11 @@ securityContext: {{ toJson .Values.podSecurityContext }}
 volumes:
   - name: tmp
     emptyDir: {sizeLimit: 256Mi}
+{{- end }}
+
+{{/* Adds the volumes of the values. A hook that runs before the release's objects exist cannot use them. */}}
+{{- define "concordkv.pod" -}}
+{{ include "concordkv.basePod" . }}
   {{- range .Values.volumes }}
   - {{ toJson . }}
   {{- end }}
@@ -26,32 +31,34 @@ volumes:
 {{- end }}
 
 {{/* The part that all containers share. It ends with the list of mounts. */}}
-{{- define "concordkv.container" -}}
-image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
-imagePullPolicy: {{ .Values.image.pullPolicy }}
-securityContext:
-  allowPrivilegeEscalation: false
-  readOnlyRootFilesystem: true
-  capabilities: {drop: [ALL]}
-{{- with .Values.envFrom }}
-envFrom: {{ toJson . }}
+{{- define "concordkv.baseContainer" -}}
+{{- with .Values.image -}}
+image: {{ printf "%s:%s%s" .repository (.tag | default $.Chart.AppVersion) (empty .digest | ternary "" (print "@" .digest)) | quote }}
+imagePullPolicy: {{ .pullPolicy }}
 {{- end }}
+{{- $restricted := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+securityContext: {{ mergeOverwrite $restricted (.Values.securityContext | default dict) | toJson }}
 volumeMounts:
   - {name: tmp, mountPath: /tmp}
+{{- end }}
+
+{{/* Adds root's certificate, and the variables and mounts of the values. */}}
+{{- define "concordkv.container" -}}
+{{- with .Values.envFrom -}}
+envFrom: {{ toJson . }}
+{{ end -}}
+{{ include "concordkv.baseContainer" . }}
   - {name: root-tls, mountPath: /tls/root, readOnly: true}
   {{- range .Values.volumeMounts }}
   - {{ toJson . }}
   {{- end }}
 {{- end }}
 
-{{/* Variables with which commands are root, followed by those of the values. */}}
+{{/* Variables with which commands are root. */}}
 {{- define "concordkv.rootVariables" -}}
 - {name: CONCORD_CACERT, value: /tls/root/ca.crt}
 - {name: CONCORD_CERT, value: /tls/root/tls.crt}
 - {name: CONCORD_KEY, value: /tls/root/tls.key}
-{{- range .Values.env }}
-- {{ toJson . }}
-{{- end }}
 {{- end }}
 
 {{/* The settings with which a member or `cluster init` calls peers, as YAML. */}}
@@ -70,41 +77,59 @@ peer-trusted-ca-file: /tls/member/ca.crt
 {{- end }}
 {{- end }}
 
-{{/* A container that runs one command as root, at the members that stay: (list . NAME ARGUMENTS). */}}
-{{- define "concordkv.step" -}}
-{{- $ := first . -}}
+{{/* Variables with which a job calls the members that stay. */}}
+{{- define "concordkv.jobVariables" -}}
 {{- $endpoints := list -}}
-{{- range until (int $.Values.replicas) -}}
+{{- range until (int .Values.replicas) -}}
 {{- $endpoints = printf "https://%s-%d.%s:2379" (include "concordkv.name" $) . (include "concordkv.domain" $) | append $endpoints -}}
 {{- end -}}
+- {name: CONCORD_ENDPOINTS, value: {{ join "," $endpoints | quote }}}
+- {name: CONCORD_COMMAND_TIMEOUT, value: 30s}
+{{ include "concordkv.rootVariables" . }}
+{{- end }}
+
+{{/* The start of a job's container: (list . NAME COMMAND). */}}
+{{- define "concordkv.command" -}}
 - name: {{ index . 1 }}
   command:
-    - concord
     {{- range last . }}
     - {{ include "concordkv.literal" . }}
     {{- end }}
   terminationMessagePolicy: FallbackToLogsOnError
-  resources: {{ toJson $.Values.jobResources }}
+  resources: {{ toJson (first .).Values.jobResources }}
+{{- end }}
+
+{{/* A container that runs one command as root: (list . NAME COMMAND). */}}
+{{- define "concordkv.step" -}}
+{{- $ := first . -}}
+{{ include "concordkv.command" . }}
   env:
-    - {name: CONCORD_ENDPOINTS, value: {{ join "," $endpoints | quote }}}
-    - {name: CONCORD_COMMAND_TIMEOUT, value: 30s}
-    {{- include "concordkv.rootVariables" $ | nindent 4 }}
+    {{- include "concordkv.jobVariables" $ | nindent 4 }}
+    {{- range $.Values.env }}
+    - {{ toJson . }}
+    {{- end }}
   {{- include "concordkv.container" $ | nindent 2 }}
+{{- end }}
+
+{{/* The labels of a pod: (list . COMPONENT). The values cannot override those that selectors use. */}}
+{{- define "concordkv.podLabels" -}}
+{{- $ := first . -}}
+{{- $own := set (include "concordkv.labels" $ | fromYaml) "app.kubernetes.io/component" (last .) -}}
+{{ merge $own ($.Values.podLabels | default dict) ($.Values.commonLabels | default dict) | toYaml }}
 {{- end }}
 
 {{/* The metadata of the pod of a job. */}}
 {{- define "concordkv.jobMetadata" -}}
 labels:
-  {{- include "concordkv.labels" . | nindent 2 }}
-  app.kubernetes.io/component: job
+  {{- include "concordkv.podLabels" (list . "job") | nindent 2 }}
 {{- with .Values.podAnnotations }}
 annotations: {{ toJson . }}
 {{- end }}
 {{- end }}
 
-{{/* The arguments of `concord setup` that check the declared state, as JSON. */}}
+{{/* The command that checks the declared state, as JSON. */}}
 {{- define "concordkv.setupCommand" -}}
-{{- $words := list "setup" -}}
+{{- $words := list "concord" "setup" -}}
 {{- range $user, $grants := .Values.users -}}
 {{- range $grants -}}
 {{- $words = printf "--grant=%s:%s:%s" $user .access .prefix | append $words -}}

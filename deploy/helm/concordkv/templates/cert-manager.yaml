@@ -3,15 +3,13 @@
 {{- if not .Values.tls.issuerRef }}
 apiVersion: cert-manager.io/v1
 kind: Issuer
-metadata:
-  name: {{ $name }}-self-signed
+{{ include "concordkv.metadata" (list . (print $name "-self-signed") dict) }}
 spec:
   selfSigned: {}
 ---
 apiVersion: cert-manager.io/v1
 kind: Certificate
-metadata:
-  name: {{ $name }}-ca
+{{ include "concordkv.metadata" (list . (print $name "-ca") dict) }}
 spec:
   isCA: true
   commonName: {{ $name }}-ca
@@ -23,8 +21,7 @@ spec:
 ---
 apiVersion: cert-manager.io/v1
 kind: Issuer
-metadata:
-  name: {{ $name }}-ca
+{{ include "concordkv.metadata" (list . (print $name "-ca") dict) }}
 spec:
   ca: {secretName: {{ $name }}-ca}
 {{- end }}
@@ -32,8 +29,7 @@ spec:
 ---
 apiVersion: cert-manager.io/v1
 kind: Certificate
-metadata:
-  name: {{ $secret }}
+{{ include "concordkv.metadata" (list $ $secret dict) }}
 spec:
   secretName: {{ $secret }}
   {{- toYaml $subject | nindent 2 }}

@@ -20,7 +20,16 @@
 {{- end }}
 {{- end }}
 
-{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "concordkv.name" .) }}
+{{- /* A member only warns about an unknown variable. */}}
+{{- $known := .Files.Lines "files/settings.txt" }}
+{{- range $setting, $_ := .Values.settings }}
+{{- if not (or (has $setting $known) (has (trimPrefix "experimental-" $setting) $known)) }}
+{{- fail (printf "settings.%s is unknown: see docs/reference/settings.md. Pass a setting of a newer image in env" $setting) }}
+{{- end }}
+{{- end }}
+
+{{- include "concordkv.lookUp" . }}
+{{- with .installed.statefulSet }}
 {{- $present := dig "metadata" "annotations" "concordkv/storage" "" . }}
 {{- if and $present (ne $present (toJson $.Values.storage)) }}
 {{- fail (printf "Kubernetes cannot change storage, which is %s. To enlarge the volumes, see docs/operate/kubernetes.md#events" $present) }}

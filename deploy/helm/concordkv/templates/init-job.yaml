@@ -1,5 +1,5 @@
 {{- define "concordkv.initPod" -}}
-{{- $init := list "cluster" "init" (printf "--members=%d" (int .Values.replicas)) "--wait=300" -}}
+{{- $init := list "concord" "cluster" "init" (printf "--members=%d" (int .Values.replicas)) "--wait=300" -}}
 {{- range $name, $value := include "concordkv.peerSettings" . | fromYaml | merge (pick .Values.settings "peer-transport") -}}
 {{- $init = printf "--%s=%s" $name $value | append $init -}}
 {{- end -}}
@@ -21,8 +21,8 @@ spec:
 
 {{- /* A completed job stays in the release unchanged, so that no rollback runs it again. */}}
 {{- $hasJob := false }}
-{{- range (lookup "batch/v1" "Job" .Release.Namespace "").items }}
-{{- if and (not $.Release.IsInstall) (hasPrefix (print $name "-init-") .metadata.name) (eq $name (dig "metadata" "labels" "app.kubernetes.io/instance" "" .)) }}
+{{- range .installed.jobs }}
+{{- if and (not $.Release.IsInstall) (hasPrefix (print $name "-init-") .metadata.name) }}
 {{- $hasJob = true }}
 {{- if dig "status" "succeeded" 0 . }}
 {{- $pod = get .metadata.annotations "concordkv/pod" | b64dec }}
@@ -31,19 +31,16 @@ spec:
 {{- end }}
 
 {{- /* An upgrade founds the cluster only if the installation has not got that far. */}}
-{{- $hasMembers := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
-{{- if and (not $pod) .Values.bootstrap.enabled (or .Release.IsInstall $hasJob (not $hasMembers)) }}
+{{- if and (not $pod) .Values.bootstrap.enabled (or .Release.IsInstall $hasJob (not .installed.statefulSet)) }}
 
 {{- /* `cluster init` sees only the volumes that have a pod. The others may hold a cluster. */}}
 {{- $used := 0 }}
 {{- $unused := list }}
-{{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items }}
-{{- if regexMatch (printf "^data-%s-[0-9]+$" $name) .metadata.name }}
-{{- if lt (splitList "-" .metadata.name | last | atoi) $replicas }}
+{{- range .installed.claims }}
+{{- if lt (splitList "-" . | last | atoi) $replicas }}
 {{- $used = add1 $used }}
 {{- else }}
-{{- $unused = append $unused .metadata.name }}
-{{- end }}
+{{- $unused = append $unused . }}
 {{- end }}
 {{- end }}
 {{- if not $unused }}
@@ -58,12 +55,7 @@ spec:
 # A job cannot be changed, so its name follows its content.
 apiVersion: batch/v1
 kind: Job
-metadata:
-  name: {{ $name }}-init-{{ sha256sum $pod | trunc 8 }}
-  labels:
-    {{- include "concordkv.labels" . | nindent 4 }}
-  annotations:
-    concordkv/pod: {{ b64enc $pod | quote }}
+{{ include "concordkv.metadata" (list . (printf "%s-init-%s" $name (sha256sum $pod | trunc 8)) (dict "annotations" (dict "concordkv/pod" (b64enc $pod)))) }}
 spec:
   backoffLimit: 100
   template:

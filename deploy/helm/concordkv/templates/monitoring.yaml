@@ -1,10 +1,8 @@
-{{- $labels := merge (include "concordkv.labels" . | fromYaml) .Values.monitoring.labels }}
+{{- $job := printf "concordkv/%s/%s" .Release.Namespace (include "concordkv.name" .) }}
 {{- if .Values.monitoring.serviceMonitor }}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
-metadata:
-  name: {{ include "concordkv.name" . }}
-  labels: {{ toJson $labels }}
+{{ include "concordkv.metadata" (list . (include "concordkv.name" .) .Values.monitoring) }}
 spec:
   selector:
     matchLabels:
@@ -14,15 +12,24 @@ spec:
       # The alerts group members by job, and look for "concord" in its name.
       relabelings:
         - targetLabel: job
-          replacement: concordkv/{{ .Release.Namespace }}/{{ .Release.Name }}
+          replacement: {{ $job }}
 {{- end }}
 {{- if .Values.monitoring.alerts }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
-metadata:
-  name: {{ include "concordkv.name" . }}
-  labels: {{ toJson $labels }}
+{{ include "concordkv.metadata" (list . (include "concordkv.name" .) .Values.monitoring) }}
 spec:
-  {{- .Files.Get "files/alerts.yaml" | nindent 2 }}
+  {{- $alerts := .Files.Get "files/alerts.yaml" | fromYaml }}
+  {{- /* The rules select this cluster's job if its name is known, so that two releases do not alert twice. */}}
+  {{- if .Values.monitoring.serviceMonitor }}
+  {{- $selector := printf "job=%q" $job }}
+  {{- range $alerts.groups }}
+  {{- range .rules }}
+  {{- $expression := regexReplaceAll `\bconcord(kv)?_\w+` .expr (printf "${0}{%s}" $selector) }}
+  {{- $_ := $expression | replace "}{" "," | replace `job=~".*concord.*"` $selector | set . "expr" }}
+  {{- end }}
+  {{- end }}
+  {{- end }}
+  {{- toYaml $alerts | nindent 2 }}
 {{- end }}

@@ -1,21 +1,23 @@
 {{- if .Values.networkPolicy.enabled }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
-metadata:
-  name: {{ include "concordkv.name" . }}
-  labels:
-    {{- include "concordkv.labels" . | nindent 4 }}
+{{ include "concordkv.metadata" (list . (include "concordkv.name" .) dict) }}
 spec:
   podSelector:
     matchLabels:
       {{- include "concordkv.memberLabels" . | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
-    - ports: [{port: 2379}, {port: 2381}]
+    {{- $own := dict "podSelector" (dict "matchLabels" (include "concordkv.labels" . | fromYaml)) }}
+    - ports: [{port: 2379}]
+      {{- with .Values.networkPolicy.clientsFrom }}
+      from: {{ append . $own | toJson }}
+      {{- end }}
     # The members, and the job that founds the cluster.
     - ports: [{port: 2380}]
-      from:
-        - podSelector:
-            matchLabels:
-              {{- include "concordkv.labels" . | nindent 14 }}
+      from: [{{ toJson $own }}]
+    - ports: [{port: 2381}]
+      {{- with .Values.networkPolicy.metricsFrom }}
+      from: {{ toJson . }}
+      {{- end }}
 {{- end }}

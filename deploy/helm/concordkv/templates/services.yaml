@@ -1,10 +1,7 @@
 # The names of the members, also while they are not ready: they need each other to become ready.
 apiVersion: v1
 kind: Service
-metadata:
-  name: {{ include "concordkv.name" . }}-members
-  labels:
-    {{- include "concordkv.memberLabels" . | nindent 4 }}
+{{ include "concordkv.metadata" (list . (print (include "concordkv.name" .) "-members") (dict "labels" (include "concordkv.memberLabels" . | fromYaml))) }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -18,12 +15,20 @@ spec:
 # The address for clients.
 apiVersion: v1
 kind: Service
-metadata:
-  name: {{ include "concordkv.name" . }}
-  labels:
-    {{- include "concordkv.labels" . | nindent 4 }}
+{{- $service := .Values.service | default dict }}
+{{ include "concordkv.metadata" (list . (include "concordkv.name" .) $service) }}
 spec:
+  {{- range $key, $value := omit $service "port" "nodePort" "labels" "annotations" }}
+  {{- if $value }}
+  {{ $key }}: {{ toJson $value }}
+  {{- end }}
+  {{- end }}
   selector:
     {{- include "concordkv.memberLabels" . | nindent 4 }}
   ports:
-    - {name: client, port: 2379}
+    - name: client
+      port: {{ $service.port | default 2379 }}
+      targetPort: 2379
+      {{- with $service.nodePort }}
+      nodePort: {{ . }}
+      {{- end }}

@@ -1,23 +1,31 @@
-# Removes members before their pods are deleted, so that each keyspace keeps its quorum.
-apiVersion: batch/v1
-kind: Job
+{{- /* Removes members before their pods are deleted, so that each keyspace keeps its quorum. */}}
+{{- define "concordkv.shrinkPod" -}}
+{{- $script := print (.Files.Get "files/api.sh") (.Files.Get "files/shrink.sh") -}}
 metadata:
-  name: {{ include "concordkv.name" . }}-shrink
-  labels:
-    {{- include "concordkv.labels" . | nindent 4 }}
-  annotations:
-    helm.sh/hook: pre-upgrade,pre-rollback
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+  {{- include "concordkv.jobMetadata" . | nindent 2 }}
 spec:
-  backoffLimit: 3
-  template:
-    metadata:
-      {{- include "concordkv.jobMetadata" . | nindent 6 }}
-    spec:
-      restartPolicy: Never
-      {{- include "concordkv.pod" . | nindent 6 }}
-        # Argo CD also runs this hook before the installation, when the secret does not exist.
-        {{- include "concordkv.certificateVolume" (list . "root" true) | nindent 8 }}
-      containers:
-        {{- $shrink := list "member" "shrink" (toString (int .Values.replicas)) "--yes" (printf "--if-running=%s:2379" (include "concordkv.domain" .)) "--dial-timeout=5s" }}
-        {{- include "concordkv.step" (list . "shrink" $shrink) | nindent 8 }}
+  restartPolicy: Never
+  {{- include "concordkv.basePod" . | nindent 2 }}
+    {{- include "concordkv.certificateVolume" (list . "root" true) | nindent 4 }}
+  containers:
+    {{- include "concordkv.command" (list . "shrink" (list "sh" "-c" $script "shrink" .installed.name (toString (int .Values.replicas)))) | nindent 4 }}
+      env:
+        {{- include "concordkv.jobVariables" . | nindent 8 }}
+      {{- include "concordkv.baseContainer" . | nindent 6 }}
+        - {name: root-tls, mountPath: /tls/root, readOnly: true}
+{{- end }}
+
+{{- $name := include "concordkv.name" . }}
+{{- $replicas := int .Values.replicas }}
+{{- /* A rollback runs the hook of its target revision, which cannot know the size at that time. */}}
+{{- $events := "pre-upgrade,pre-rollback" }}
+{{- with .installed.statefulSet }}
+{{- if le (max .spec.replicas (dig "metadata" "annotations" "concordkv/replicas" 0 .)) $replicas }}
+{{- $events = "pre-rollback" }}
+{{- end }}
+{{- end }}
+{{- include "concordkv.hook" (dict "root" . "name" "shrink" "events" $events "weight" 0 "retries" 2
+  "pod" (include "concordkv.shrinkPod" .)
+  "rules" (list
+    (dict "verbs" (list "get") "apiGroups" (list "apps") "resources" (list "statefulsets") "resourceNames" (list $name))
+    (dict "verbs" (list "get") "apiGroups" (list "") "resources" (list "pods") "resourceNames" (list (printf "%s-%d" $name $replicas))))) }}

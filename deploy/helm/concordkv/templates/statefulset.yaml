@@ -17,18 +17,20 @@
 {{- $_ := set $fixed "backup-target" (printf "chart=%s" .) }}
 {{- end }}
 {{- range concat (keys $fixed) (list "name" "node-labels" "advertise-client-urls" "initial-advertise-peer-urls" "initial-cluster" "force-new-cluster") }}
-{{- if hasKey $.Values.settings . }}
+{{- if or (hasKey $.Values.settings .) (hasKey $.Values.settings (print "experimental-" .)) }}
 {{- fail (printf "remove settings.%s: the chart manages this setting" .) }}
 {{- end }}
 {{- end }}
+{{- if eq "auto" (get .Values.settings "quota-backend-bytes" | toString) }}
+{{- $_ := include "concordkv.quota" . | set $fixed "quota-backend-bytes" }}
+{{- end }}
+{{- $annotations := dict "concordkv/storage" (toJson .Values.storage) "concordkv/replicas" (toString (int .Values.replicas)) }}
+{{- with .installed.position }}
+{{- $_ := set $annotations "concordkv/dependency" . }}
+{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
-metadata:
-  name: {{ $name }}
-  labels:
-    {{- include "concordkv.memberLabels" . | nindent 4 }}
-  annotations:
-    concordkv/storage: {{ toJson .Values.storage | quote }}
+{{ include "concordkv.metadata" (list . $name (dict "labels" (include "concordkv.memberLabels" . | fromYaml) "annotations" $annotations)) }}
 spec:
   replicas: {{ int .Values.replicas }}
   serviceName: {{ $name }}-members
@@ -41,7 +43,7 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "concordkv.memberLabels" . | nindent 8 }}
+        {{- include "concordkv.podLabels" (list . "member") | nindent 8 }}
       {{- with .Values.podAnnotations }}
       annotations: {{ toJson . }}
       {{- end }}
@@ -50,20 +52,29 @@ spec:
       {{- $members := dict "matchLabels" (include "concordkv.memberLabels" . | fromYaml) }}
       {{- $apart := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $members }}
       affinity:
+        {{- with .Values.affinity }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+        {{- if not (hasKey (.Values.affinity | default dict) "podAntiAffinity") }}
         podAntiAffinity:
           {{- if eq .Values.spread.nodes "required" }}
           requiredDuringSchedulingIgnoredDuringExecution: [{{ toJson $apart }}]
           {{- else }}
           preferredDuringSchedulingIgnoredDuringExecution: [{weight: 100, podAffinityTerm: {{ toJson $apart }}}]
           {{- end }}
+        {{- end }}
       topologySpreadConstraints:
+        {{- range .Values.topologySpreadConstraints }}
+        - {{ hasKey . "labelSelector" | ternary . (merge (dict "labelSelector" $members) .) | toJson }}
+        {{- else }}
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: {{ eq .Values.spread.zones "required" | ternary "DoNotSchedule" "ScheduleAnyway" }}
           labelSelector: {{ toJson $members }}
+        {{- end }}
       {{- include "concordkv.pod" . | nindent 6 }}
         {{- include "concordkv.certificateVolume" (list . "member" false) | nindent 8 }}
-        {{- include "concordkv.certificateVolume" (list . "root" false) | nindent 8 }}
+        {{- include "concordkv.certificateVolume" (list . "root" true) | nindent 8 }}
       containers:
         - name: concord
           command: [concord, server]
@@ -81,6 +92,9 @@ spec:
             # For `kubectl exec`.
             - {name: CONCORD_ENDPOINTS, value: "https://localhost:2379"}
             {{- include "concordkv.rootVariables" . | nindent 12 }}
+            {{- range .Values.env }}
+            - {{ toJson . }}
+            {{- end }}
           ports:
             - {name: client, containerPort: 2379}
             - {name: peer, containerPort: 2380}

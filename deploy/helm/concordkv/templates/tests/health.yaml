@@ -1,11 +1,10 @@
+{{- $name := include "concordkv.name" . }}
+{{- /* `kubectl apply` would start this pod before the cluster exists. */}}
+{{- if .installed.visible }}
 apiVersion: v1
 kind: Pod
-metadata:
-  name: {{ include "concordkv.name" . }}-test
-  labels:
-    {{- include "concordkv.labels" . | nindent 4 }}
-  annotations:
-    {{- merge (dict "helm.sh/hook" "test" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded") .Values.podAnnotations | toYaml | nindent 4 }}
+{{- $annotations := merge (include "concordkv.hookAnnotations" (list "test" 0) | fromYaml) (.Values.podAnnotations | default dict) }}
+{{ include "concordkv.metadata" (list . (print $name "-test") (dict "annotations" $annotations "labels" (include "concordkv.podLabels" (list . "job") | fromYaml))) }}
 spec:
   restartPolicy: Never
   {{- include "concordkv.pod" . | nindent 2 }}
@@ -13,4 +12,5 @@ spec:
   initContainers:
     {{- include "concordkv.step" (list . "setup" (include "concordkv.setupCommand" . | fromJsonArray)) | nindent 4 }}
   containers:
-    {{- include "concordkv.step" (list . "health" (list "endpoint" "health" "--cluster")) | nindent 4 }}
+    {{- include "concordkv.step" (list . "health" (list "concord" "endpoint" "health" "--cluster")) | nindent 4 }}
+{{- end }}

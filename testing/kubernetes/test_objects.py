@@ -1,0 +1,162 @@
+"""The objects of a release under Helm and kubectl. Only the hooks that call the API server run, and no member."""
+
+import concurrent.futures
+import itertools
+import json
+
+import pytest
+
+from charts import CHART, parent_chart
+from release import NAME, Release
+from released import released_chart
+from standin.api import CORE
+from standin.support import run, until
+
+GRANTS = [{"access": "read", "prefix": "/"}]
+SHRINK_HOOK = "--show-only=templates/shrink-hook.yaml"
+SCENARIOS = []
+
+
+def scenario(function):
+    SCENARIOS.append(function)
+    return function
+
+
+@pytest.fixture(scope="module")
+def outcomes(kubernetes, tmp_path_factory, request):
+    """The scenarios mostly wait for controllers, so they run concurrently, each in its own namespace."""
+    api, kubelet = kubernetes
+    numbers = itertools.count()
+
+    def play(function, directory):
+        release = Release(api, kubelet, f"objects-{next(numbers)}", {})
+        kubelet.without_programs.add(release.namespace)
+        function(release, directory)
+        release.delete_namespace()
+
+    selected = [item.callspec.params["function"] for item in request.session.items if item.module is request.module]
+    with concurrent.futures.ThreadPoolExecutor(5) as pool:
+        yield {each: pool.submit(play, each, tmp_path_factory.mktemp("objects")) for each in selected}
+
+
+def specification(release):
+    return json.loads(release.kubectl("get", "statefulset", NAME, "--output=json"))["spec"]
+
+
+def verify(release, directory, *secrets):
+    (directory / "ca.crt").write_bytes(release.secret("ca")["tls.crt"])
+    for files in map(release.secret, secrets):
+        assert files["ca.crt"] == (directory / "ca.crt").read_bytes()
+        run("openssl", "verify", "-x509_strict", "-CAfile", directory / "ca.crt", stdin=files["tls.crt"].decode())
+
+
+@scenario
+def a_scale_down_fails_while_the_members_are_silent(release, _):
+    def fails(hook, action):
+        with pytest.raises(AssertionError, match=hook):
+            action()
+        failed = ["get", "job", f"{NAME}-shrink", "--output=jsonpath={.status.failed}"]
+        until("the hook fails", lambda: release.kubectl(*failed))
+        assert len(release.pods()) == 3
+
+    release.apply("install", replicas=1)
+    release.apply("upgrade", replicas=3)
+    fails("shrink|timed out", lambda: release.helm("rollback", NAME, "--timeout=5s"))
+    release.helm("rollback", NAME, "2")
+    release.kubectl("delete", "statefulset", NAME, "--cascade=orphan")
+    fails("pre-upgrade", lambda: release.apply("upgrade", "--timeout=5s", replicas=2))
+    release.apply("upgrade", replicas=3)
+
+
+@scenario
+def a_rollback_does_not_restore_a_ca_of_the_last_release(release, directory):
+    release.apply("install", chart=released_chart(), users={"app": GRANTS})
+    first, volumes = release.secrets(), specification(release)["volumeClaimTemplates"]
+    release.helm("upgrade", NAME, CHART, "--reuse-values")
+    release.apply("upgrade")
+    assert specification(release)["volumeClaimTemplates"] == volumes
+    quota = {"name": "CONCORD_QUOTA_BACKEND_BYTES", "value": str(8 << 30)}
+    assert quota in specification(release)["template"]["spec"]["containers"][0]["env"]
+    release.helm("rollback", NAME, "1")
+    assert release.secrets() == first
+
+    release.kubectl("delete", "secret", f"{NAME}-ca")
+    release.apply("upgrade")
+    verify(release, directory, "member", "root", "user-app")
+    second = release.secrets()
+    for revision, flags in (("1", []), ("3", []), ("1", ["--server-side=false"]), ("1", ["--force-conflicts"])):
+        with pytest.raises(AssertionError, match="immutable|conflict|no Secret with the name|unknown flag"):
+            release.helm("rollback", NAME, revision, *flags)
+        assert release.secrets() == second
+    release.apply("upgrade")
+    assert release.secrets() == second
+
+
+@scenario
+def only_a_deleted_secret_changes(release, directory):
+    release.apply("install")
+    first = release.secrets()
+    release.kubectl("delete", "secret", f"{NAME}-root")
+    release.apply("upgrade")
+    second = release.secrets()
+    assert {name for name in first if first[name] != second[name]} == {f"{NAME}-root"}
+    verify(release, directory, "member", "root")
+    release.apply("upgrade", tls={"source": "existing"})
+    release.helm("rollback", NAME, "1")
+    with pytest.raises(AssertionError, match="would replace the cluster concord"):
+        release.apply("upgrade", "--set=fullnameOverride=other")
+    release.uninstall()
+    assert release.secrets() == second
+    assert not release.names("roles")
+
+
+@scenario
+def another_source_keeps_the_secrets_of_the_last_release(release, _):
+    release.apply("install", chart=released_chart())
+    first = release.secrets()
+    release.kubectl("delete", "secret", f"{NAME}-root")
+    own = {"metadata": {"name": f"{NAME}-root"}, "data": first[f"{NAME}-root"]}
+    release.api.call("POST", f"{CORE}/namespaces/{release.namespace}/secrets", own)
+    for source in ("existing", "helm"):
+        release.apply("upgrade", tls={"source": source})
+        assert release.secrets() == first
+
+
+@scenario
+def repeated_renderings_keep_the_certificates(release, directory):
+    # Argo CD runs this hook before the installation, too.
+    release.sync(SHRINK_HOOK)
+    release.sync()
+    first = release.secrets()
+    release.sync()
+    release.sync(users={"app": GRANTS}, image={"tag": "next"})
+    assert first.items() <= release.secrets().items()
+    verify(release, directory, "member", "root", "user-app")
+
+
+@scenario
+def a_rendering_continues_one_of_the_last_release(release, directory):
+    release.sync(chart=released_chart())
+    first = release.secrets()
+    release.sync(users={"app": GRANTS})
+    assert first.items() <= release.secrets().items()
+    verify(release, directory, "user-app")
+
+
+@scenario
+def a_dependency_of_the_last_release_keeps_its_name(release, directory):
+    release.apply("install", chart=parent_chart(directory / "old", "kv", chart=released_chart()))
+    first = release.secrets()
+    parent = parent_chart(directory / "new", "kv", "locks")
+    with pytest.raises(AssertionError, match="two dependencies have the name concord"):
+        release.apply("upgrade", chart=parent)
+    release.apply("upgrade", "--set=locks.enabled=false", chart=parent)
+    release.apply("upgrade", chart=parent, locks={"enabled": True})
+    assert release.names("statefulsets") == {NAME, f"{NAME}-locks"}
+    assert any(name.startswith(f"{NAME}-locks-first") for name in release.names("jobs"))
+    assert first.items() <= release.secrets().items()
+
+
+@pytest.mark.parametrize("function", SCENARIOS)
+def test_scenario(outcomes, function):
+    outcomes[function].result()
