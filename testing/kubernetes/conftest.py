@@ -29,7 +29,10 @@ def kubernetes(network):
     plane = ControlPlane(WORK / "run/control", network.hosts, {}, yaml.safe_load(init))
     plane.path("/etc/kubernetes/patches").mkdir()
     plane.path("/etc/kubernetes/patches/etcd.yaml").write_text(patch)
-    api = plane.start("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler")
+    api = plane.start("etcd", "kube-apiserver")
+    # The controller manager exits if the API server starts slowly.
+    plane.start_static_pod("kube-controller-manager")
+    plane.start_static_pod("kube-scheduler")
     os.environ["KUBECONFIG"] = str(plane.kubeconfig)
     kubelet = Kubelet(api, network, WORK / "run")
     kubelet.start()

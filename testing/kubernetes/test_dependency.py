@@ -30,10 +30,8 @@ def application():
         }
 
     def reader(alias):
-        files = "--cacert /tls/ca.crt --cert /tls/tls.crt --key /tls/tls.key"
-        url = f"https://{NAME}-{alias}.shop.svc:2379/v3/kv/range"
-        # The key is /app/.
-        script = f"""until curl -sS --fail --max-time 9 {files} -d '{{"key": "L2FwcC8="}}' {url}; do sleep 2; done"""
+        files = "--cacert=/tls/ca.crt --cert=/tls/tls.crt --key=/tls/tls.key"
+        script = f"until concord --endpoints=https://{NAME}-{alias}.shop.svc:2379 {files} get /app/; do sleep 5; done"
         return container(alias, script, [{"name": alias, "mountPath": "/tls"}])
 
     spec = {
