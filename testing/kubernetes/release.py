@@ -60,7 +60,8 @@ class Release:
         until("no pod is left", lambda: not self.pods())
 
     def concord(self, line, pod=0):
-        return self.kubelet.execute(f"{NAME}-{pod}", "concord", *line.split())
+        patience = ["CONCORD_DIAL_TIMEOUT=30s", "CONCORD_COMMAND_TIMEOUT=60s"]
+        return self.kubelet.execute(f"{NAME}-{pod}", "env", *patience, "concord", *line.split())
 
     def members(self, pod=0):
         """The ids of the voters by name. Fails if there is a learner, or a name twice."""

@@ -134,12 +134,13 @@ def test_scaling_restarts_no_pod_and_leaves_no_member(release, event):
     with event("scale from 5 to 3"):
         release.apply_and_wait("upgrade", replicas=3)
         release.settle(3)
-    with event("scale to 5 on the volumes of removed members, and helm rollback to 3"):
-        release.apply_and_wait("upgrade", replicas=5)
-        release.settle(5)
-        release.helm("rollback", NAME, "--wait")
-        release.values["replicas"] = 3
-        release.settle(3)
+    if not IS_SAMPLE:
+        with event("scale to 5 on the volumes of removed members, and helm rollback to 3"):
+            release.apply_and_wait("upgrade", replicas=5)
+            release.settle(5)
+            release.helm("rollback", NAME, "--wait")
+            release.values["replicas"] = 3
+            release.settle(3)
     assert (release.ready(), release.members()) == (pods, members)
     assert [release.kubelet.pod(name).restarts for name in pods] == [0, 0, 0]
 

@@ -27,6 +27,8 @@ def outcomes(kubernetes, tmp_path_factory, request):
     """The scenarios mostly wait for controllers, so they run concurrently, each in its own namespace."""
     api, kubelet = kubernetes
     numbers = itertools.count()
+    # The threads must not extract it concurrently.
+    released_chart()
 
     def play(function, directory):
         release = Release(api, kubelet, f"objects-{next(numbers)}", {})
@@ -61,10 +63,10 @@ def a_scale_down_fails_while_the_members_are_silent(release, _):
 
     release.apply("install", replicas=1)
     release.apply("upgrade", replicas=3)
-    fails("shrink|timed out", lambda: release.helm("rollback", NAME, "--timeout=5s"))
+    fails("shrink|timed out", lambda: release.helm("rollback", NAME, "--timeout=30s"))
     release.helm("rollback", NAME, "2")
     release.kubectl("delete", "statefulset", NAME, "--cascade=orphan")
-    fails("pre-upgrade", lambda: release.apply("upgrade", "--timeout=5s", replicas=2))
+    fails("pre-upgrade", lambda: release.apply("upgrade", "--timeout=30s", replicas=2))
     release.apply("upgrade", replicas=3)
 
 
