@@ -244,9 +244,15 @@ def test_two_lost_volumes_found_no_empty_cluster(release, writers):
     def name_the_runbook():
         return all(status == 503 and "recovery.md#lost-quorum" in text for status, text in reasons())
 
+    def init_fails_with(reason):
+        """It must always fail, but may give another reason while DNS has old addresses."""
+        with pytest.raises(AssertionError) as failure:
+            release.concord("cluster init --members=3 --wait=10")
+        assert re.search(reason, str(failure.value))
+        return True
+
     until("both name the runbook", name_the_runbook)
-    with pytest.raises(AssertionError, match="3 members are expected|does not serve"):
-        release.concord("cluster init --members=3 --wait=3")
+    until("init misses a member", lambda: init_fails_with("3 members are expected|does not serve"))
     release.kubelet.held.clear()
     until(
         "the third pod",
@@ -255,8 +261,7 @@ def test_two_lost_volumes_found_no_empty_cluster(release, writers):
             and not release.kubelet.pod(f"{NAME}-2").deleted.is_set()
         ),
     )
-    with pytest.raises(AssertionError, match="a cluster exists, but does not serve"):
-        release.concord("cluster init --members=3 --wait=10")
+    until("init finds the cluster", lambda: init_fails_with("a cluster exists, but does not serve"))
     assert not release.ready()
     assert name_the_runbook()
     # The first hook does not block an upgrade that may be the repair.
