@@ -306,7 +306,7 @@ test-package: dist ## serve without an installed Java; build programs in five la
 	@packaging/check.sh '$(subst $(comma), ,$(PARTS))'
 
 test-kubernetes: build ## install the Helm chart into a real control plane, and disturb it under checked writes; it needs Linux and micromamba
-	@testing/kubernetes/run.sh
+	@testing/kubernetes/run.sh $(patsubst %,test_%.py,$(subst $(comma), ,$(PARTS)))
 
 test-tenants: build ## run two API servers of Kubernetes on one cluster, each with its own certificate; it needs Linux and micromamba
 	@testing/kubernetes/run.sh test_tenants.py

@@ -31,8 +31,15 @@ final class EtcdKeepAlive {
   /// The time of the next renewal by lease. A lease without an entry is due.
   private final Map<Long, Long> dueNanos = new ConcurrentHashMap<>();
 
+  private volatile boolean suspended;
+
   EtcdKeepAlive(EtcdCluster etcd) {
     this.etcd = etcd;
+  }
+
+  /// Stops or resumes [#renewDue], while a change in etcd is unexplained.
+  void suspend(boolean suspend) {
+    suspended = suspend;
   }
 
   /// Makes a lease due, because its ID may have had a longer TTL before.
@@ -54,6 +61,9 @@ final class EtcdKeepAlive {
 
   /// Renews each new lease, and the others after a quarter of their TTL.
   void renewDue() throws InterruptedException {
+    if (suspended) {
+      return;
+    }
     var all = new HashSet<Long>();
     // `EtcdCluster.leases` would wait for a silent member in each turn.
     etcd.client().lease().list().getLeasesList().forEach(lease -> all.add(lease.getID()));

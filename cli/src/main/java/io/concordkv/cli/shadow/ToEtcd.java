@@ -39,6 +39,7 @@ final class ToEtcd implements ShadowDirection {
   private final FollowerTerm term;
   private final CopyProgress progress;
   private final EtcdWriteGuard guard;
+  private final EtcdKeepAlive renewal;
   private final EtcdLeases leases;
   private final EtcdUsers users;
   private final CopyRates rates = new CopyRates();
@@ -46,6 +47,7 @@ final class ToEtcd implements ShadowDirection {
 
   ToEtcd(ShadowParts parts, EtcdKeepAlive renewal) {
     this.parts = parts;
+    this.renewal = renewal;
     etcd = parts.etcd();
     term = parts.term();
     progress = parts.progress();
@@ -61,6 +63,7 @@ final class ToEtcd implements ShadowDirection {
       throw new ShadowObstacle(
           "it has stopped at a difference: restore a new snapshot into etcd, and run `concord shadow reverse` again");
     }
+    renewal.suspend(false);
     var waiting = new ArrayDeque<RevisionQueue.Change>();
     try (var queue =
         parts
@@ -82,6 +85,9 @@ final class ToEtcd implements ShadowDirection {
         }
       }
     } catch (EtcdWriteGuard.Unconfirmed changed) {
+      // The check needs the keyspace, which may be down while clients already use etcd.
+      term.requireCurrent();
+      renewal.suspend(true);
       var _ = synchronize();
     } catch (ClientException.Compacted missed) {
       term.difference("the keyspace no longer has the revision " + (progress.position() + 1));

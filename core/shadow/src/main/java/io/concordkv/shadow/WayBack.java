@@ -142,7 +142,7 @@ public record WayBack(ShadowOperator operator, EtcdAccess etcd, Checks checks) {
     // etcd's gRPC proxy lists only itself, with the id 0.
     if (old.getMembersList().stream().anyMatch(each -> each.getId() == 0)
         || members.stream().anyMatch(each -> each.getID() == 0)) {
-      return Optional.of("a proxy hides them");
+      return Optional.of("a proxy hides them, so only a new etcd will do");
     }
     return members.stream()
         .filter(each -> !Collections.disjoint(urls, each.getClientURLsList()))

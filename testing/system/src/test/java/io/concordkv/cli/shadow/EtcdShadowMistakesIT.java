@@ -196,6 +196,19 @@ final class EtcdShadowMistakesIT {
   }
 
   @Test
+  void a_write_right_after_the_failure_of_the_keyspace_ends_the_renewals() {
+    var back = open(new EtcdProcesses(program, 1)).start();
+    var _ = reverse(back);
+    var etcd = client(back, 0);
+    target.ok("put a 1");
+    var _ = Stores.awaitShadow(into, now -> now.getReport().getEtcdRevision() == 2);
+    target.member(0).stop();
+    var _ = Stores.put(etcd, "lock", etcd.lease().grant(3).getID());
+    assertThat(Eventually.until(() -> Stores.all(etcd, 0), keys -> keys.size() == 1))
+        .isEqualTo(Stores.all(etcd, 2));
+  }
+
+  @Test
   void a_forced_rollback_needs_no_keyspace_and_ends_the_renewals() {
     var back = open(new EtcdProcesses(program, 1)).start();
     var reverse = reverse(back);
