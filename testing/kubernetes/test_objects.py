@@ -152,7 +152,11 @@ def a_dependency_of_the_last_release_keeps_its_name(release, directory):
     parent = parent_chart(directory / "new", "kv", "locks")
     with pytest.raises(AssertionError, match="two dependencies have the name concord"):
         release.apply("upgrade", chart=parent)
+    with pytest.raises(AssertionError, match="would replace the cluster concord"):
+        release.apply("upgrade", "--set=locks.enabled=false,kv.nameOverride=kv", chart=parent)
     release.apply("upgrade", "--set=locks.enabled=false", chart=parent)
+    with pytest.raises(AssertionError, match="would replace the cluster concord"):
+        release.apply("upgrade", chart=parent_chart(directory / "renamed", "store"))
     release.apply("upgrade", chart=parent, locks={"enabled": True})
     assert release.names("statefulsets") == {NAME, f"{NAME}-locks"}
     assert any(name.startswith(f"{NAME}-locks-first") for name in release.names("jobs"))

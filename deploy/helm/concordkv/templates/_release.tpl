@@ -5,6 +5,7 @@ Looks up the installed objects once, and stores these facts in .installed:
   name          the name of the StatefulSet
   statefulSet   the installed one, or an empty map
   claims, jobs  the names of its volumes, and its Jobs
+  others        the position of each other cluster of the release, by name
 */}}
 {{- define "concordkv.lookUp" -}}
 {{- if not .installed -}}
@@ -48,10 +49,11 @@ Looks up the installed objects once, and stores these facts in .installed:
 {{- fail (printf "the name %s must begin with a letter, and have at most 45 letters, digits and hyphens. Rename the release, or set fullnameOverride" $name) -}}
 {{- end -}}
 
+{{- $others := dict -}}
 {{- range $other, $set := omit $setsByName $name -}}
 {{- $annotations := $set.metadata.annotations | default dict -}}
-{{- if and (eq (get $annotations "meta.helm.sh/release-name") $.Release.Name) (eq (get $annotations "concordkv/dependency") $position) -}}
-{{- fail (printf "the name %s would replace the cluster %s with an empty one. Set fullnameOverride=%s" $name $other $other) -}}
+{{- if eq (get $annotations "meta.helm.sh/release-name") $.Release.Name -}}
+{{- $_ := get $annotations "concordkv/dependency" | set $others $other -}}
 {{- end -}}
 {{- end -}}
 {{- /* All charts of a release share the map .Release. */ -}}
@@ -67,7 +69,7 @@ Looks up the installed objects once, and stores these facts in .installed:
 {{- $jobs = append $jobs . -}}
 {{- end -}}
 {{- end -}}
-{{- $_ := set . "installed" (dict "visible" (not (empty $sets)) "position" $position "name" $name "jobs" $jobs
+{{- $_ := set . "installed" (dict "visible" (not (empty $sets)) "position" $position "name" $name "jobs" $jobs "others" $others
   "statefulSet" (get $setsByName $name | default dict) "claims" (get $claims $name | default list)) -}}
 {{- end -}}
 {{- end }}

@@ -29,6 +29,15 @@
 {{- end }}
 
 {{- include "concordkv.lookUp" . }}
+{{- /* Helm renders deeper files first, so each dependency of this depth has claimed its name in tests/health.yaml. */}}
+{{- range $other, $position := .installed.others }}
+{{- $isKnown := or (not $position) (ge (len (splitList "/" $position)) (len (splitList "/" $.installed.position))) }}
+{{- $isDropped := and $isKnown (not (hasKey $.Release (print "concordkv/" $other))) }}
+{{- if or (eq $position $.installed.position) (and $isDropped (not $.installed.statefulSet)) }}
+{{- fail (printf "the name %s would replace the cluster %s with an empty one. Set fullnameOverride=%s" $.installed.name $other $other) }}
+{{- end }}
+{{- end }}
+
 {{- with .installed.statefulSet }}
 {{- $present := dig "metadata" "annotations" "concordkv/storage" "" . }}
 {{- if and $present (ne $present (toJson $.Values.storage)) }}
