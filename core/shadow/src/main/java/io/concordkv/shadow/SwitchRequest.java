@@ -217,7 +217,7 @@ public final class SwitchRequest {
     long startNanos = host.nanos();
     terminal.say("Point the clients to the keyspace now, and stop all members of etcd.");
     var status = first;
-    while (ShadowReports.hasClients(status.getReport())
+    while (isSame(status.getReport(), first.getReport())
         && status.getReport().getRunningMembersCount() > 0
         && status.getReport().getLossesCount() == 0
         && status.getAgeMillis() <= ShadowOperator.SILENT_MILLIS
@@ -266,8 +266,11 @@ public final class SwitchRequest {
     if (ShadowReports.hasReturned(report)) {
       throw new ShadowObstacle(
           "another command has rolled the switch back, so the clients must use etcd");
-    } else if (!ShadowReports.hasClients(report)
-        || report.getOldEtcd().getFence() != shadow.getId()) {
+    } else if (report.getReversed()) {
+      // A rollback to the way back may have been forced, which the keyspace learns later.
+      throw ShadowObstacle.incomplete(
+          "the follower of `concord shadow reverse` continues the check of the old etcd. See `concord shadow status`");
+    } else if (!isSame(report, shadow)) {
       throw ShadowObstacle.incomplete(
           "another command has ended the check of etcd. Make sure that it has stopped");
     }

@@ -21,6 +21,11 @@ class ShadowRunTest {
   }
 
   @Test
+  void a_waiting_switch_reports_no_success_after_a_forced_rollback() {
+    assertThat(ShadowRun.run(77122, _ -> {}).violation()).isNull();
+  }
+
+  @Test
   void a_seed_repeats_its_run() {
     var first = new ArrayList<String>();
     var second = new ArrayList<String>();
