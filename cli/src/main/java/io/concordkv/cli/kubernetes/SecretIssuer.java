@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// - Trust changes only after the CA's Secret was deleted. All generated Secrets then get a new CA.
 /// - A Secret with content from another source is never changed. If it does not trust the CA,
 ///   nothing is issued, because its holder would reject the new certificate.
+/// - A CA signs only if its subject is the name of its Secret, as in every CA of the chart.
 /// - A Secret has the type of its CA's Secret, and a new CA is `Opaque`. Helm revisions that
 ///   contain their certificates have the type `kubernetes.io/tls`. Kubernetes rejects a change of
 ///   the type, so a rollback to such a revision cannot restore a replaced CA.
@@ -161,6 +162,13 @@ final class SecretIssuer {
   }
 
   private TlsSecret sign(Subject subject, TlsSecret authority, String trusted) {
+    var name = certificate(authority).getSubjectX500Principal().getName();
+    if (!name.equals("CN=" + authorityName)) {
+      throw new CommandFailure(
+          ExitCode.ERROR,
+          "nothing was issued, because the CA in the Secret %s is not from this chart: all its certificates could log in. Rename that Secret, or set tls.source=existing"
+              .formatted(authorityName));
+    }
     var issuer =
         IssuedCertificate.parse(
             "the Secret " + authorityName, authority.file(CERTIFICATE), authority.file(KEY));

@@ -157,6 +157,17 @@ final class SecretIssuerTest {
     assertThatThrownBy(() -> space.issue(MEMBER, ROOT)).hasMessageContaining("Secrets root do not");
   }
 
+  @Test
+  void a_foreign_authority_signs_nothing() throws IOException {
+    var space = new Namespace();
+    new SecretIssuer(space, "company", Instant.EPOCH, _ -> {}).issue(List.of());
+    var files = space.secret("company").files();
+    space.secrets.clear();
+    space.create(new TlsSecret("ca", "kubernetes.io/tls", "", Map.of(), files));
+    assertThatThrownBy(() -> space.issue(MEMBER, ROOT)).hasMessageContaining("not from this chart");
+    assertThat(space.secrets).containsOnlyKeys("ca");
+  }
+
   private static void assertNothingIsIssued(Namespace space) throws IOException {
     var before = Map.copyOf(space.secrets);
     space.issue(MEMBER, ROOT);
