@@ -30,11 +30,15 @@ class Release:
         self.values |= changes
         self.helm(verb, NAME, chart, "--values=-", *flags, stdin=yaml.safe_dump(self.values))
 
-    def sync(self, *flags, chart=CHART, **changes):
-        """Runs `helm template | kubectl apply`, and waits for the Jobs."""
+    def apply_rendering(self, *flags, chart=CHART, **changes):
+        """Runs `helm template | kubectl apply`."""
         self.values |= changes
         rendered = self.helm("template", NAME, chart, "--values=-", *flags, stdin=yaml.safe_dump(self.values))
         self.kubectl("apply", "--filename=-", stdin=rendered)
+
+    def sync(self, *flags, **changes):
+        """Applies a rendering, and waits for the Jobs."""
+        self.apply_rendering(*flags, **changes)
         jobs = f"/apis/batch/v1/namespaces/{self.namespace}/jobs"
         until(
             "all Jobs succeed",

@@ -10,7 +10,7 @@ from charts import CHART, parent_chart
 from release import NAME, Release
 from released import released_chart
 from standin.api import CORE
-from standin.support import run, until
+from standin.support import WORK, run, until
 
 GRANTS = [{"access": "read", "prefix": "/"}]
 SHRINK_HOOK = "--show-only=templates/shrink-hook.yaml"
@@ -68,6 +68,52 @@ def a_scale_down_fails_while_the_members_are_silent(release, _):
     release.kubectl("delete", "statefulset", NAME, "--cascade=orphan")
     fails("pre-upgrade", lambda: release.apply("upgrade", "--timeout=30s", replicas=2))
     release.apply("upgrade", replicas=3)
+
+
+@scenario
+def a_rendered_scale_down_fails_without_members_and_its_revert_fences_it(release, _):
+    def logged(text):
+        pods = [name for name in release.names("pods") if "-shrink-" in name]
+        return any(text in log.read_text() for name in pods for log in (WORK / "run/pods").glob(f"{name}-*.log"))
+
+    release.sync(replicas=2)
+    release.apply_rendering("--no-hooks", replicas=1)
+    until("one pod", lambda: len(release.pods()) == 1)
+    release.apply_rendering()
+    until("the Job fails", lambda: logged("without a quorum"))
+    release.apply_rendering(replicas=2)
+    until("the Job is fenced", lambda: logged("superseded"))
+
+
+@scenario
+def an_upgrade_cancels_an_abandoned_scale_down(release, _):
+    release.apply("install", replicas=2)
+    with pytest.raises(AssertionError, match="pre-upgrade"):
+        release.apply("upgrade", "--timeout=15s", "--set=replicas=1,nodeSelector.missing=node")
+    assert f"{NAME}-shrink" in release.names("jobs")
+    release.apply("upgrade")
+    assert f"{NAME}-shrink" not in release.names("jobs")
+
+
+@scenario
+def a_missing_permission_for_roles_fails_the_upgrade(release, _):
+    kinds = "secrets,configmaps,services,serviceaccounts,pods,pvc,statefulsets,jobs,pdb,networkpolicies"
+    release.kubectl("create", "role", "dev", "--verb=*", f"--resource={kinds}")
+    release.kubectl("create", "rolebinding", "dev", "--role=dev", "--user=dev")
+    release.apply("install", chart=released_chart(), replicas=1)
+    with pytest.raises(AssertionError, match="concord-shrink.* is forbidden"):
+        release.apply("upgrade", "--kube-as-user=dev")
+    release.apply("upgrade", "--kube-as-user=dev", rbac={"create": False})
+
+
+@scenario
+def the_quota_follows_a_volume_expansion(release, _):
+    release.apply("install", replicas=1)
+    until("a pod", release.pods)
+    release.kubectl("delete", "statefulset", NAME, "--cascade=orphan")
+    release.apply("upgrade", storage={"size": "25G"})
+    quota = {"name": "CONCORD_QUOTA_BACKEND_BYTES", "value": "4000000000"}
+    assert quota in specification(release)["template"]["spec"]["containers"][0]["env"]
 
 
 @scenario

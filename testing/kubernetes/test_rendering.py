@@ -21,6 +21,7 @@ EVERYTHING = {
     "podAnnotations": {"a": "b"},
     "image": {"pullSecrets": [{"name": "registry"}], "digest": "sha256:" + "a" * 64},
     "imagePullSecrets": [{"name": "mirror"}],
+    "global": {"imagePullSecrets": ["mirror", {"name": "parent"}]},
     "commonLabels": {"team": "a"},
     "commonAnnotations": {"owner": "b"},
     "podLabels": {"tier": "data", "app.kubernetes.io/instance": "other"},
@@ -67,7 +68,7 @@ def test_the_chart_has_the_version_of_the_project():
 
 def test_values_stay_text_and_numbers_keep_their_digits():
     objects = render(EVERYTHING)
-    assert steps(objects)["setup"][2] == "--grant=123:read:/a: b/$$(HOME)\n"
+    assert steps(objects)["setup"][-2] == "--grant=123:read:/a: b/$$(HOME)\n"
     assert "--peer-transport=grpc" in steps(objects)["init"]
     assert variables(objects)["CONCORD_QUOTA_BACKEND_BYTES"] == "8589934592"
     assert variables(objects)["CONCORD_AUTHENTICATORS"] == '{"a":{"b":"$$c"}}'
@@ -82,7 +83,7 @@ def test_the_usual_values_reach_all_objects_and_no_selector():
             assert (
                 pod["metadata"]["labels"].items() >= {"tier": "data", "app.kubernetes.io/instance": "concord"}.items()
             )
-            assert pod["spec"]["imagePullSecrets"] == [{"name": "registry"}, {"name": "mirror"}]
+            assert pod["spec"]["imagePullSecrets"] == [{"name": "registry"}, {"name": "mirror"}, {"name": "parent"}]
             assert pod["spec"]["automountServiceAccountToken"] == (pod["spec"]["serviceAccountName"] != "concord")
             (container,) = pod["spec"]["containers"]
             assert container["image"].endswith("@" + EVERYTHING["image"]["digest"])
@@ -105,7 +106,33 @@ def test_a_member_starts_without_the_secret_of_root():
 
 def test_optional_objects_can_be_omitted():
     objects = render({"rbac": {"create": False}, "podDisruptionBudget": {"enabled": False}})
-    assert {each["kind"] for each in objects} == {"NetworkPolicy", "Service", "StatefulSet", "Job"}
+    assert {each["kind"] for each in objects} == {"ConfigMap", "NetworkPolicy", "Service", "StatefulSet", "Job"}
+
+
+def test_hooks_can_have_an_existing_account_of_their_own():
+    objects = render({"rbac": {"create": False, "serviceAccountName": "hooks"}, "serviceAccount": {"create": True}})
+    pods = [each["spec"]["template"]["spec"] for each in objects if each["kind"] in ("Job", "StatefulSet")]
+    accounts = {(pod["serviceAccountName"], pod["automountServiceAccountToken"]) for pod in pods}
+    assert accounts == {("hooks", True), ("concord", False)}
+
+
+def test_null_is_an_empty_list_of_names():
+    assert steps(render({"tls": {"dnsNames": None}}))["certs"] == steps(render({}))["certs"]
+
+
+@pytest.mark.parametrize("change", [{"users": {}}, {"replicas": 5}, {"backup": EVERYTHING["backup"] | {"keep": "2w"}}])
+def test_no_step_of_a_superseded_setup_runs(change):
+    def start(command, applied):
+        checksum = find(applied, "ConfigMap")["data"]["checksum"]
+        fence = [word.replace("$$", "$") for word in command[:5]]
+        return run("env", f"SETUP_CHECKSUM={checksum}", *fence, "echo", "started")
+
+    old, new = render(EVERYTHING), render(EVERYTHING | change)
+    for job in ("first", "setup"):
+        for command in steps([find(old, "Job", job)]).values():
+            assert "started" in start(command, old)
+            with pytest.raises(AssertionError, match="(?m)superseded this Job: delete it$"):
+                start(command, new)
 
 
 def test_dependencies_have_their_own_names(tmp_path):
@@ -122,7 +149,7 @@ def test_dependencies_have_their_own_names(tmp_path):
     with pytest.raises(AssertionError, match="two dependencies"):
         names(myLocks={"nameOverride": "kv"})
     with pytest.raises(AssertionError, match="set kv.fullnameOverride"):
-        names(kv={"tls": {"source": "existing"}})
+        names(kv={"enabled": True, "tls": {"source": "existing"}})
 
 
 @pytest.mark.parametrize("size, disk", [("20Gi", 20 << 30), ("10.5G", 10.5e9), ("10000000000", 1e10), ("1Ti", 1 << 40)])
@@ -163,7 +190,7 @@ def test_only_the_first_setup_adopts_a_repository():
     objects = render(EVERYTHING)
     assert "--adopt" in steps([find(objects, "Job", "first")])["schedule"]
     hook = steps([find(objects, "Job", "setup")])
-    assert list(hook) == ["await", "setup", "schedule", "shrink"]
+    assert list(hook) == ["await", "quorum", "setup", "schedule"]
     assert "--adopt" not in hook["schedule"]
     assert "--adopt" not in str(render(EVERYTHING, "--is-upgrade"))
     later = render(EVERYTHING | {"bootstrap": {"enabled": False}})
@@ -190,6 +217,14 @@ def test_the_longest_name_fits_the_limits_of_kubernetes():
         ({"settings": {"experimental-force-new-cluster": True}}, "remove settings.force-new-cluster"),
         ({"networkPolicy": {"metricsFrom": [{"namespace": "a"}]}}, "namespace"),
         ({"image": {"digest": "latest"}}, "digest"),
+        ({"rbac": {"create": False}, "serviceAccount": {"create": True}}, "set rbac.serviceAccountName"),
+        ({"rbac": {"serviceAccountName": "hooks"}}, "requires rbac.create=false"),
+        ({"storage": {"size": "50GB"}}, "size"),
+        ({"settings": {"quota-backend-bytes": "Auto"}}, "quota-backend-bytes"),
+        ({"settings": None}, "schema.*settings"),
+        ({"backup": {"every": "daily"}}, "every"),
+        ({"service": {"nodePort": 30379}}, "service.nodePort requires"),
+        ({"podAnnotations": {"a": True}}, "podAnnotations"),
         ({"replicas": 0}, "replicas"),
         ({"replicaCount": 5}, "replicaCount"),
         ({"users": {"root": [{"access": "read", "prefix": "/"}]}}, "root"),

@@ -3,7 +3,7 @@
 # A parent chart may set `enabled`, for the condition of its dependency.
 
 # Objects are named RELEASE, or RELEASE-ALIAS in a dependency. The name cannot change after the installation.
-# Names them RELEASE-nameOverride.
+# With nameOverride, the name is RELEASE-nameOverride.
 nameOverride: ""
 # Replaces the whole name.
 fullnameOverride: ""
@@ -16,14 +16,14 @@ commonAnnotations: {}
 replicas: 3
 
 image:
-  # Build the image from deploy/Dockerfile, and push it to your registry.
+  # Build the image from deploy/Dockerfile, and push it to your registry. Include the registry: global.imageRegistry is ignored.
   repository: concordkv
-  # Empty: the appVersion of the chart.
+  # Empty: the appVersion of the chart. Quote a numeric tag, or use --set-string.
   tag: ""
   # sha256:..., which takes precedence over the tag.
   digest: ""
   pullPolicy: IfNotPresent
-  # As [{name: registry}]. The top-level value imagePullSecrets works, too.
+  # As [{name: registry}]. The values imagePullSecrets and global.imagePullSecrets work, too.
   pullSecrets: []
 
 # For new volumes. 20Gi hold 3.3 GB of data with its test restores, and 50Gi hold 8 GiB.
@@ -33,7 +33,7 @@ storage:
   # Empty: the default class.
   className: ""
 
-# Of each member. The heap gets 40 % of the memory limit. With test restores, 2Gi hold 600,000 keys of 60 bytes.
+# The resources of each member. The heap gets 40 % of the memory limit. With test restores, 2Gi hold 600,000 keys of 60 bytes.
 resources:
   requests: {cpu: 500m, memory: 2Gi}
   limits: {memory: 2Gi}
@@ -64,7 +64,7 @@ backup:
   adopt: false
 
 bootstrap:
-  # Found the cluster during `helm install`. With Argo CD, turn it off after the first sync.
+  # Bootstrap the cluster during `helm install`. With Argo CD, turn it off after the first sync.
   enabled: true
   # A backup repository that a new cluster starts with.
   restoreFrom: ""
@@ -83,9 +83,9 @@ spread:
   # required: a pod waits for a zone with the fewest members.
   zones: preferred
 
-# Of the members. A podAntiAffinity replaces spread.nodes.
+# The members' affinity. A podAntiAffinity replaces spread.nodes.
 affinity: {}
-# They replace spread.zones. The default labelSelector matches the members.
+# These constraints replace spread.zones. The default labelSelector matches the members.
 topologySpreadConstraints: []
 
 podDisruptionBudget:
@@ -99,7 +99,7 @@ service:
   labels: {}
   annotations: {}
 
-# Of the members and the setup, for example for a cloud identity. They get no token for the API server.
+# The service account of the members and the setup, for example for a cloud identity. They get no token for the API server.
 serviceAccount:
   create: false
   # Empty: serviceAccountName, or the name of the cluster with `create`.
@@ -107,8 +107,10 @@ serviceAccount:
   annotations: {}
 
 rbac:
-  # Hooks that call the API server get a service account and a Role. false: they use the existing account above.
+  # Hooks that call the API server get a service account and a Role.
   create: true
+  # With `create: false`, the existing account of these hooks. Empty: the members' account, or else `default`.
+  serviceAccountName: ""
 
 networkPolicy:
   # Only members reach the peer port.
@@ -140,7 +142,7 @@ tolerations: []
 priorityClassName: ""
 podLabels: {}
 podAnnotations: {}
-# Of the containers. It is merged into a read-only root file system without capabilities or privilege escalation.
+# The containers' security context. It is merged into a read-only root file system without capabilities or privilege escalation.
 securityContext: {}
 podSecurityContext:
   runAsNonRoot: true
@@ -150,7 +152,7 @@ podSecurityContext:
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
 
-# Of each job. A restore runs there.
+# The resources of each Job. A restore runs there.
 jobResources:
   requests: {cpu: 100m, memory: 256Mi}
   limits: {memory: 1Gi}

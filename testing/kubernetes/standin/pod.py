@@ -6,7 +6,7 @@ import time
 from pathlib import Path
 
 from standin import volumes
-from standin.api import Api, ApiError, path_of
+from standin.api import CORE, Api, ApiError, path_of
 from standin.container import Container
 from standin.network import HOST, Network
 from standin.probes import Probes
@@ -63,16 +63,24 @@ class Pod(threading.Thread):
             for each in self.pod["spec"].get("volumes", [])
         }
 
+    def _resolve(self, variable: Json) -> Json:
+        """Reads a variable from its ConfigMap, as the kubelet does at each start of a container."""
+        if source := variable.get("valueFrom", {}).get("configMapKeyRef"):
+            path = f"{CORE}/namespaces/{self.pod['metadata']['namespace']}/configmaps/{source['name']}"
+            return {"name": variable["name"], "value": self._api.call("GET", path)["data"][source["key"]]}
+        return variable
+
     def _run(self, spec: Json, is_main: bool) -> bool:
         """Runs a container as often as the restart policy says. Returns whether it has succeeded."""
         policy = self.pod["spec"]["restartPolicy"]
         while not self.deleted.is_set():
             try:
                 mounts = self._mount()
+                resolved = spec | {"env": [self._resolve(each) for each in spec.get("env", [])]}
             except ApiError:
                 self.deleted.wait(1)
                 continue
-            container = Container(self.pod, spec, mounts.__getitem__, self._hosts, self.network.enter)
+            container = Container(self.pod, resolved, mounts.__getitem__, self._hosts, self.network.enter)
             self.container = container
             self.started_at = self.started_at or time.monotonic()
             container.start(self.log)

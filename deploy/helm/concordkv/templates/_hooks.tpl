@@ -7,7 +7,8 @@ helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 
 {{/*
 A Job that is a hook: (dict "root" . "name" SUFFIX "events" EVENTS "weight" WEIGHT "retries" COUNT "pod" YAML).
-With "rules", it gets a service account with these permissions.
+With "rules", it gets a service account with these permissions. Every upgrade creates them, also if the Job runs only
+for a rollback: Helm leaves a release pending if a rollback may not create a Role.
 
 `kubectl apply` treats a hook as an ordinary Job, which can neither change nor run again. So in a rendering,
 its name follows its content, and it is deleted soon after its end.
@@ -20,7 +21,7 @@ its name follows its content, and it is deleted soon after its end.
 {{- if .rules }}
 {{- $_ := set $pod.spec "automountServiceAccountToken" true }}
 {{- if dig "create" true ($.Values.rbac | default dict) }}
-{{- $annotations := include "concordkv.hookAnnotations" (list .events (sub .weight 1)) | fromYaml }}
+{{- $annotations := include "concordkv.hookAnnotations" (list (append (splitList "," .events) "pre-upgrade" | uniq | join ",") (sub .weight 1)) | fromYaml }}
 {{- $metadata := include "concordkv.metadata" (list $ $name (dict "annotations" $annotations)) }}
 ---
 apiVersion: v1
@@ -41,6 +42,8 @@ kind: RoleBinding
 {{ $metadata }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}}
 subjects: [{kind: ServiceAccount, name: {{ $name }}}]
+{{- else if $.Values.rbac.serviceAccountName }}
+{{- $_ := set $pod.spec "serviceAccountName" $.Values.rbac.serviceAccountName }}
 {{- end }}
 {{- end }}
 {{- if not $.installed.visible }}

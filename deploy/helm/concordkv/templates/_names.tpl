@@ -48,7 +48,7 @@ metadata:
 {{ $name }}-member:
   # No user of the values can have this name.
   commonName: "concordkv:member"
-  dnsNames: {{ concat $hosts .Values.tls.dnsNames | toJson }}
+  dnsNames: {{ concat $hosts (.Values.tls.dnsNames | default list) | toJson }}
 {{ $name }}-root:
   commonName: root
 {{- range $user, $_ := .Values.users }}

@@ -3,7 +3,11 @@
 automountServiceAccountToken: false
 enableServiceLinks: false
 securityContext: {{ toJson .Values.podSecurityContext }}
-{{- range $key, $value := dict "imagePullSecrets" (concat (.Values.image.pullSecrets | default list) (.Values.imagePullSecrets | default list)) "serviceAccountName" (include "concordkv.serviceAccount" .) | merge (pick .Values "nodeSelector" "tolerations" "priorityClassName") }}
+{{- $pullSecrets := concat (.Values.image.pullSecrets | default list) (.Values.imagePullSecrets | default list) }}
+{{- range (.Values.global).imagePullSecrets }}
+{{- $pullSecrets = kindIs "string" . | ternary (dict "name" .) . | append $pullSecrets }}
+{{- end }}
+{{- range $key, $value := dict "imagePullSecrets" (uniq $pullSecrets) "serviceAccountName" (include "concordkv.serviceAccount" .) | merge (pick .Values "nodeSelector" "tolerations" "priorityClassName") }}
 {{- if $value }}
 {{ $key }}: {{ toJson $value }}
 {{- end }}
@@ -99,13 +103,13 @@ peer-trusted-ca-file: /tls/member/ca.crt
   resources: {{ toJson (first .).Values.jobResources }}
 {{- end }}
 
-{{/* A container that runs one command as root: (list . NAME COMMAND). */}}
+{{/* A container that runs one command as root: (list . NAME COMMAND VARIABLE...). */}}
 {{- define "concordkv.step" -}}
 {{- $ := first . -}}
-{{ include "concordkv.command" . }}
+{{ include "concordkv.command" (slice . 0 3) }}
   env:
     {{- include "concordkv.jobVariables" $ | nindent 4 }}
-    {{- range $.Values.env }}
+    {{- range concat (slice . 3) ($.Values.env | default list) }}
     - {{ toJson . }}
     {{- end }}
   {{- include "concordkv.container" $ | nindent 2 }}

@@ -7,11 +7,18 @@
 {{- $quota := maxf (divf (subf $bytes 3e9) 5.5) (divf $bytes 10) | int64 | min $most -}}
 
 {{- /* A lower quota could stop the writes of existing data. */ -}}
-{{- if .installed.statefulSet -}}
+{{- $pod := dig "spec" "template" dict .installed.statefulSet -}}
+{{- range .installed.claims -}}
+{{- /* A volume expansion deletes the StatefulSet, and keeps its pods. */ -}}
+{{- $pod = or $pod (lookup "v1" "Pod" $.Release.Namespace (trimPrefix "data-" .)) -}}
+{{- end -}}
+{{- if $pod -}}
 {{- $current := $most -}}
-{{- range (first .installed.statefulSet.spec.template.spec.containers).env -}}
+{{- range $pod.spec.containers -}}
+{{- range .env -}}
 {{- if and (eq .name "CONCORD_QUOTA_BACKEND_BYTES") (gt (int64 .value) 0) -}}
 {{- $current = int64 .value -}}
+{{- end -}}
 {{- end -}}
 {{- end -}}
 {{- $quota = max $quota $current -}}

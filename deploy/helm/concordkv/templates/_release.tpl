@@ -6,6 +6,7 @@ Looks up the installed objects once, and stores these facts in .installed:
   statefulSet   the installed one, or an empty map
   claims, jobs  the names of its volumes, and its Jobs
   others        the position of each other cluster of the release, by name
+  checksum      identifies the values of a rendering; empty if visible
 */}}
 {{- define "concordkv.lookUp" -}}
 {{- if not .installed -}}
@@ -40,8 +41,8 @@ Looks up the installed objects once, and stores these facts in .installed:
 {{- if or (not $isBare) (hasKey $setsByName $qualified) (hasKey $claims $qualified) -}}
 {{- $name = $qualified -}}
 {{- end -}}
-{{- /* Such a dependency has no value `enabled`, and could not be rendered twice with generated certificates. */ -}}
-{{- if and (not $sets) (not (hasKey .Values "enabled")) (ne .Values.tls.source "helm") -}}
+{{- /* Such a dependency could not be rendered twice with generated certificates. */ -}}
+{{- if and (not $sets) (ne .Values.tls.source "helm") -}}
 {{- fail (printf "set %s.fullnameOverride to the name of the installed StatefulSet, such as %s, or to %s for a new cluster: a rendering cannot look it up" .Chart.Name .Release.Name $qualified) -}}
 {{- end -}}
 {{- end -}}
@@ -70,6 +71,7 @@ Looks up the installed objects once, and stores these facts in .installed:
 {{- end -}}
 {{- end -}}
 {{- $_ := set . "installed" (dict "visible" (not (empty $sets)) "position" $position "name" $name "jobs" $jobs "others" $others
+  "checksum" (empty $sets | ternary (list .Chart.Version .Values | toJson | sha256sum) "")
   "statefulSet" (get $setsByName $name | default dict) "claims" (get $claims $name | default list)) -}}
 {{- end -}}
 {{- end }}

@@ -20,6 +20,17 @@
 {{- end }}
 {{- end }}
 
+{{- $createsRoles := dig "create" true (.Values.rbac | default dict) }}
+{{- if and $createsRoles (.Values.rbac).serviceAccountName }}
+{{- fail "rbac.serviceAccountName requires rbac.create=false" }}
+{{- else if and (not $createsRoles) (.Values.serviceAccount).create (not .Values.rbac.serviceAccountName) }}
+{{- fail "set rbac.serviceAccountName to an existing account: hooks run before serviceAccount.create takes effect" }}
+{{- end }}
+
+{{- if and (.Values.service).nodePort (not (has .Values.service.type (list "NodePort" "LoadBalancer"))) }}
+{{- fail "service.nodePort requires the service.type NodePort or LoadBalancer" }}
+{{- end }}
+
 {{- /* A member only warns about an unknown variable. */}}
 {{- $known := .Files.Lines "files/settings.txt" }}
 {{- range $setting, $_ := .Values.settings }}

@@ -15,17 +15,37 @@ spec:
     {{- last . | last | nindent 4 }}
 {{- end }}
 
+{{- define "concordkv.setupChecksum" -}}
+{{ list (include "concordkv.setupCommand" .) (and .Values.backup.target .Values.backup) .Values.replicas | toJson | sha256sum }}
+{{- end }}
+
+{{- /* A step that fails once other values are applied: (list . NAME COMMAND). An unfinished Job outlives its values. */}}
+{{- define "concordkv.fencedStep" -}}
+{{- $ := first . -}}
+{{- $fence := list "sh" "-c" ($.Files.Get "files/fence.sh") "fence" (include "concordkv.setupChecksum" $) -}}
+{{- $source := dict "configMapKeyRef" (dict "name" (print $.installed.name "-setup-checksum") "key" "checksum") -}}
+{{ include "concordkv.step" (list $ (index . 1) (concat $fence (last .)) (dict "name" "SETUP_CHECKSUM" "valueFrom" $source)) }}
+{{- end }}
+
 {{- $name := include "concordkv.name" . }}
-{{- $steps := list (include "concordkv.step" (list . "setup" (append (include "concordkv.setupCommand" . | fromJsonArray) "--yes"))) }}
+apiVersion: v1
+kind: ConfigMap
+{{ include "concordkv.metadata" (list . (print $name "-setup-checksum") dict) }}
+data:
+  checksum: {{ include "concordkv.setupChecksum" . | quote }}
+
+{{- /* The wait for a quorum is a separate step, so that the fence is checked after it. */}}
+{{- $quorum := include "concordkv.fencedStep" (list . "quorum" (list "concord" "member" "list")) }}
+{{- $steps := list $quorum (include "concordkv.fencedStep" (list . "setup" (append (include "concordkv.setupCommand" . | fromJsonArray) "--yes"))) }}
 {{- $firstSteps := $steps }}
 {{- with .Values.backup }}
 {{- if .target }}
 {{- $schedule := list "concord" "backup" "schedule" "chart" "--yes" (print "--every=" .every) (print "--keep=" .keep) (print "--prove-every=" .proveEvery) }}
-{{- $steps = include "concordkv.step" (list $ "schedule" $schedule) | append $steps }}
+{{- $steps = include "concordkv.fencedStep" (list $ "schedule" $schedule) | append $steps }}
 {{- if .adopt }}
 {{- $schedule = append $schedule "--adopt" }}
 {{- end }}
-{{- $firstSteps = include "concordkv.step" (list $ "schedule" $schedule) | append $firstSteps }}
+{{- $firstSteps = include "concordkv.fencedStep" (list $ "schedule" $schedule) | append $firstSteps }}
 {{- end }}
 {{- end }}
 
@@ -40,7 +60,8 @@ spec:
 {{- if and $isFirst .Values.bootstrap.enabled }}
 {{- $pod := include "concordkv.setupPod" (list . $firstSteps) }}
 {{- $await := list "sh" "-c" (.Files.Get "files/await-setup.sh") "await" (.Values.backup.target | default "") }}
-{{- $steps = include "concordkv.step" (list . "await" $await) | prepend $steps }}
+{{- $steps = include "concordkv.fencedStep" (list . "await" $await) | prepend $steps }}
+---
 # Not a hook: with --wait, hooks start after all pods are ready, and an application may need the cluster for that.
 apiVersion: batch/v1
 kind: Job
@@ -54,7 +75,10 @@ spec:
 {{- /*
 The hook runs after all objects are applied, so a failed upgrade changes no permission.
 Its last step removes the members whose pods were deleted without the hook for a scale-down.
+In a rendering, that hook always runs, and covers deleted pods.
 */}}
-{{- $steps = include "concordkv.step" (list . "shrink" (list "concord" "member" "shrink" (toString (int .Values.replicas)) "--yes")) | append $steps }}
+{{- if .installed.visible }}
+{{- $steps = include "concordkv.fencedStep" (list . "shrink" (list "concord" "member" "shrink" (toString (int .Values.replicas)) "--yes")) | append $steps }}
+{{- end }}
 {{- include "concordkv.hook" (dict "root" . "name" "setup" "events" "post-install,post-upgrade,post-rollback" "weight" 0 "retries" 8
   "pod" (include "concordkv.setupPod" (list . $steps))) }}

@@ -25,6 +25,9 @@
 {{- $_ := include "concordkv.quota" . | set $fixed "quota-backend-bytes" }}
 {{- end }}
 {{- $annotations := dict "concordkv/storage" (toJson .Values.storage) "concordkv/replicas" (toString (int .Values.replicas)) }}
+{{- with .installed.checksum }}
+{{- $_ := set $annotations "concordkv/values" . }}
+{{- end }}
 {{- with .installed.position }}
 {{- $_ := set $annotations "concordkv/dependency" . }}
 {{- end }}
