@@ -13,7 +13,7 @@ import picocli.CommandLine.Model.OptionSpec;
 /// `concord` itself lists the options of all commands.
 public final class HelpLayout implements IHelpSectionRenderer {
   private static final String SECTION = "all";
-  private static final int NAME_COLUMNS = 15;
+  private static final int NAME_COLUMNS = 17;
 
   private HelpLayout() {}
 
