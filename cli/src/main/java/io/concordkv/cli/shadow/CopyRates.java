@@ -9,7 +9,7 @@ import java.util.List;
 /// it.
 final class CopyRates {
   /// The writes per second that the way back sustains with small values. See docs/benchmarks.md.
-  static final long WAY_BACK_LIMIT = 500;
+  static final long WAY_BACK_LIMIT = 300;
 
   private static final Duration WINDOW = Duration.ofSeconds(10);
   private static final Duration MAX_LAG = Duration.ofMinutes(1);
