@@ -22,3 +22,16 @@ test("the page follows a shadow from its start to the switch", async ({ page, st
   await follower;
   await expect(page.getByText("The shadow has a problem")).toBeHidden();
 });
+
+test("the page shows warnings and lost changes as text", async ({ page, startNode }) => {
+  const node = await startNode();
+  const loss = "the old etcd has accepted changes after the switch, from revision 3 to 22 <b>";
+  const warning = "the member <i>m2</i> is unreachable";
+  const report = { phase: "SWITCHED", warnings: [warning], losses: [{ text: loss }] };
+  await page.route(/shadows?\/status/i, (route) => route.fulfill({ json: { version: "1", report } }));
+  await page.goto(node.page("shadow"));
+  await expect(page.getByRole("region", { name: "Lost changes" }).first()).toContainText(loss);
+  await expect(page.getByText(warning)).toBeVisible();
+  await expectAccessible(page);
+  await screenshot(page, "shadow-loss");
+});

@@ -34,6 +34,8 @@ final class RollbackShadowCommand extends ShadowCommands.Moving {
           "with --force: return to the old, fenced etcd, and lose all writes since the switch")
   private boolean liftFence;
 
+  private boolean comparisonSkipped;
+
   @Override
   void run(ShadowOperator operator, ShadowKeyspace keyspace) throws InterruptedException {
     if (force) {
@@ -43,6 +45,11 @@ final class RollbackShadowCommand extends ShadowCommands.Moving {
         new ForcedRollback(
                 operator, access, liftFence, revision -> differ(etcd, keyspace, revision))
             .run();
+      }
+      if (comparisonSkipped) {
+        throw new CommandFailure(
+            ExitCode.NOT_READY,
+            "the keys were not compared. etcd has all revisions, unless it was restored from an older copy and then written to. Rule that out before `concord shadow stop`");
       }
     } else if (etcdOptions.isGiven() || liftFence) {
       throw badArguments(
@@ -58,6 +65,7 @@ final class RollbackShadowCommand extends ShadowCommands.Moving {
     try {
       new ResponseComparison(etcd, keyspace, _ -> found.set(true)).compareAll(() -> revision);
     } catch (RevisionReads.Compacted compacted) {
+      comparisonSkipped = true;
       say("The keys were not compared, because revision " + revision + " is compacted.");
     }
     return found.get();

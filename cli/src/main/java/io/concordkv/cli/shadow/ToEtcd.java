@@ -144,7 +144,7 @@ final class ToEtcd implements ShadowDirection {
     try {
       new ResponseComparison(etcd, parts.keyspace(), term::difference).compareAll(() -> revision);
     } catch (RevisionReads.Compacted unchecked) {
-      // The comparisons of responses and that of the rollback cover these revisions.
+      // A rollback reports success only after it has compared all keys.
     }
     if (term.figures().getOpenDifferences() > 0) {
       return false;

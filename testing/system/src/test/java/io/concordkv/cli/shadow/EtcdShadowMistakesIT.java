@@ -105,6 +105,7 @@ final class EtcdShadowMistakesIT {
 
     var reverse = reverse(open(new EtcdProcesses(program, 1)).start());
     run("shadow status").endsWith(1, "accepted changes after the switch");
+    run("shadow stop --yes").endsWith(1, "concord shadow acknowledge");
     writeDespiteFence(other);
     reverse.says("raised it again");
     etcd.killAll();
@@ -227,5 +228,7 @@ final class EtcdShadowMistakesIT {
     reverse.endsWith(0, "returned to etcd");
     assertThat(target.refused("put a 2")).contains("closed for the return to etcd");
     run(force).endsWith(0, "The keyspace is closed");
+    Stores.compact(etcd, Stores.revision(etcd));
+    run(force).endsWith(7, "the keys were not compared");
   }
 }
