@@ -166,6 +166,22 @@ def test_a_failed_upgrade_grants_nothing_and_its_removed_member_returns(release,
     release.helm("test", NAME)
 
 
+def test_an_abandoned_scale_down_removes_nobody_when_the_quorum_returns(release, event):
+    members, stopped = release.members(), [f"{NAME}-0", f"{NAME}-1"]
+    with event("two pods are down during a scale-down"):
+        release.kubelet.held.update(stopped)
+        release.kubectl("delete", "pod", *stopped)
+        with pytest.raises(AssertionError, match="FAILED"):
+            release.apply("upgrade", "--set=replicas=2", "--timeout=5s")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            revert = pool.submit(release.apply, "upgrade")
+            until("the revert has cancelled the Job", lambda: f"{NAME}-shrink" not in release.names("job"))
+            release.kubelet.held.clear()
+            revert.result()
+        release.settle(3)
+    assert release.members() == members
+
+
 def test_a_member_with_a_lost_volume_replaces_itself(release, event):
     members = release.members()
     with event("a volume is lost"):
