@@ -441,6 +441,10 @@ differential: cache $(bench-jar) ## compare the answers to REQUESTS=10000 genera
 bench: cache $(bench-jar) ## measure a cluster; ETCD=path compares it with that etcd binary
 	@ETCD='$(ETCD)' ROUNDS='$(ROUNDS)' bench/run.sh
 
+bench-tls: cache $(bench-jar) ## measure puts, lists, watches and a rolling restart with mutual TLS, beside ETCD=path and BEFORE=path/bin/etcd
+	@export ETCD='$(ETCD)' ROUNDS='$(ROUNDS)' && $(java) -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xms512m -Xmx512m \
+	  $(bench) io.concordkv.bench.ProductionBench
+
 bench-report: stamp $(bench-jar) cache ## measure again beside ETCD=path, and write the benchmark pages and the chart; only some: PARTS='cluster backups'
 	@ETCD='$(ETCD)' bench/report.sh $(PARTS)
 

@@ -15,6 +15,7 @@ import io.concordkv.proto.etcdserverpb.StatusResponse;
 import io.concordkv.tls.TlsSettings;
 import io.concordkv.transport.LoopbackPorts;
 import io.grpc.StatusRuntimeException;
+import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.ProcessBuilder.Redirect;
@@ -28,6 +29,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -54,6 +56,7 @@ public final class BenchCluster implements MeasuredCluster {
   private final List<Integer> peerPorts;
   private List<Integer> asked;
   private String token = "";
+  private Supplier<SslContext> clientTls = ClientChannels::trustAll;
   private final List<Process> processes = new ArrayList<>();
   private final List<ProcessBuilder> starts = new ArrayList<>();
 
@@ -109,6 +112,20 @@ public final class BenchCluster implements MeasuredCluster {
   public static BenchCluster launch(
       String name, Path binary, Path directory, int nodes, ClusterAccess access) {
     return launch(name, binary, directory, nodes, access, access.flags());
+  }
+
+  /// Starts processes with mutual TLS, and does not wait for them.
+  static BenchCluster launch(FirstMinute.Target target, int nodes, BenchCertificates certificates) {
+    var cluster =
+        launch(
+            target.name(),
+            target.binary(),
+            directory("tls-" + target.name()),
+            nodes,
+            new ClusterAccess(true, false),
+            certificates.serverFlags());
+    cluster.clientTls = certificates::newClient;
+    return cluster;
   }
 
   /// @param flags replace those of `access`
@@ -195,7 +212,7 @@ public final class BenchCluster implements MeasuredCluster {
   @Override
   public ClientChannels connect(int clients) {
     var endpoints = asked.stream().map(this::url).map(URI::create).toList();
-    return new ClientChannels(endpoints, clients, _ -> ClientChannels.trustAll(), token);
+    return new ClientChannels(endpoints, clients, _ -> clientTls.get(), token);
   }
 
   @Override
@@ -233,6 +250,12 @@ public final class BenchCluster implements MeasuredCluster {
   /// SIGKILL.
   void kill(int node) {
     BenchWaits.await(() -> processes.get(node).destroyForcibly().waitFor());
+  }
+
+  /// Sends SIGTERM, and waits for the exit.
+  void terminate(int node) {
+    processes.get(node).destroy();
+    var _ = processes.get(node).onExit().orTimeout(START_SECONDS, TimeUnit.SECONDS).join();
   }
 
   void restart(int node) {
@@ -321,7 +344,7 @@ public final class BenchCluster implements MeasuredCluster {
     }
   }
 
-  private void awaitServing(int from, int to) {
+  void awaitServing(int from, int to) {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(START_SECONDS);
     // gRPC waits a second after a refused connection, so it connects only to an open port.
     for (int node = from; node < to; node++) {

@@ -5,6 +5,7 @@ import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -112,6 +113,16 @@ public final class ClientChannels implements AutoCloseable {
 
   public ManagedChannel get(int number) {
     return channels.get(number % channels.size());
+  }
+
+  /// Returns the first connected channel from `number` on, or any if there is none.
+  ManagedChannel connected(int number) {
+    for (int i = number; i < number + channels.size(); i++) {
+      if (get(i).getState(true) == ConnectivityState.READY) {
+        return get(i);
+      }
+    }
+    return get(number);
   }
 
   /// As [#get], for calls to a keyspace.
