@@ -46,7 +46,8 @@ final class ClientTls {
     var complete = OwnCertificate.ofClients(options);
     return new ServerTls(
         TlsContext.server(
-            complete.files(), complete.authenticated(), problem -> LOG.warn("tls {}", problem)),
+                complete.files(), complete.authenticated(), problem -> LOG.warn("tls {}", problem))
+            .preferNative(provider -> LOG.info("clients tls {}", provider)),
         complete.logins());
   }
 }

@@ -45,7 +45,8 @@ final class PeerCertificates implements PeerTls {
     accepting =
         listening.isEmpty()
             ? null
-            : TlsContext.server(options.files(), options.authenticated(), PeerCertificates::report);
+            : TlsContext.server(options.files(), options.authenticated(), PeerCertificates::report)
+                .preferNative(provider -> LOG.info("peers tls {}", provider));
   }
 
   /// @throws io.concordkv.tls.TlsException if they are unusable
@@ -67,7 +68,7 @@ final class PeerCertificates implements PeerTls {
     certificates.members(options.initialCluster().values().stream().flatMap(List::stream).toList());
     if (!files.dialing().certFile().isEmpty()) {
       // Reports unusable files at the start.
-      var _ = certificates.to("localhost");
+      var _ = TlsContext.client(files.dialing(), "", true, PeerCertificates::report);
     }
     return certificates;
   }
@@ -111,6 +112,9 @@ final class PeerCertificates implements PeerTls {
       dialing.clear();
     }
     return dialing.computeIfAbsent(
-        host, _ -> TlsContext.client(options.dialing(), host, true, PeerCertificates::report));
+        host,
+        _ ->
+            TlsContext.client(options.dialing(), host, true, PeerCertificates::report)
+                .preferNative(provider -> LOG.info("peers tls to={} {}", host, provider)));
   }
 }

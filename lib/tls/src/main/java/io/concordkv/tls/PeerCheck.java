@@ -7,6 +7,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
@@ -22,15 +23,19 @@ final class PeerCheck extends X509ExtendedTrustManager {
   private final TlsSettings settings;
   private final String host;
   private final Predicate<X509Certificate> known;
+  private final Consumer<X509Certificate> trusted;
 
   /// @param host name or address that the certificate of a server must have; empty: any
   /// @param known whether a certificate needs no authority, names or uses
+  /// @param trusted receives the other side's certificate once it has passed
   PeerCheck(
       TrustedAuthorities authorities,
       RevocationList revoked,
       TlsSettings settings,
       String host,
-      Predicate<X509Certificate> known) {
+      Predicate<X509Certificate> known,
+      Consumer<X509Certificate> trusted) {
+    this.trusted = trusted;
     this.known = known;
     this.authorities = authorities;
     this.revoked = revoked;
@@ -72,6 +77,15 @@ final class PeerCheck extends X509ExtendedTrustManager {
     }
   }
 
+  private void checkServer(X509Certificate[] chain) throws CertificateException {
+    check(chain, Use.SERVER);
+    if (!host.isEmpty() && !CertificateNames.of(chain[0]).match(host)) {
+      throw refused(
+          "the certificate of the server is for %s, not for %s"
+              .formatted(CertificateNames.of(chain[0]), host));
+    }
+  }
+
   private static CertificateException refused(String why) {
     return CertificateRules.refused(why, BasicReason.UNSPECIFIED);
   }
@@ -92,6 +106,7 @@ final class PeerCheck extends X509ExtendedTrustManager {
               .formatted(
                   CertificateNames.describe(chain[0]), CertificateNames.of(chain[0]), address));
     }
+    trusted.accept(chain[0]);
   }
 
   @Override
@@ -102,15 +117,10 @@ final class PeerCheck extends X509ExtendedTrustManager {
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
-    if (!settings.verified() || isKnown(chain)) {
-      return;
+    if (settings.verified() && !isKnown(chain)) {
+      checkServer(chain);
     }
-    check(chain, Use.SERVER);
-    if (!host.isEmpty() && !CertificateNames.of(chain[0]).match(host)) {
-      throw refused(
-          "the certificate of the server is for %s, not for %s"
-              .formatted(CertificateNames.of(chain[0]), host));
-    }
+    trusted.accept(chain[0]);
   }
 
   @Override

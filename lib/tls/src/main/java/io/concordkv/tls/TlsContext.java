@@ -35,6 +35,8 @@ import org.jspecify.annotations.Nullable;
 /// changed, a new context replaces the old one, so that no old session can be resumed. While the
 /// new files are unusable, the previous certificates stay in use and the problem is reported once.
 ///
+/// The engines are those of the JDK, unless the program calls [#preferNative].
+///
 /// Thread-safe.
 public final class TlsContext extends SslContext {
   /// With `true` in this system property, clients accept all certificates of servers that Go can
@@ -51,7 +53,7 @@ public final class TlsContext extends SslContext {
   private static final long HANDSHAKE_MILLIS = 10_000;
 
   /// The side of a connection, and its demands.
-  private enum Side {
+  enum Side {
     /// A server that asks clients for no certificate.
     OPEN_SERVER,
     /// A server that demands a valid certificate.
@@ -71,10 +73,29 @@ public final class TlsContext extends SslContext {
   private volatile Predicate<X509Certificate> known = ignored -> false;
   private volatile Loaded current;
   private volatile String lastProblem = "";
+  private volatile @Nullable NativeEngines nativeEngines;
 
-  /// A context and the content of the files that it was made of.
-  private record Loaded(
-      List<PemFile> files, JdkSslContext context, @Nullable TlsIdentity identity, PeerCheck check) {
+  /// The content of the files, and the objects that were made of it.
+  private final class Loaded {
+    final List<PemFile> files;
+    final @Nullable TlsIdentity identity;
+    final PeerCheck check;
+    private @Nullable JdkSslContext jdk;
+
+    Loaded(List<PemFile> files, @Nullable TlsIdentity identity, PeerCheck check) {
+      this.files = files;
+      this.identity = identity;
+      this.check = check;
+    }
+
+    /// Built at its first use: most members never need it.
+    synchronized JdkSslContext jdk() {
+      if (jdk == null) {
+        jdk = jdkContext(identity, check);
+      }
+      return jdk;
+    }
+
     boolean isOf(List<PemFile> others) {
       for (int i = 0; i < files.size(); i++) {
         if (!Arrays.equals(files.get(i).bytes(), others.get(i).bytes())) {
@@ -161,6 +182,52 @@ public final class TlsContext extends SslContext {
     return new TlsContext(settings, Side.CLIENT, host, List.of(HTTP_2), substitute, problems);
   }
 
+  /// Uses BoringSSL where possible, and otherwise the JDK. Internal: members call it once, before
+  /// the first connection. Each engine must then be released, as an `SslHandler` in a pipeline
+  /// does, and a server must call [#releaseNative].
+  ///
+  /// @param log receives the provider whenever it changes, with the reason for a fallback
+  public synchronized TlsContext preferNative(Consumer<String> log) {
+    nativeEngines = new NativeEngines(side, log);
+    loadNative(current);
+    if (!isNative()) {
+      // Spares the connection thread this work.
+      current.jdk();
+    }
+    return this;
+  }
+
+  /// Frees a server's native memory as soon as its connections have closed. Internal.
+  public void releaseNative() {
+    var engines = nativeEngines;
+    if (engines != null) {
+      engines.close();
+    }
+  }
+
+  private boolean isNative() {
+    var engines = nativeEngines;
+    return engines != null && engines.isActive();
+  }
+
+  private void loadNative(Loaded loaded) {
+    var engines = nativeEngines;
+    if (engines != null) {
+      boolean ownAuthorities = verifiesPeer() && !settings.authoritiesFile().isEmpty();
+      engines.load(
+          new BoringSsl(settings.protocols(), loaded.identity, loaded.check),
+          ownAuthorities ? List.of(loaded.check.getAcceptedIssuers()) : List.of(),
+          protocols);
+    }
+  }
+
+  private void trusted(X509Certificate peer) {
+    var engines = nativeEngines;
+    if (engines != null) {
+      engines.trusted(peer);
+    }
+  }
+
   /// Accepts the certificates for which `known` is true, whatever their authority, names and uses.
   /// They must be neither expired nor revoked.
   public void alsoTrust(Predicate<X509Certificate> known) {
@@ -217,7 +284,13 @@ public final class TlsContext extends SslContext {
         settings.revocationFile().isEmpty()
             ? RevocationList.EMPTY
             : RevocationList.parse(files.get(files.size() - 1));
-    var check = new PeerCheck(authorities, revoked, settings, host, each -> known.test(each));
+    var check =
+        new PeerCheck(
+            authorities, revoked, settings, host, each -> known.test(each), this::trusted);
+    return new Loaded(files, identity, check);
+  }
+
+  private JdkSslContext jdkContext(@Nullable TlsIdentity identity, PeerCheck check) {
     try {
       var java = SSLContext.getInstance("TLS");
       java.init(
@@ -226,35 +299,44 @@ public final class TlsContext extends SslContext {
           null);
       java.getServerSessionContext().setSessionTimeout(SESSION_SECONDS);
       var suites = settings.protocols().cipherSuites();
-      var context =
-          new JdkSslContext(
-              java,
-              side == Side.CLIENT,
-              suites.isEmpty() ? null : suites,
-              SupportedCipherSuiteFilter.INSTANCE,
-              protocols.isEmpty()
-                  ? ApplicationProtocolConfig.DISABLED
-                  : new ApplicationProtocolConfig(
-                      Protocol.ALPN,
-                      SelectorFailureBehavior.NO_ADVERTISE,
-                      SelectedListenerFailureBehavior.ACCEPT,
-                      protocols),
-              side == Side.STRICT_SERVER ? ClientAuth.REQUIRE : ClientAuth.NONE,
-              settings.protocols().versions().toArray(String[]::new),
-              false);
-      return new Loaded(files, context, identity, check);
+      return new JdkSslContext(
+          java,
+          side == Side.CLIENT,
+          suites.isEmpty() ? null : suites,
+          SupportedCipherSuiteFilter.INSTANCE,
+          alpn(protocols),
+          side == Side.STRICT_SERVER ? ClientAuth.REQUIRE : ClientAuth.NONE,
+          settings.protocols().versions().toArray(String[]::new),
+          false);
     } catch (GeneralSecurityException e) {
       throw new TlsException("Java rejects the TLS settings: " + e.getMessage(), e);
     }
   }
 
-  private JdkSslContext latest() {
-    var known = current;
+  static ApplicationProtocolConfig alpn(List<String> protocols) {
+    return protocols.isEmpty()
+        ? ApplicationProtocolConfig.DISABLED
+        : new ApplicationProtocolConfig(
+            Protocol.ALPN,
+            SelectorFailureBehavior.NO_ADVERTISE,
+            SelectedListenerFailureBehavior.ACCEPT,
+            protocols);
+  }
+
+  /// Reads the files under the lock, so that older content never replaces newer content.
+  private synchronized void reload() {
+    var files = read();
+    if (!current.isOf(files)) {
+      var loaded = load(files);
+      loadNative(loaded);
+      current = loaded;
+    }
+  }
+
+  private Loaded latest() {
     try {
-      var files = read();
-      if (!known.isOf(files)) {
-        known = load(files);
-        current = known;
+      if (!current.isOf(read())) {
+        reload();
       }
       lastProblem = "";
     } catch (TlsException e) {
@@ -264,7 +346,7 @@ public final class TlsContext extends SslContext {
         problems.accept(problem + ". The previous certificates stay in use");
       }
     }
-    return known.context;
+    return current;
   }
 
   @Override
@@ -274,43 +356,65 @@ public final class TlsContext extends SslContext {
 
   @Override
   public List<String> cipherSuites() {
-    return current.context.cipherSuites();
+    return current.jdk().cipherSuites();
   }
 
   @Override
   @SuppressWarnings("deprecation") // gRPC asks for it
   public ApplicationProtocolNegotiator applicationProtocolNegotiator() {
-    return current.context.applicationProtocolNegotiator();
+    return isNative() ? () -> protocols : current.jdk().applicationProtocolNegotiator();
   }
 
   @Override
   public SSLEngine newEngine(ByteBufAllocator memory) {
-    return latest().newEngine(memory);
+    return newEngine(memory, null, -1);
   }
 
   /// @param peer for a server, the address of the client
   @Override
-  public SSLEngine newEngine(ByteBufAllocator memory, String peer, int port) {
-    return latest().newEngine(memory, peer, port);
+  public SSLEngine newEngine(ByteBufAllocator memory, @Nullable String peer, int port) {
+    var loaded = latest();
+    var engines = nativeEngines;
+    var engine = engines == null ? null : engines.engine(memory, peer, port, protocols);
+    return engine != null ? engine : loaded.jdk().newEngine(memory, peer, port);
   }
 
   /// Returns the handler of one connection. It closes the connection if the handshake takes more
   /// than ten seconds.
   public SslHandler handler(Channel channel) {
-    SSLEngine engine;
+    return handler(channel, true);
+  }
+
+  /// As [#handler(Channel)]. Internal.
+  ///
+  /// @param http2 false: a server declines HTTP/2
+  public SslHandler handler(Channel channel, boolean http2) {
+    String peer = null;
+    int port = -1;
     if (isClient()) {
-      engine = newEngine(channel.alloc(), host, 0);
+      peer = host;
+      port = 0;
     } else if (channel.remoteAddress() instanceof InetSocketAddress client) {
-      engine = newEngine(channel.alloc(), client.getAddress().getHostAddress(), client.getPort());
-    } else {
-      engine = newEngine(channel.alloc());
+      peer = client.getAddress().getHostAddress();
+      port = client.getPort();
     }
-    var handler = new SslHandler(engine, HandshakeThreads.THREAD_POOL);
+    var loaded = latest();
+    var engines = nativeEngines;
+    var alpn = http2 ? protocols : List.of(HTTP_1);
+    var handler = engines == null ? null : engines.handler(channel.alloc(), peer, port, alpn);
+    if (handler == null) {
+      var engine = loaded.jdk().newEngine(channel.alloc(), peer, port);
+      handler = new SslHandler(engine, HandshakeThreads.THREAD_POOL);
+      if (!http2) {
+        withoutHttp2(handler);
+      }
+    }
     handler.setHandshakeTimeoutMillis(HANDSHAKE_MILLIS);
     return handler;
   }
 
-  /// Changes the handler of a server's connection, before its handshake, to decline HTTP/2.
+  /// Changes the handler of a server's connection, before its handshake, to decline HTTP/2. It
+  /// needs an engine of the JDK.
   public static SslHandler withoutHttp2(SslHandler handler) {
     handler
         .engine()
@@ -321,11 +425,11 @@ public final class TlsContext extends SslContext {
 
   /// Returns the Java context for clients that do not use Netty, with the current certificates.
   public SSLContext java() {
-    return latest().context();
+    return latest().jdk().context();
   }
 
   @Override
   public SSLSessionContext sessionContext() {
-    return current.context.sessionContext();
+    return current.jdk().sessionContext();
   }
 }

@@ -3,6 +3,7 @@ package io.concordkv.tls;
 import io.netty.handler.ssl.NotSslRecordException;
 import java.nio.channels.ClosedChannelException;
 import java.security.cert.CertificateException;
+import java.util.Locale;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
 
@@ -16,8 +17,20 @@ public final class TlsFailure {
   public static final String MISSING_TLS =
       "the other side does not use TLS: use https:// in both URLs, or http://";
 
-  /// An error that the other side sent, as `Received fatal alert: bad_certificate`.
-  private static final Pattern ALERT = Pattern.compile("Received fatal alert: ([a-z0-9_]+)");
+  /// An error that the other side sent, as `Received fatal alert: bad_certificate` from the JDK or
+  /// `SSLV3_ALERT_BAD_CERTIFICATE` from BoringSSL.
+  private static final Pattern ALERT =
+      Pattern.compile(
+          "(?:Received fatal alert: |OPENSSL_internal:(?:SSLV3|TLSV1)_(?:ALERT_)?)(\\w+)");
+
+  private static final Pattern NATIVE_ERROR = Pattern.compile("OPENSSL_internal:(\\w+)");
+
+  /// BoringSSL's errors that the JDK would repeat: a wrong protocol, or a rejected certificate of
+  /// this side.
+  private static final Pattern CONCLUSIVE =
+      Pattern.compile("VERSION|UNSUPPORTED_PROTOCOL|HTTP|ALERT_\\w*(CERTIFICATE|UNKNOWN_CA)");
+
+  private static final String NO_CERTIFICATE = "the other side has no certificate";
 
   /// The first byte of every TLS connection. Neither HTTP nor the protocol of members begins with
   /// it.
@@ -46,16 +59,40 @@ public final class TlsFailure {
     return explained(String.valueOf(found.getMessage()));
   }
 
+  /// Whether the JDK might complete a handshake that has failed with BoringSSL. A client whose key
+  /// type BoringSSL does not offer sends no certificate, or the alert "handshake failure".
+  static boolean mayDependOnProvider(Throwable failure) {
+    for (var cause = failure; cause != null; cause = cause.getCause()) {
+      if (cause instanceof CertificateException) {
+        return false;
+      }
+    }
+    var error = NATIVE_ERROR.matcher(String.valueOf(failure.getMessage()));
+    return error.find() && !CONCLUSIVE.matcher(error.group(1)).find();
+  }
+
+  private static String words(String constant) {
+    return constant.toLowerCase(Locale.ROOT).replace('_', ' ');
+  }
+
   private static String explained(String message) {
     var alert = ALERT.matcher(message);
     if (alert.find()) {
-      var name = alert.group(1).replace('_', ' ');
+      var name = words(alert.group(1));
       return name.contains("certificate") || name.equals("unknown ca")
           ? "the other side rejected the certificate of this side (" + name + ")"
           : "the other side ended the TLS handshake (" + name + ")";
     }
-    return message.endsWith("Empty client certificate chain")
-        ? "the other side has no certificate"
-        : message;
+    var error = NATIVE_ERROR.matcher(message);
+    if (error.find()) {
+      return switch (error.group(1)) {
+        case "PEER_DID_NOT_RETURN_A_CERTIFICATE" -> NO_CERTIFICATE;
+        case "WRONG_VERSION_NUMBER", "HTTP_REQUEST" -> MISSING_TLS;
+        case "UNSUPPORTED_PROTOCOL" -> "no TLS version in common";
+        case "NO_SHARED_CIPHER" -> "no cipher suites in common";
+        default -> "TLS error: " + words(error.group(1));
+      };
+    }
+    return message.endsWith("Empty client certificate chain") ? NO_CERTIFICATE : message;
   }
 }

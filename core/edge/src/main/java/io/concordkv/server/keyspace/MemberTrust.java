@@ -128,7 +128,7 @@ public final class MemberTrust {
     var context =
         TlsContext.client(dialing, host, substitute, problem -> LOG.warn("tls {}", problem));
     context.alsoTrust(certificate -> isKnown(certificate, Card::certificate));
-    return context;
+    return context.preferNative(provider -> LOG.info("forwarding tls to={} {}", host, provider));
   }
 
   /// Returns the signature of this member for `text`.

@@ -1,6 +1,5 @@
 package io.concordkv.transport.tcp;
 
-import io.concordkv.tls.TlsContext;
 import io.concordkv.transport.peer.Accepted;
 import io.concordkv.transport.peer.Handshake;
 import io.concordkv.transport.peer.Line;
@@ -55,7 +54,7 @@ public final class TcpWire implements Wire {
                   @Override
                   protected void initChannel(Channel channel) {
                     if (secure != null) {
-                      channel.pipeline().addLast(TlsContext.withoutHttp2(secure.handler(channel)));
+                      channel.pipeline().addLast(secure.handler(channel, false));
                     }
                     TcpIncoming.start(channel, accepted, peer -> tls.permitsReverse(address, peer));
                   }

@@ -1,0 +1,210 @@
+package io.concordkv.tls;
+
+import io.concordkv.tls.TlsContext.Side;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.handler.ssl.ReferenceCountedOpenSslContext;
+import io.netty.handler.ssl.SslHandler;
+import java.security.cert.X509Certificate;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+
+/// Creates the BoringSSL engines of a [TlsContext], and decides which connections use the JDK.
+///
+/// | event | connections that use the JDK |
+/// |---|---|
+/// | the library, the files or the settings have an obstacle | all, until the files change |
+/// | BoringSSL fails a handshake that the JDK might complete | the next few of that address |
+/// | a trusted certificate of the other side has an obstacle | all, until the restart |
+///
+/// An engine retains its context, and its `SslHandler` releases it. A server keeps its contexts
+/// until the files change or it closes. A client dials rarely and builds a context for each
+/// connection, so it needs no closing.
+///
+/// Thread-safe.
+final class NativeEngines {
+  /// Other clients at the same address may connect before the failed one retries.
+  static final int ACCEPTS_AFTER_FAILURE = 32;
+
+  static final int DIALS_AFTER_FAILURE = 2;
+  private static final int MAX_ADDRESSES = 1024;
+
+  private final Side side;
+  private final Consumer<String> log;
+  private final RefusalLog failures;
+
+  // The fields below are guarded by this.
+
+  /// A server's contexts by their application protocols.
+  private final Map<List<String>, ReferenceCountedOpenSslContext> contexts = new HashMap<>();
+
+  /// The remaining JDK connections of each address, oldest failure first.
+  private final Map<String, Integer> retries = new LinkedHashMap<>();
+
+  /// Null while all connections use the JDK.
+  private @Nullable BoringSsl provider;
+
+  /// A client's last engine whose handler belongs to gRPC.
+  private @Nullable SSLEngine unobserved;
+
+  private boolean closed;
+  private String logged = "";
+
+  NativeEngines(Side side, Consumer<String> log) {
+    this.side = side;
+    this.log = log;
+    failures = new RefusalLog(log);
+  }
+
+  /// Selects the provider for new files, and releases the contexts of the previous ones.
+  ///
+  /// @param authorities the configured CAs. Their key types are likely those of the other side.
+  synchronized void load(BoringSsl next, List<X509Certificate> authorities, List<String> alpn) {
+    if (closed) {
+      return;
+    }
+    release();
+    var obstacle =
+        authorities.stream()
+            .map(BoringSsl::keyObstacle)
+            .filter(Objects::nonNull)
+            .findFirst()
+            .orElseGet(next::obstacle);
+    if (obstacle != null) {
+      fallBack(obstacle);
+      return;
+    }
+    provider = next;
+    if (withContext(alpn, context -> true) != null) {
+      announce("provider=BoringSSL");
+    }
+  }
+
+  /// Returns the handler of a connection, or null if it must use the JDK.
+  synchronized @Nullable SslHandler handler(
+      ByteBufAllocator memory, @Nullable String peer, int port, List<String> alpn) {
+    if (consumeRetry(peer)) {
+      return null;
+    }
+    var handler =
+        withContext(
+            alpn, each -> each.newHandler(memory, peer, port, HandshakeThreads.THREAD_POOL));
+    if (handler != null) {
+      BoringSsl.disableTickets(handler.engine());
+      handler
+          .handshakeFuture()
+          .addListener(done -> {
+            if (!done.isSuccess() && TlsFailure.mayDependOnProvider(done.cause())) {
+              retryWithJdk(peer);
+            }
+          });
+    }
+    return handler;
+  }
+
+  /// Returns the engine of a connection, or null if it must use the JDK. gRPC asks for it once the
+  /// socket is connected, and does not report the handshake's result.
+  synchronized @Nullable SSLEngine engine(
+      ByteBufAllocator memory, @Nullable String peer, int port, List<String> alpn) {
+    var previous = unobserved;
+    if (previous != null && BoringSsl.hasFailed(previous)) {
+      retryWithJdk(previous.getPeerHost());
+    }
+    var engine =
+        consumeRetry(peer) ? null : withContext(alpn, each -> each.newEngine(memory, peer, port));
+    if (engine != null) {
+      BoringSsl.disableTickets(engine);
+    }
+    unobserved = side == Side.CLIENT ? engine : null;
+    return engine;
+  }
+
+  private <T> @Nullable T withContext(
+      List<String> alpn, Function<ReferenceCountedOpenSslContext, T> use) {
+    if (provider == null) {
+      return null;
+    }
+    var context = contexts.get(alpn);
+    try {
+      context = context == null ? provider.context(side, alpn) : context;
+    } catch (SSLException e) {
+      fallBack("BoringSSL rejects the CAs or the settings: " + TlsFailure.reason(e));
+      return null;
+    }
+    try {
+      return use.apply(context);
+    } finally {
+      if (side == Side.CLIENT) {
+        context.release();
+      } else {
+        contexts.put(alpn, context);
+      }
+    }
+  }
+
+  private synchronized void retryWithJdk(@Nullable String peer) {
+    int count = side == Side.CLIENT ? DIALS_AFTER_FAILURE : ACCEPTS_AFTER_FAILURE;
+    if (retries.put(String.valueOf(peer), count) == null) {
+      failures.report(
+          "provider=JDK for the next %d connections with %s: a handshake with BoringSSL failed"
+              .formatted(count, peer));
+    }
+    if (retries.size() > MAX_ADDRESSES) {
+      retries.remove(retries.keySet().iterator().next());
+    }
+  }
+
+  private boolean consumeRetry(@Nullable String peer) {
+    var address = String.valueOf(peer);
+    boolean found = retries.containsKey(address);
+    retries.computeIfPresent(address, (ignored, left) -> left == 1 ? null : left - 1);
+    return found;
+  }
+
+  /// Takes note of a certificate that has passed the [PeerCheck].
+  void trusted(X509Certificate leaf) {
+    var obstacle = BoringSsl.obstacle(leaf);
+    if (obstacle != null) {
+      synchronized (this) {
+        closed = true;
+        if (provider != null) {
+          fallBack(obstacle);
+        }
+      }
+    }
+  }
+
+  synchronized boolean isActive() {
+    return provider != null;
+  }
+
+  private void fallBack(String obstacle) {
+    release();
+    announce("provider=JDK: " + obstacle);
+  }
+
+  private void announce(String line) {
+    if (!line.equals(logged)) {
+      logged = line;
+      log.accept(line);
+    }
+  }
+
+  private void release() {
+    provider = null;
+    contexts.values().forEach(ReferenceCountedOpenSslContext::release);
+    contexts.clear();
+  }
+
+  synchronized void close() {
+    closed = true;
+    release();
+  }
+}
