@@ -215,8 +215,8 @@ final class ProductionRun {
   }
 
   private PutRequest nextPut() {
-    int number = written < KEYS ? written : random.nextInt(KEYS);
-    written++;
+    // A prime stride visits all keys in a scattered order.
+    int number = (int) (written++ * 1237L % KEYS);
     return PutRequest.newBuilder().setKey(key(number)).setValue(value()).build();
   }
 
