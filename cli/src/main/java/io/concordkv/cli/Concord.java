@@ -78,7 +78,8 @@ public final class Concord {
                   _ ->
                       TrainingCommands.run(
                           List.of(rest.getFirst().split(",", -1)), Concord::execute));
-          case "train-load" -> TrainingLoad.run(List.of(rest.getFirst().split(",", -1)));
+          case "train-load" ->
+              TrainingLoad.run(List.of(rest.getFirst().split(",", -1)), rest.getLast());
           default -> client(output, session -> execute(session, exact));
         };
     System.exit(output.finish(exit, System.err));

@@ -19,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A short run of a cluster in one process, with clients in others. The JVM records the loaded
@@ -27,7 +28,7 @@ public final class TrainingRun {
   private static final int MEMBERS = 3;
 
   /// So small that the restart reads most keys from tables and the rest from the log.
-  private static final int SNAPSHOT_ENTRIES = 10_000;
+  private static final int SNAPSHOT_ENTRIES = 2_000;
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
@@ -49,28 +50,27 @@ public final class TrainingRun {
     }
   }
 
-  /// Runs three members under a realistic load, stops them, and restarts them with their data.
+  /// Runs clusters with and without TLS under load, and restarts one with its data. The compiler
+  /// omits the paths that no profile has, so both kinds need a load.
   private static void rehearse(Path directory) throws IOException, InterruptedException {
     var _ = DirectoryProblem.of(directory);
-    var members = members(directory, "http", _ -> List.of());
-    var endpoints =
-        members.stream()
-            .map(start -> endpoint(start).substring("http://".length()))
-            .collect(Collectors.joining(","));
-    serve(members, () -> client(List.of("train-load", endpoints), ""));
+    var plain = members(directory, "http", _ -> List.of());
+    var secureDirectory = directory.resolve("secure");
+    var certificates = TrainingCertificates.write(secureDirectory);
+    var secure = members(secureDirectory, "https", certificates::serverFlags);
+    var load =
+        List.of(
+            "train-load", endpoints(plain) + "," + endpoints(secure), secureDirectory.toString());
+    var all = Stream.concat(plain.stream(), secure.stream()).toList();
+    serve(all, () -> client(load, ""));
+    var commands = List.of("train-commands", endpoints(plain).replace("http://", ""));
     var record = System.getenv().getOrDefault("CONCORD_TRAIN_COMMANDS_OPTS", "");
-    serve(members, () -> client(List.of("train-commands", endpoints), record));
-    rehearseTls(directory.resolve("secure"));
+    serve(plain, () -> client(commands, record));
     CompilerPriority.lower();
   }
 
-  /// Starts three members with mutual TLS, and sends one call.
-  private static void rehearseTls(Path directory) throws IOException, InterruptedException {
-    var certificates = TrainingCertificates.write(directory);
-    var members = members(directory, "https", certificates::serverFlags);
-    var get = new ArrayList<>(List.of("get", "a", "--endpoints=" + endpoint(members.getFirst())));
-    get.addAll(certificates.clientFlags());
-    serve(members, () -> client(get, ""));
+  private static String endpoints(List<Start> members) {
+    return members.stream().map(TrainingRun::endpoint).collect(Collectors.joining(","));
   }
 
   private static String endpoint(Start member) {

@@ -1,6 +1,7 @@
 package io.concordkv.cli.training;
 
 import io.concordkv.tls.IssuedCertificate;
+import io.concordkv.tls.TlsSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -61,6 +62,13 @@ public final class TrainingCertificates {
                 side + "trusted-ca-file=" + directory.resolve("ca.pem"),
                 side + "client-cert-auth"))
         .toList();
+  }
+
+  static TlsSettings clientSettings(Path directory) {
+    return TlsSettings.DEFAULT
+        .withCertificate(
+            directory.resolve("rsa.pem").toString(), directory.resolve("rsa.key").toString())
+        .withAuthorities(directory.resolve("ca.pem").toString());
   }
 
   /// The flags of a command.

@@ -11,8 +11,10 @@ import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RequestOp;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.concurrent.Executors;
 
 /// The clients of a training run, in a process of their own. In the process of the servers, the
@@ -29,6 +31,7 @@ public final class TrainingLoad {
 
   private static final int KEYS = 5_000;
   private static final int VALUE_BYTES = 256;
+  private static final int LARGE_VALUE_BYTES = 2048;
   private static final long LIMIT_NANOS = Duration.ofSeconds(25).toNanos();
 
   private final ConcordClient client;
@@ -38,11 +41,22 @@ public final class TrainingLoad {
   private TrainingLoad(ConcordClient client, int number) {
     this.client = client;
     this.number = number;
-    value = ByteString.copyFrom(new byte[VALUE_BYTES]);
+    // Large values are incompressible, so that tables have both kinds of blocks.
+    var large = new byte[LARGE_VALUE_BYTES];
+    new SplittableRandom(number).nextBytes(large);
+    value = ByteString.copyFrom(number < CLIENTS / 2 ? large : new byte[VALUE_BYTES]);
   }
 
   /// Sends the load to the servers at `endpoints`.
   public static int run(List<String> endpoints) {
+    return run(endpoints, "");
+  }
+
+  /// As [#run(List)]. Internal.
+  ///
+  /// @param certificates the directory of the [TrainingCertificates], for `https` endpoints
+  public static int run(List<String> endpoints, String certificates) {
+    var tls = TrainingCertificates.clientSettings(Path.of(certificates));
     long deadline = System.nanoTime() + LIMIT_NANOS;
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (int i = 0; i < CLIENTS; i++) {
@@ -50,7 +64,10 @@ public final class TrainingLoad {
         var _ =
             threads.submit(() -> {
               var endpoint = endpoints.get(number % endpoints.size());
-              try (var client = ConcordClient.open(ClientOptions.of(endpoint))) {
+              var options = ClientOptions.of(endpoint);
+              try (var client =
+                  ConcordClient.open(
+                      endpoint.startsWith("https") ? options.withTls(tls) : options)) {
                 new TrainingLoad(client, number).run(deadline);
               } catch (ClientException busy) {
                 // A partial record is still useful for the cache.
@@ -78,7 +95,7 @@ public final class TrainingLoad {
     switch (i % 20) {
       case 1, 4, 7, 10 -> kv.range(range(key, key + 1, false));
       case 3, 13 -> kv.range(range(key, key + 1, true));
-      case 5 -> kv.range(range(key, key + 50, false));
+      case 5 -> kv.range(range(key, key + (i % 600 == 5 ? 1000 : 20), false));
       case 9, 15 -> kv.txn(increment(key));
       case 11 -> kv.put(put(number).setLease(lease).build());
       case 17 -> client.lease().keepAliveOnce(lease);
