@@ -14,6 +14,7 @@ has_loaded /opt/concordkv/concord.aot || fail "the server does not use its start
 has_loaded epoll_x86_64 || fail "the server does not use epoll"
 stop
 [ -d /data/wal ] || fail "the data is not in the volume"
-start sh -c "exec $1"
+start_with_tls sh -c "exec $1"
+has_provider BoringSSL || fail "the server does not use BoringSSL"
 expect first
 stop

@@ -11,7 +11,8 @@ start_emulated() { # JAVA_COMMAND
   cp $jvm-amd64/release /tmp/emulated/
   printf '#!/bin/sh\nexec %s "$@"\n' "$1" >/tmp/emulated/bin/java
   chmod +x /tmp/emulated/bin/java
-  start env CONCORD_JAVA_HOME=/tmp/emulated concord server
+  start_with_tls env CONCORD_JAVA_HOME=/tmp/emulated concord server
+  has_provider BoringSSL || fail "the server does not use BoringSSL"
 }
 
 echo "test-package: x86-64 without AVX"
@@ -32,7 +33,8 @@ echo "test-package: no native libraries"
 for jar in /opt/concordkv/lib/*.jar; do
   zip --quiet --delete "$jar" '*.so' >/dev/null 2>&1 || [ $? -eq 12 ] # 12: the jar has none
 done
-start concord server
+start_with_tls concord server
+has_provider JDK || fail "the server does not fall back to the TLS of the JDK"
 expect arm64
 seq 200000 | concord put large >/dev/null
 concord backup save /tmp/backup --yes >/dev/null

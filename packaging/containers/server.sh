@@ -21,6 +21,9 @@ start() { # COMMAND...
   done
 }
 
+# Adds a peer port with TLS, so that the server selects a TLS provider.
+start_with_tls() { start env ETCD_PEER_AUTO_TLS=true ETCD_LISTEN_PEER_URLS=http://localhost:2380,https://localhost:2390 "$@"; }
+
 stop() {
   kill $server
   wait $server 2>/dev/null || [ $? -eq 143 ] || fail "the server did not stop cleanly"
@@ -29,4 +32,5 @@ stop() {
 
 write() { concord put "$1" stored >/dev/null || fail "cannot write $1"; }
 expect() { [ "$(concord get "$1" --print-value-only)" = stored ] || fail "the key $1 is missing"; }
+has_provider() { grep -q "provider\W*$1" $log; }
 has_loaded() { grep -q "$1" /proc/$server/maps; }

@@ -8,13 +8,16 @@ import io.concordkv.client.ConcordClient;
 import io.concordkv.tls.IssuedCertificate;
 import io.concordkv.tls.TlsSettings;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Members with mutual TLS and a backup target. Their data, logs and certificates share a
@@ -26,6 +29,7 @@ final class SoakCluster implements AutoCloseable {
   private final Path launcher;
   private final Path directory;
   private final IssuedCertificate authority;
+  private final IssuedCertificate member;
   private final BenchCluster members;
 
   /// Starts the members, and waits until they serve.
@@ -35,7 +39,7 @@ final class SoakCluster implements AutoCloseable {
     this.launcher = launcher;
     this.directory = Files.createDirectories(directory);
     authority = issue("authority", "authority", null);
-    var _ = issue("member", "member", authority);
+    member = issue("member", "member", authority);
     var _ = issue("root", "root", authority);
     // Frequent flushes and short logs let the heap reach its level within minutes.
     var flags = new ArrayList<>(List.of("--snapshot-count=2000", "--snapshot-catchup-entries=500"));
@@ -75,18 +79,22 @@ final class SoakCluster implements AutoCloseable {
     }
   }
 
+  private static IssuedCertificate.Request request(String name, boolean authority) {
+    var from = Instant.now().minus(Duration.ofHours(1));
+    return new IssuedCertificate.Request(
+        name, "soak", List.of("127.0.0.1"), from, from.plus(Duration.ofDays(3650)), authority);
+  }
+
+  /// Replaces the certificate of all ports atomically. The key stays.
+  void renewCertificate() throws IOException {
+    var renewed = IssuedCertificate.issue(request("member", false), member.keys(), authority);
+    var draft = Files.writeString(directory.resolve("member.new"), renewed.pem());
+    Files.move(draft, directory.resolve("member.pem"), StandardCopyOption.ATOMIC_MOVE);
+  }
+
   private IssuedCertificate issue(String file, String name, @Nullable IssuedCertificate issuer)
       throws IOException {
-    var from = Instant.now().minus(Duration.ofHours(1));
-    var request =
-        new IssuedCertificate.Request(
-            name,
-            "soak",
-            List.of("127.0.0.1"),
-            from,
-            from.plus(Duration.ofDays(3650)),
-            issuer == null);
-    var issued = IssuedCertificate.issue(request, issuer);
+    var issued = IssuedCertificate.issue(request(name, issuer == null), issuer);
     Files.writeString(directory.resolve(file + ".pem"), issued.pem());
     Files.writeString(directory.resolve(file + ".key"), issued.keyPem());
     return issued;
@@ -120,11 +128,18 @@ final class SoakCluster implements AutoCloseable {
 
   private ClientOptions options(String certificate) {
     var endpoints = ClientOptions.of(members.endpoints().split(",", -1)).endpoints();
-    var tls =
-        TlsSettings.DEFAULT
-            .withAuthorities(file("authority.pem"))
-            .withCertificate(file(certificate + ".pem"), file(certificate + ".key"));
-    return new ClientOptions(endpoints, PATIENCE, PATIENCE).withTls(tls);
+    return new ClientOptions(endpoints, PATIENCE, PATIENCE).withTls(tls(certificate));
+  }
+
+  List<URI> clientUrls() {
+    return Stream.of(members.endpoints().split(",", -1)).map(URI::create).toList();
+  }
+
+  /// Returns the settings of a client with this certificate, such as `root`.
+  TlsSettings tls(String certificate) {
+    return TlsSettings.DEFAULT
+        .withAuthorities(file("authority.pem"))
+        .withCertificate(file(certificate + ".pem"), file(certificate + ".key"));
   }
 
   /// Runs a command of the tested build as `root`, and throws if it fails.

@@ -16,8 +16,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// The program behind `make soak`. It repeats a [ChurnRound] under [CheckedWrites], and samples the
-/// members after each round. At last, it restores the scheduled backup into a new member.
+/// The program behind `make soak`. It repeats a [ChurnRound] and [TlsChurn] under [CheckedWrites],
+/// and samples the members after each round. At last, it restores the scheduled backup into a new
+/// member.
 ///
 /// The exit code is 1 if a resource grows, a member ends, a call fails or a write is lost.
 public final class SoakRun {
@@ -88,6 +89,7 @@ public final class SoakRun {
         round <= ResourceSeries.MIN_SAMPLES || elapsed.compareTo(length) < 0;
         round++) {
       new ChurnRound(cluster, root, round).run();
+      TlsChurn.run(cluster);
       Thread.sleep(PAUSE);
       sampler.sample(writes.count() + (long) round * ChurnRound.WRITES);
       elapsed = Duration.ofNanos(System.nanoTime() - startNanos);

@@ -60,16 +60,16 @@ final class PeerCertificates implements PeerTls {
     if (!secure.isEmpty()) {
       files.gaps(options.listenPeer()).forEach(PeerCertificates::report);
     }
+    if (!files.dialing().certFile().isEmpty()) {
+      // Reports unusable files at the start.
+      var _ = TlsContext.client(files.dialing(), "", true, PeerCertificates::report);
+    }
     var certificates =
         new PeerCertificates(
             files,
             new HashSet<>(ListenAddresses.of(secure)),
             options.advertisePeer().getFirst().startsWith("https://"));
     certificates.members(options.initialCluster().values().stream().flatMap(List::stream).toList());
-    if (!files.dialing().certFile().isEmpty()) {
-      // Reports unusable files at the start.
-      var _ = TlsContext.client(files.dialing(), "", true, PeerCertificates::report);
-    }
     return certificates;
   }
 
@@ -105,6 +105,13 @@ final class PeerCertificates implements PeerTls {
   public boolean permitsReverse(InetSocketAddress listen, List<InetSocketAddress> peer) {
     return (listening.isEmpty() && options.dialing().certFile().isEmpty())
         || PeerTls.super.permitsReverse(listen, peer);
+  }
+
+  /// Frees the native memory of the ports' context.
+  void release() {
+    if (accepting != null) {
+      accepting.releaseNative();
+    }
   }
 
   private TlsContext to(String host) {

@@ -78,6 +78,8 @@ public final class RunningServer implements AutoCloseable {
   private final Map<String, ConcordClient> peerClusters = new TreeMap<>();
 
   // Null until the start has opened them.
+  private @Nullable ServerTls clientTls;
+  private @Nullable PeerCertificates peerTls;
   private @Nullable AuditLog audit;
   private @Nullable RealEnv env;
   private @Nullable ClusterSearch search;
@@ -181,7 +183,9 @@ public final class RunningServer implements AutoCloseable {
       ServerOptions options, Consumer<Throwable> fatal, Consumer<Expulsion> expelled) {
     // Unusable certificates are reported before any data is opened.
     var tls = ClientTls.of(options);
+    clientTls = tls;
     var peerTls = PeerCertificates.of(options);
+    this.peerTls = peerTls;
     options
         .start()
         .peerClusters()
@@ -425,6 +429,12 @@ public final class RunningServer implements AutoCloseable {
       env.closeFiles();
     }
     loop.close();
+    if (clientTls != null) {
+      clientTls.context().releaseNative();
+    }
+    if (peerTls != null) {
+      peerTls.release();
+    }
     return true;
   }
 

@@ -17,6 +17,8 @@ import java.security.interfaces.RSAPublicKey;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
+import javax.net.ssl.ExtendedSSLSession;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -106,18 +108,11 @@ record BoringSsl(TlsProtocols protocols, @Nullable TlsIdentity identity, PeerChe
 
   /// Runs a handshake in memory, because Netty passes the key and chain to BoringSSL only then.
   private @Nullable String selfTest() {
-    var unverified =
-        new PeerCheck(
-            new TrustedAuthorities(List.of()),
-            RevocationList.EMPTY,
-            TlsSettings.DEFAULT.withoutVerification(),
-            "",
-            ignored -> false,
-            ignored -> {});
     var engines = new ArrayList<SSLEngine>();
     try {
       for (var side : List.of(TlsContext.Side.CLIENT, TlsContext.Side.OPEN_SERVER)) {
-        var context = new BoringSsl(protocols, identity, unverified).context(side, List.of());
+        var context =
+            new BoringSsl(protocols, identity, PeerCheck.UNVERIFIED).context(side, List.of());
         try {
           engines.add(context.newEngine(ByteBufAllocator.DEFAULT));
         } finally {
@@ -186,6 +181,15 @@ record BoringSsl(TlsProtocols protocols, @Nullable TlsIdentity identity, PeerChe
     var context = (ReferenceCountedOpenSslContext) builder.build();
     context.sessionContext().setSessionCacheEnabled(false);
     return context;
+  }
+
+  /// Whether a server would sign its handshake with SHA-1, which the JDK forbids. BoringSSL does so
+  /// in TLS 1.2 if the client offers no better hash for the key type.
+  static boolean wouldSignWithSha1(ReferenceCountedOpenSslEngine engine, String keyType) {
+    var session = (ExtendedSSLSession) engine.getSession();
+    return session.getProtocol().equals("TLSv1.2")
+        && Stream.of(session.getPeerSupportedSignatureAlgorithms())
+            .noneMatch(name -> name.matches("SHA(256|384|512)with" + keyType + ".*"));
   }
 
   /// Disables session tickets, which Netty enables for each engine. A ticket would skip the check

@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 /// | event | connections that use the JDK |
 /// |---|---|
 /// | the library, the files or the settings have an obstacle | all, until the files change |
-/// | BoringSSL fails a handshake that the JDK might complete | the next few of that address |
+/// | the other side sends no certificate or ends the handshake, perhaps because of its key type | the next few of that address |
+/// | BoringSSL rejects a message that the JDK might accept | all of that address |
 /// | a trusted certificate of the other side has an obstacle | all, until the restart |
 ///
 /// An engine retains its context, and its `SslHandler` releases it. A server keeps its contexts
@@ -33,12 +34,15 @@ final class NativeEngines {
   /// Other clients at the same address may connect before the failed one retries.
   static final int ACCEPTS_AFTER_FAILURE = 32;
 
-  static final int DIALS_AFTER_FAILURE = 2;
+  private static final int DIALS_AFTER_FAILURE = 2;
   private static final int MAX_ADDRESSES = 1024;
 
   private final Side side;
   private final Consumer<String> log;
   private final RefusalLog failures;
+
+  /// A client's last engine whose handler belongs to gRPC.
+  private volatile @Nullable SSLEngine unobserved;
 
   // The fields below are guarded by this.
 
@@ -51,10 +55,9 @@ final class NativeEngines {
   /// Null while all connections use the JDK.
   private @Nullable BoringSsl provider;
 
-  /// A client's last engine whose handler belongs to gRPC.
-  private @Nullable SSLEngine unobserved;
-
+  /// Whether new files no longer select BoringSSL.
   private boolean closed;
+
   private String logged = "";
 
   NativeEngines(Side side, Consumer<String> log) {
@@ -88,7 +91,7 @@ final class NativeEngines {
   }
 
   /// Returns the handler of a connection, or null if it must use the JDK.
-  synchronized @Nullable SslHandler handler(
+  @Nullable SslHandler handler(
       ByteBufAllocator memory, @Nullable String peer, int port, List<String> alpn) {
     if (consumeRetry(peer)) {
       return null;
@@ -102,7 +105,7 @@ final class NativeEngines {
           .handshakeFuture()
           .addListener(done -> {
             if (!done.isSuccess() && TlsFailure.mayDependOnProvider(done.cause())) {
-              retryWithJdk(peer);
+              retryWithJdk(peer, TlsFailure.isUnsupportedInput(done.cause()));
             }
           });
     }
@@ -111,11 +114,12 @@ final class NativeEngines {
 
   /// Returns the engine of a connection, or null if it must use the JDK. gRPC asks for it once the
   /// socket is connected, and does not report the handshake's result.
-  synchronized @Nullable SSLEngine engine(
+  @Nullable SSLEngine engine(
       ByteBufAllocator memory, @Nullable String peer, int port, List<String> alpn) {
+    // Outside the lock: an engine holds its own lock while it calls `trusted`.
     var previous = unobserved;
     if (previous != null && BoringSsl.hasFailed(previous)) {
-      retryWithJdk(previous.getPeerHost());
+      retryWithJdk(previous.getPeerHost(), false);
     }
     var engine =
         consumeRetry(peer) ? null : withContext(alpn, each -> each.newEngine(memory, peer, port));
@@ -126,7 +130,7 @@ final class NativeEngines {
     return engine;
   }
 
-  private <T> @Nullable T withContext(
+  private synchronized <T> @Nullable T withContext(
       List<String> alpn, Function<ReferenceCountedOpenSslContext, T> use) {
     if (provider == null) {
       return null;
@@ -149,19 +153,21 @@ final class NativeEngines {
     }
   }
 
-  private synchronized void retryWithJdk(@Nullable String peer) {
+  private synchronized void retryWithJdk(@Nullable String peer, boolean permanent) {
+    var address = String.valueOf(peer);
     int count = side == Side.CLIENT ? DIALS_AFTER_FAILURE : ACCEPTS_AFTER_FAILURE;
-    if (retries.put(String.valueOf(peer), count) == null) {
+    if (!retries.containsKey(address)) {
       failures.report(
-          "provider=JDK for the next %d connections with %s: a handshake with BoringSSL failed"
-              .formatted(count, peer));
+          "provider=JDK address=%s connections=%s reason=\"a handshake with BoringSSL failed\""
+              .formatted(peer == null ? "local" : peer, permanent ? "all" : count));
     }
+    retries.merge(address, permanent ? Integer.MAX_VALUE : count, Math::max);
     if (retries.size() > MAX_ADDRESSES) {
       retries.remove(retries.keySet().iterator().next());
     }
   }
 
-  private boolean consumeRetry(@Nullable String peer) {
+  private synchronized boolean consumeRetry(@Nullable String peer) {
     var address = String.valueOf(peer);
     boolean found = retries.containsKey(address);
     retries.computeIfPresent(address, (ignored, left) -> left == 1 ? null : left - 1);
@@ -173,8 +179,8 @@ final class NativeEngines {
     var obstacle = BoringSsl.obstacle(leaf);
     if (obstacle != null) {
       synchronized (this) {
-        closed = true;
         if (provider != null) {
+          closed = true;
           fallBack(obstacle);
         }
       }
@@ -187,7 +193,7 @@ final class NativeEngines {
 
   private void fallBack(String obstacle) {
     release();
-    announce("provider=JDK: " + obstacle);
+    announce("provider=JDK reason=\"" + obstacle.replace('"', '\'') + "\"");
   }
 
   private void announce(String line) {

@@ -1,8 +1,13 @@
 package io.concordkv.tls;
 
+import io.netty.handler.ssl.OpenSslCertificateException;
+import io.netty.internal.tcnative.CertificateVerifier;
 import java.net.Socket;
+import java.security.cert.CertPathValidatorException;
+import java.security.cert.CertPathValidatorException.BasicReason;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.security.interfaces.ECPublicKey;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
@@ -11,6 +16,7 @@ import javax.net.ssl.X509ExtendedTrustManager;
 final class NativePeerCheck extends X509ExtendedTrustManager {
   private static final int MAX_CLIENT_CHAIN = chainLimit("server", 8);
   private static final int MAX_SERVER_CHAIN = chainLimit("client", 10);
+  private static final int MIN_CURVE_BITS = 256;
 
   /// The extensions of a certificate request, which list the CAs' names, have at most 64 KiB.
   private static final int MAX_NAMES_BYTES = 65_000;
@@ -39,13 +45,31 @@ final class NativePeerCheck extends X509ExtendedTrustManager {
     for (int i = 0; i < chain.length; i++) {
       parsed[i] = LenientParsers.parse(chain[i].getEncoded());
     }
+    if (parsed[0].getPublicKey() instanceof ECPublicKey key
+        && key.getParams().getCurve().getField().getFieldSize() < MIN_CURVE_BITS) {
+      throw CertificateRules.refused(parsed[0], "is too weak: use the curve P-256 or a larger one");
+    }
     return parsed;
+  }
+
+  /// Netty finds the alert for an expired or revoked certificate. For other reasons, the other side
+  /// would get "internal error".
+  private static CertificateException withAlert(CertificateException refusal) {
+    return refusal.getCause() instanceof CertPathValidatorException cause
+            && cause.getReason() != BasicReason.UNSPECIFIED
+        ? refusal
+        : new OpenSslCertificateException(
+            refusal.getMessage(), refusal, CertificateVerifier.X509_V_ERR_CERT_REJECTED);
   }
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
       throws CertificateException {
-    check.checkClientTrusted(parse(chain, MAX_CLIENT_CHAIN), type, engine);
+    try {
+      check.checkClientTrusted(parse(chain, MAX_CLIENT_CHAIN), type, engine);
+    } catch (CertificateException e) {
+      throw withAlert(e);
+    }
   }
 
   @Override
@@ -61,7 +85,11 @@ final class NativePeerCheck extends X509ExtendedTrustManager {
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
-    check.checkServerTrusted(parse(chain, MAX_SERVER_CHAIN), type);
+    try {
+      check.checkServerTrusted(parse(chain, MAX_SERVER_CHAIN), type);
+    } catch (CertificateException e) {
+      throw withAlert(e);
+    }
   }
 
   @Override

@@ -18,6 +18,16 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @see TlsSettings for the rules
 final class PeerCheck extends X509ExtendedTrustManager {
+  /// Accepts every server, and no client.
+  static final PeerCheck UNVERIFIED =
+      new PeerCheck(
+          new TrustedAuthorities(List.of()),
+          RevocationList.EMPTY,
+          TlsSettings.DEFAULT.withoutVerification(),
+          "",
+          ignored -> false,
+          ignored -> {});
+
   private final TrustedAuthorities authorities;
   private final RevocationList revoked;
   private final TlsSettings settings;

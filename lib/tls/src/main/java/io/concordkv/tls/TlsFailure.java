@@ -28,7 +28,8 @@ public final class TlsFailure {
   /// BoringSSL's errors that the JDK would repeat: a wrong protocol, or a rejected certificate of
   /// this side.
   private static final Pattern CONCLUSIVE =
-      Pattern.compile("VERSION|UNSUPPORTED_PROTOCOL|HTTP|ALERT_\\w*(CERTIFICATE|UNKNOWN_CA)");
+      Pattern.compile(
+          "VERSION|UNSUPPORTED_PROTOCOL|HTTP|NO_SHARED_CIPHER|ALERT_\\w*(CERTIFICATE|UNKNOWN_CA)");
 
   private static final String NO_CERTIFICATE = "the other side has no certificate";
 
@@ -71,6 +72,13 @@ public final class TlsFailure {
     return error.find() && !CONCLUSIVE.matcher(error.group(1)).find();
   }
 
+  /// Whether BoringSSL rejected a message itself. Otherwise, the other side sent an alert or no
+  /// certificate.
+  static boolean isUnsupportedInput(Throwable failure) {
+    return !reason(failure).equals(NO_CERTIFICATE)
+        && !ALERT.matcher(String.valueOf(failure.getMessage())).find();
+  }
+
   private static String words(String constant) {
     return constant.toLowerCase(Locale.ROOT).replace('_', ' ');
   }
@@ -92,6 +100,9 @@ public final class TlsFailure {
         case "NO_SHARED_CIPHER" -> "no cipher suites in common";
         default -> "TLS error: " + words(error.group(1));
       };
+    }
+    if (message.startsWith("Unable to find key material")) {
+      return "no cipher suite or signature algorithm in common";
     }
     return message.endsWith("Empty client certificate chain") ? NO_CERTIFICATE : message;
   }

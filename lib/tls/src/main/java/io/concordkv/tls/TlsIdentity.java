@@ -1,5 +1,6 @@
 package io.concordkv.tls;
 
+import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
 import java.math.BigInteger;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
@@ -130,7 +131,10 @@ final class TlsIdentity extends X509ExtendedKeyManager {
   @Override
   public @Nullable String chooseEngineServerAlias(
       String keyType, Principal @Nullable [] issuers, SSLEngine engine) {
-    return alias(keyType);
+    return engine instanceof ReferenceCountedOpenSslEngine boring
+            && BoringSsl.wouldSignWithSha1(boring, key.getAlgorithm())
+        ? null
+        : alias(keyType);
   }
 
   @Override

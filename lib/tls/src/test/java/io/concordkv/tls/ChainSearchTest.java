@@ -24,16 +24,22 @@ import org.bouncycastle.asn1.x509.PolicyConstraints;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 @Tag("heavy")
+@ParameterizedClass
+@EnumSource(TestProvider.class)
 final class ChainSearchTest {
   private final Signed root = authority("CN=root authority").selfSigned();
+  private final TestProvider provider;
   private final MemoryHandshake handshake;
 
-  ChainSearchTest(@TempDir Path directory) {
-    handshake = new MemoryHandshake(directory);
+  ChainSearchTest(TestProvider provider, @TempDir Path directory) {
+    handshake = new MemoryHandshake(directory, provider);
+    this.provider = provider;
   }
 
   /// Returns the verdict about a chain, which is the same for a client and for a server.
@@ -222,8 +228,8 @@ final class ChainSearchTest {
             .withAuthorities(own.certFile().toString());
     assertThat(
             MemoryHandshake.run(
-                TlsContext.client(settings, "localhost", false, _ -> {}),
-                TlsContext.server(settings, true, _ -> {})))
+                provider.select(TlsContext.client(settings, "localhost", false, _ -> {})),
+                provider.select(TlsContext.server(settings, true, _ -> {}))))
         .isEqualTo(ACCEPTED);
   }
 }

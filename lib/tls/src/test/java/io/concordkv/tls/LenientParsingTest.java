@@ -19,19 +19,25 @@ import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Input that Go accepts and the parsers of the JDK refuse.
+@ParameterizedClass
+@EnumSource(TestProvider.class)
 final class LenientParsingTest {
   private static final GeneralName HOST = new GeneralName(GeneralName.dNSName, "stack_etcd_1");
 
   private final Signed root = authority("CN=root authority").selfSigned();
+  private final TestProvider provider;
   private final MemoryHandshake handshake;
 
-  LenientParsingTest(@TempDir Path directory) {
-    handshake = new MemoryHandshake(directory);
+  LenientParsingTest(TestProvider provider, @TempDir Path directory) {
+    handshake = new MemoryHandshake(directory, provider);
+    this.provider = provider;
   }
 
   private void assertAccepted(Signed trusted, Signed certificate) throws IOException {
@@ -46,7 +52,10 @@ final class LenientParsingTest {
     var keys = DraftCertificate.newKeys(kind, bits);
     var own = leaf("").keys(keys).algorithm(algorithm).names(HOST).selfSigned();
     assertAccepted(own, own);
-    assertAccepted(root, leaf("").keys(keys).names(HOST).signedBy(root));
+    if (provider == TestProvider.JDK || !kind.equals("EdDSA")) {
+      // NativeEnginesIT covers the other case, which needs a second attempt.
+      assertAccepted(root, leaf("").keys(keys).names(HOST).signedBy(root));
+    }
     var nameless = authority("").keys(keys).algorithm(algorithm).selfSigned();
     var issued = leaf("CN=a").algorithm(algorithm).names(HOST).signedBy(nameless);
     assertAccepted(nameless, issued);
@@ -59,8 +68,8 @@ final class LenientParsingTest {
   void a_client_without_a_subject_connects_again(String version) throws IOException {
     var own = leaf("").names(HOST).selfSigned();
     var settings = handshake.presenting(own).withAuthorities(handshake.file(own.pem()));
-    var client = TlsContext.client(settings, "stack_etcd_1", false, _ -> {});
-    var server = TlsContext.server(settings, true, _ -> {});
+    var client = provider.select(TlsContext.client(settings, "stack_etcd_1", false, _ -> {}));
+    var server = provider.select(TlsContext.server(settings, true, _ -> {}));
     for (int i = 0; i < 2; i++) {
       var engine = client.newEngine(ByteBufAllocator.DEFAULT, "server", 1);
       engine.setEnabledProtocols(new String[] {version});
@@ -81,7 +90,7 @@ final class LenientParsingTest {
   @ParameterizedTest
   @ValueSource(strings = {"stack_etcd_1", "localhost:2379", "example.com."})
   void a_server_ignores_the_name_that_a_client_indicates(String name) throws IOException {
-    var server = TlsContext.server(handshake.presenting(root), false, _ -> {});
+    var server = provider.select(TlsContext.server(handshake.presenting(root), false, _ -> {}));
     var client =
         TlsContext.client(TlsSettings.DEFAULT.withoutVerification(), "", false, _ -> {})
             .newEngine(ByteBufAllocator.DEFAULT);
@@ -96,8 +105,9 @@ final class LenientParsingTest {
   private String verdict(String authorities, List<String> problems) throws IOException {
     var settings = TlsSettings.DEFAULT.withAuthorities(handshake.file(authorities));
     return MemoryHandshake.run(
-        TlsContext.client(settings, "", false, problems::add),
-        TlsContext.server(handshake.presenting(leaf("CN=a").signedBy(root)), false, _ -> {}));
+        provider.select(TlsContext.client(settings, "", false, problems::add)),
+        provider.select(
+            TlsContext.server(handshake.presenting(leaf("CN=a").signedBy(root)), false, _ -> {})));
   }
 
   @Test

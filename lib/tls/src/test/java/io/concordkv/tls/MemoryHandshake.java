@@ -2,6 +2,7 @@ package io.concordkv.tls;
 
 import io.concordkv.tls.DraftCertificate.Signed;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -21,8 +22,14 @@ final class MemoryHandshake {
   private static final int BUFFER_BYTES = 1 << 17;
 
   private final Path directory;
+  private final TestProvider provider;
 
   MemoryHandshake(Path directory) {
+    this(directory, TestProvider.JDK);
+  }
+
+  MemoryHandshake(Path directory, TestProvider provider) {
+    this.provider = provider;
     this.directory = directory;
   }
 
@@ -42,8 +49,9 @@ final class MemoryHandshake {
   String ofClient(List<Signed> trusted, Signed... chain) throws IOException {
     var own = presenting(DraftCertificate.leaf("CN=server").selfSigned());
     return run(
-        TlsContext.client(presenting(chain).withoutVerification(), "", false, _ -> {}),
-        TlsContext.server(own.withAuthorities(file(trusted)), true, _ -> {}));
+        provider.select(
+            TlsContext.client(presenting(chain).withoutVerification(), "", false, _ -> {})),
+        provider.select(TlsContext.server(own.withAuthorities(file(trusted)), true, _ -> {})));
   }
 
   /// Returns the verdict of a client about a server.
@@ -51,8 +59,10 @@ final class MemoryHandshake {
   /// @param host empty: any
   String ofServer(String host, List<Signed> trusted, Signed... chain) throws IOException {
     return run(
-        TlsContext.client(TlsSettings.DEFAULT.withAuthorities(file(trusted)), host, false, _ -> {}),
-        TlsContext.server(presenting(chain), false, _ -> {}));
+        provider.select(
+            TlsContext.client(
+                TlsSettings.DEFAULT.withAuthorities(file(trusted)), host, false, _ -> {})),
+        provider.select(TlsContext.server(presenting(chain), false, _ -> {})));
   }
 
   static String run(TlsContext client, TlsContext server) {
@@ -61,7 +71,7 @@ final class MemoryHandshake {
         server.newEngine(ByteBufAllocator.DEFAULT, "127.0.0.1", 2));
   }
 
-  /// Returns [#ACCEPTED], or the reason of the first side that fails.
+  /// Returns [#ACCEPTED], or the reason of the first side that fails. Releases the engines.
   static String run(SSLEngine client, SSLEngine server) {
     var toServer = ByteBuffer.allocate(BUFFER_BYTES);
     var toClient = ByteBuffer.allocate(BUFFER_BYTES);
@@ -75,6 +85,9 @@ final class MemoryHandshake {
       return received.position() == 1 ? ACCEPTED : "the handshake has not ended";
     } catch (SSLException e) {
       return TlsFailure.reason(e);
+    } finally {
+      ReferenceCountUtil.release(client);
+      ReferenceCountUtil.release(server);
     }
   }
 
@@ -87,5 +100,8 @@ final class MemoryHandshake {
     for (var task = engine.getDelegatedTask(); task != null; task = engine.getDelegatedTask()) {
       task.run();
     }
+    // BoringSSL throws only after it has written its alert.
+    engine.wrap(data, out);
+    engine.wrap(data, out);
   }
 }

@@ -9,18 +9,24 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /// Replaces the files of a running server one at a time. `TlsIT` replaces the revocation list.
+@ParameterizedClass
+@EnumSource(TestProvider.class)
 final class ReplacedFilesTest {
   private final DraftCertificate.Signed first = DraftCertificate.leaf("CN=first").selfSigned();
+  private final TestProvider provider;
   private final MemoryHandshake files;
   private final TlsSettings settings;
   private final TlsContext server;
 
-  ReplacedFilesTest(@TempDir Path directory) throws IOException {
-    files = new MemoryHandshake(directory);
+  ReplacedFilesTest(TestProvider provider, @TempDir Path directory) throws IOException {
+    files = new MemoryHandshake(directory, provider);
+    this.provider = provider;
     settings = files.presenting(first).withAuthorities(files.file(first.pem()));
-    server = TlsContext.server(settings, true, _ -> {});
+    server = provider.select(TlsContext.server(settings, true, _ -> {}));
   }
 
   private String subject() {
@@ -50,7 +56,7 @@ final class ReplacedFilesTest {
   void a_client_is_accepted_only_while_the_file_has_its_authority() throws IOException {
     var authority = DraftCertificate.authority("CN=authority").selfSigned();
     var own = files.presenting(DraftCertificate.leaf("CN=client").signedBy(authority));
-    var client = TlsContext.client(own.withoutVerification(), "", false, _ -> {});
+    var client = provider.select(TlsContext.client(own.withoutVerification(), "", false, _ -> {}));
 
     for (boolean trusted : List.of(true, false, true)) {
       Files.writeString(Path.of(settings.authoritiesFile()), (trusted ? authority : first).pem());

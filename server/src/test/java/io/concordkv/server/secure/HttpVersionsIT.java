@@ -45,7 +45,10 @@ final class HttpVersionsIT {
     var certificates = new TestCertificates(directory);
     certificates.valid("server", "localhost", "127.0.0.1");
     var tls =
-        new ServerTls(TlsContext.server(certificates.settings("server"), false, _ -> {}), false);
+        new ServerTls(
+            TlsContext.server(certificates.settings("server"), false, _ -> {})
+                .preferNative(_ -> {}),
+            false);
     var any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     var listen = List.of(ListenAddress.secure(any));
     var origins = List.of("https://Console.example:443/");

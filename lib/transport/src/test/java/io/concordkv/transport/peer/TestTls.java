@@ -54,16 +54,16 @@ public final class TestTls implements PeerTls {
 
   @Override
   public TlsContext accepting(InetSocketAddress listen) {
-    return TlsContext.server(settings, true, _ -> {});
+    return TlsContext.server(settings, true, _ -> {}).preferNative(_ -> {});
   }
 
   /// The context of a port that asks for no certificate.
   TlsContext acceptingAnybody() {
-    return TlsContext.server(settings, false, _ -> {});
+    return TlsContext.server(settings, false, _ -> {}).preferNative(_ -> {});
   }
 
   @Override
   public TlsContext dialing(InetSocketAddress peer) {
-    return TlsContext.client(settings, peer.getHostString(), true, _ -> {});
+    return TlsContext.client(settings, peer.getHostString(), true, _ -> {}).preferNative(_ -> {});
   }
 }

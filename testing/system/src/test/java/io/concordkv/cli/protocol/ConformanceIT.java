@@ -113,7 +113,9 @@ final class ConformanceIT {
     var files = TestCluster.of("interop", 1).withTls().certificates();
     var settings =
         TlsSettings.DEFAULT.withCertificate(files.file("server.pem"), files.file("server.key"));
-    try (var server = new InteropServer(tls ? TlsContext.server(settings, false, _ -> {}) : null)) {
+    try (var server =
+        new InteropServer(
+            tls ? TlsContext.server(settings, false, _ -> {}).preferNative(_ -> {}) : null)) {
       for (var name : INTEROP_CASES) {
         var ran =
             run(
