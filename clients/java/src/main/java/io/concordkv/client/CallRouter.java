@@ -36,6 +36,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /// The connections of a client, and the routing of its calls.
 ///
@@ -75,14 +76,16 @@ final class CallRouter implements MemberOrder, AutoCloseable {
     this.members =
         new ClusterEndpoints(
             options.endpoints(),
-            each ->
-                new MemberConnection(
-                    each,
-                    channel(each, proxy, channels),
-                    secure(each),
-                    proxy,
-                    dialTimeout(),
-                    generations));
+            each -> {
+              var tls = secure(each) ? tls(each) : null;
+              return new MemberConnection(
+                  each,
+                  channel(each, tls, proxy, channels),
+                  tls,
+                  proxy,
+                  dialTimeout(),
+                  generations);
+            });
     this.login =
         new LoginToken(
             options.credentials(), request -> authenticate(MemberConnection.NO_HEADERS, request));
@@ -160,7 +163,10 @@ final class CallRouter implements MemberOrder, AutoCloseable {
   }
 
   private ManagedChannel channel(
-      Endpoint endpoint, ProxyRule proxy, Consumer<NettyChannelBuilder> channels) {
+      Endpoint endpoint,
+      @Nullable TlsContext tls,
+      ProxyRule proxy,
+      Consumer<NettyChannelBuilder> channels) {
     var connectMillis = Math.min(MAX_CONNECT_MILLIS, dialTimeout().toMillis());
     var builder =
         endpoint.unix()
@@ -168,8 +174,8 @@ final class CallRouter implements MemberOrder, AutoCloseable {
             : HostResolver.channel(endpoint.host(), endpoint.port());
     proxy.applyTo(builder);
     builder.intercept(new IdleChannelRetry());
-    if (secure(endpoint)) {
-      builder.sslContext(tls(endpoint));
+    if (tls != null) {
+      builder.sslContext(tls);
     } else {
       builder.usePlaintext();
     }

@@ -8,6 +8,7 @@ import io.concordkv.client.site.PrimaryGenerations;
 import io.concordkv.proto.health.HealthCheckRequest;
 import io.concordkv.proto.health.HealthCheckResponse;
 import io.concordkv.proto.health.HealthGrpc;
+import io.concordkv.tls.TlsContext;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -49,7 +50,7 @@ final class MemberConnection {
 
   private final Endpoint endpoint;
   private final ManagedChannel channel;
-  private final boolean secure;
+  private final @Nullable TlsContext tls;
   private final ProxyRule proxy;
   private final PrimaryGenerations generations;
 
@@ -76,16 +77,17 @@ final class MemberConnection {
     record Unreachable(Status status) implements Health {}
   }
 
+  /// @param tls null: a plain connection
   MemberConnection(
       Endpoint endpoint,
       ManagedChannel channel,
-      boolean secure,
+      @Nullable TlsContext tls,
       ProxyRule proxy,
       Duration dialTimeout,
       PrimaryGenerations generations) {
     this.generations = generations;
     this.endpoint = endpoint;
-    this.secure = secure;
+    this.tls = tls;
     this.proxy = proxy;
     this.channel = channel;
     this.needingLeader =
@@ -104,7 +106,7 @@ final class MemberConnection {
 
   /// Whether the connection uses TLS.
   boolean secure() {
-    return secure;
+    return tls != null;
   }
 
   /// Returns the reason for a failed connection, with its proxy.
@@ -168,18 +170,22 @@ final class MemberConnection {
     if (current == null || current.isDone()) {
       current = new CompletableFuture<>();
       check = current;
-      try {
-        ask(current);
-      } catch (RuntimeException notStarted) {
-        // An open check would be shared by all later callers.
-        current.complete(new Health.Unreachable(Status.UNAVAILABLE.withCause(notStarted)));
-      }
+      start(current, false);
     }
     return current;
   }
 
-  private void ask(CompletableFuture<Health> result) {
-    if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
+  private void start(CompletableFuture<Health> result, boolean repeated) {
+    try {
+      ask(result, repeated);
+    } catch (RuntimeException notStarted) {
+      // An open check would be shared by all later callers.
+      result.complete(new Health.Unreachable(Status.UNAVAILABLE.withCause(notStarted)));
+    }
+  }
+
+  private void ask(CompletableFuture<Health> result, boolean repeated) {
+    if (repeated || channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
       // Otherwise gRPC would repeat the last failure until its own backoff ends.
       channel.enterIdle();
     }
@@ -214,9 +220,21 @@ final class MemberConnection {
 
           @Override
           public void onError(Throwable failure) {
-            result.complete(health(failure, trace, connected));
+            var health = health(failure, trace, connected);
+            if (!repeated && health instanceof Health.Unreachable && maySucceedNextTime(failure)) {
+              start(result, true);
+            } else {
+              result.complete(health);
+            }
           }
         });
+  }
+
+  /// A reset can hide the server's TLS alert, so every failure but a timeout counts.
+  private boolean maySucceedNextTime(Throwable failure) {
+    return tls != null
+        && Status.fromThrowable(failure).getCode() != Status.Code.DEADLINE_EXCEEDED
+        && tls.mayNeedSecondAttempt();
   }
 
   private Health health(Throwable failure, CallTrace trace, boolean connected) {

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.concordkv.client.connect.ProxyRule;
 import io.concordkv.client.site.PrimaryGenerations;
 import io.concordkv.proto.etcdserverpb.Member;
+import io.concordkv.tls.TlsContext;
+import io.concordkv.tls.TlsSettings;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import java.time.Duration;
@@ -30,7 +32,10 @@ class ClusterEndpointsTest {
                 new MemberConnection(
                     each,
                     idle,
-                    each.secure(false),
+                    each.secure(false)
+                        ? TlsContext.client(
+                            TlsSettings.DEFAULT.withoutVerification(), "", true, ignored -> {})
+                        : null,
                     ProxyRule.DEFAULT,
                     Duration.ofSeconds(1),
                     new PrimaryGenerations()));

@@ -241,6 +241,13 @@ public final class TlsContext extends SslContext {
     return identity == null ? null : identity.certificate();
   }
 
+  /// Whether a member may reject this client's certificate once, before it falls back from
+  /// BoringSSL to the JDK. Internal.
+  public boolean mayNeedSecondAttempt() {
+    var identity = current.identity;
+    return identity != null && BoringSsl.obstacle(identity.certificate()) != null;
+  }
+
   /// Whether the other side needs a valid certificate.
   public boolean verifiesPeer() {
     return side == Side.CLIENT ? settings.verified() : side == Side.STRICT_SERVER;

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyPair;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -45,17 +46,24 @@ public final class ClusterCertificates {
     return issuer;
   }
 
+  /// Replaces the certificate of `client` by one for these keys.
+  public void rekeyClient(KeyPair keys) {
+    write("client", IssuedCertificate.issue(request("client", false), keys, authority));
+  }
+
   private static IssuedCertificate issue(String name, @Nullable IssuedCertificate issuer) {
+    return IssuedCertificate.issue(request(name, issuer == null), issuer);
+  }
+
+  private static IssuedCertificate.Request request(String name, boolean authority) {
     var now = Instant.now();
-    return IssuedCertificate.issue(
-        new IssuedCertificate.Request(
-            name,
-            "test",
-            List.of("127.0.0.1", "localhost"),
-            now.minus(Duration.ofHours(1)),
-            now.plus(Duration.ofHours(1)),
-            issuer == null),
-        issuer);
+    return new IssuedCertificate.Request(
+        name,
+        "test",
+        List.of("127.0.0.1", "localhost"),
+        now.minus(Duration.ofHours(1)),
+        now.plus(Duration.ofHours(1)),
+        authority);
   }
 
   private void write(String name, IssuedCertificate issued) {

@@ -8,6 +8,8 @@ import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.cli.programs.Etcdctl;
 import io.concordkv.cli.programs.Ran;
 import java.nio.file.Path;
+import java.security.KeyPairGenerator;
+import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -47,6 +49,17 @@ final class SecureClusterIT {
           assertThat(client.kv().get("a").orElseThrow().getValue().toStringUtf8())
               .isEqualTo("from " + i);
         }
+      }
+    }
+  }
+
+  @Test
+  void the_first_call_succeeds_with_a_key_that_boringssl_lacks() throws NoSuchAlgorithmException {
+    try (var cluster = new SecureCluster(directory, 1)) {
+      cluster.found();
+      cluster.certificates().rekeyClient(KeyPairGenerator.getInstance("Ed25519").generateKeyPair());
+      try (var client = cluster.clientAt(0)) {
+        assertThat(client.kv().get("a")).isEmpty();
       }
     }
   }
