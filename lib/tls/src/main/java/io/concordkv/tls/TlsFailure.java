@@ -96,7 +96,8 @@ public final class TlsFailure {
       return switch (error.group(1)) {
         case "PEER_DID_NOT_RETURN_A_CERTIFICATE" -> NO_CERTIFICATE;
         case "WRONG_VERSION_NUMBER", "HTTP_REQUEST" -> MISSING_TLS;
-        case "UNSUPPORTED_PROTOCOL" -> "no TLS version in common";
+        case "UNSUPPORTED_PROTOCOL" ->
+            "no TLS version in common: the other side uses TLSv1.1 or older, or a version that --tls-min-version or --tls-max-version excludes";
         case "NO_SHARED_CIPHER" -> "no cipher suites in common";
         default -> "TLS error: " + words(error.group(1));
       };

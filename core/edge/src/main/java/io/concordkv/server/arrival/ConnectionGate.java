@@ -26,7 +26,9 @@ public final class ConnectionGate {
   /// for an incomplete frame is direct memory, whose limit is the size of the heap.
   private static final int PLAIN_BYTES = 12 << 10;
 
-  private static final int TLS_BYTES = 24 << 10;
+  /// Adds the state of TLS: heap with the JDK, or about 10 KiB of native memory with BoringSSL.
+  private static final int TLS_BYTES = PLAIN_BYTES + (12 << 10);
+
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionGate.class);
 
   private final FileBudget files;
