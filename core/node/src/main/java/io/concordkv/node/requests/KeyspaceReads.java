@@ -193,6 +193,7 @@ public final class KeyspaceReads implements ShardComponent {
           RequestStep.of(
               reply,
               result -> {
+                store.fillCache(read);
                 if (store.era() == era) {
                   store.remember(query, result);
                 }
@@ -286,7 +287,12 @@ public final class KeyspaceReads implements ShardComponent {
         !ReadSpans.of(commit).stream().allMatch(Span::single),
         () -> Optional.<Result>of(read.get()),
         read::close,
-        reply);
+        RequestStep.of(
+            reply,
+            result -> {
+              store.fillCache(read);
+              reply.done(result);
+            }));
   }
 
   /// @param read a step, which is repeated until it has a result

@@ -24,7 +24,7 @@ final class FrozenRange implements RangeRead {
 
   private final RangeQuery query;
   private final long revision;
-  private final VersionReader versions;
+  final VersionReader versions;
   private final boolean scans;
   private final List<KeyValue> pairs = new ArrayList<>();
 
@@ -83,7 +83,7 @@ final class FrozenRange implements RangeRead {
       past = entry == null || entry.main() > query.revision();
     }
     if (past || query.pageBytes() > 0 || RangeArrangement.visits(query, count) > copiedKeys) {
-      var versions = new VersionReader(store.engine.view(), store.format, mostBytes);
+      var versions = new VersionReader(store, mostBytes);
       return new FrozenRange(
           query,
           revision,
@@ -98,12 +98,7 @@ final class FrozenRange implements RangeRead {
             : ResidentKeyspace.keysOnly(entries);
     return pairs != null && (pairs.size() < 2 || RequestFootprint.bytes(pairs) <= mostBytes)
         ? new ResidentKeyspace.Reading(query, pairs, count, revision)
-        : new FrozenRange(
-            query,
-            revision,
-            new VersionReader(store.engine.view(), store.format, mostBytes),
-            entries,
-            count);
+        : new FrozenRange(query, revision, new VersionReader(store, mostBytes), entries, count);
   }
 
   @Override

@@ -158,9 +158,21 @@ public final class MvccStore {
           read.pairs().getLast().key(),
           read.count() - read.pairs().size());
     }
-    if (!query.keysOnly() && read.pairs().size() <= options.copiedKeys()) {
+    if (!query.keysOnly() && !read.more() && read.pairs().size() <= options.copiedKeys()) {
       keyspace.remember(read.pairs());
     }
+  }
+
+  /// Fills free space in the cache with the pairs that a finished `read` has fetched.
+  public void fillCache(RangeRead read) {
+    if (read instanceof FrozenRange frozen) {
+      frozen.versions.offerTo(keyspace);
+    }
+  }
+
+  /// As [#fillCache(RangeRead)].
+  public void fillCache(ReadOnlyCommit read) {
+    read.versions.offerTo(keyspace);
   }
 
   /// Like [#range], for a guarded commit that writes nothing (ranges and compares only). Its branch
@@ -175,9 +187,7 @@ public final class MvccStore {
     return new ReadOnlyCommit(
         readOnly,
         keyspace.live.freeze(),
-        engine.view(),
-        format,
-        mostBytes,
+        new VersionReader(this, mostBytes),
         revision(),
         compactRevision());
   }

@@ -6,7 +6,6 @@ import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.index.LiveView;
-import io.concordkv.storage.engine.View;
 import java.util.ArrayList;
 import java.util.function.Supplier;
 
@@ -15,9 +14,7 @@ import java.util.function.Supplier;
 public final class ReadOnlyCommit implements Supplier<Result.Committed>, AutoCloseable {
   private final Operation.GuardedCommit commit;
   private final LiveView live;
-  private final View view;
-  private final KeyspaceFormat format;
-  private final long maxAnswerBytes;
+  final VersionReader versions;
   private final long revision;
   private final long compactRevision;
 
@@ -26,16 +23,12 @@ public final class ReadOnlyCommit implements Supplier<Result.Committed>, AutoClo
   ReadOnlyCommit(
       Operation.GuardedCommit commit,
       LiveView live,
-      View view,
-      KeyspaceFormat format,
-      long maxAnswerBytes,
+      VersionReader versions,
       long revision,
       long compactRevision) {
     this.commit = commit;
     this.live = live;
-    this.view = view;
-    this.format = format;
-    this.maxAnswerBytes = maxAnswerBytes;
+    this.versions = versions;
     this.revision = revision;
     this.compactRevision = compactRevision;
   }
@@ -43,11 +36,9 @@ public final class ReadOnlyCommit implements Supplier<Result.Committed>, AutoClo
   @Override
   public Result.Committed get() {
     try (this) {
-      var versions = new VersionReader(view, format, maxAnswerBytes);
       return run(
           BranchSelector.choose(
-              commit, compare -> BranchSelector.holds(compare, live, versions::value)),
-          versions);
+              commit, compare -> BranchSelector.holds(compare, live, versions::value)));
     }
   }
 
@@ -56,17 +47,17 @@ public final class ReadOnlyCommit implements Supplier<Result.Committed>, AutoClo
   public void close() {
     if (!closed) {
       closed = true;
-      view.close();
+      versions.view.close();
     }
   }
 
-  private Result.Committed run(BranchSelector.Choice choice, VersionReader versions) {
+  private Result.Committed run(BranchSelector.Choice choice) {
     var results = new ArrayList<Result>();
     int inner = 0;
     for (var operation : choice.operations()) {
       switch (operation) {
-        case Operation.Range range -> results.add(range(range.query(), versions));
-        case Operation.GuardedCommit _ -> results.add(run(choice.nested().get(inner++), versions));
+        case Operation.Range range -> results.add(range(range.query()));
+        case Operation.GuardedCommit _ -> results.add(run(choice.nested().get(inner++)));
         case Operation.Put _ -> Check.that(false, "a read-only commit contains no put");
         case Operation.DeleteRange _ ->
             Check.that(false, "a read-only commit contains no deletion");
@@ -75,7 +66,7 @@ public final class ReadOnlyCommit implements Supplier<Result.Committed>, AutoClo
     return new Result.Committed(revision, choice.succeeded(), results);
   }
 
-  private Result.Ranged range(RangeQuery query, VersionReader versions) {
+  private Result.Ranged range(RangeQuery query) {
     var wrong = RangeArrangement.wrong(query, revision, compactRevision);
     if (wrong != null) {
       throw new ConcordException(wrong);

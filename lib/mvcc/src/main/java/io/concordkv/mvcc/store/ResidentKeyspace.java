@@ -29,6 +29,9 @@ final class ResidentKeyspace {
   /// Each version of a longer key needs memory, too: the engine keeps some as bounds of its tables.
   private static final int LONG_KEY_BYTES = 16 << 10;
 
+  /// Limits the time that each scan costs the loop while the cache is full.
+  private static final int MAX_REJECTED_OFFERS = 64;
+
   final LiveIndex live;
   final RecentPairs recent;
   final RemainingCounts counts = new RemainingCounts();
@@ -66,6 +69,7 @@ final class ResidentKeyspace {
   void supersede(LiveEntry entry, long by, boolean deleted) {
     if (deleted) {
       deletedCreateRevision = Math.max(deletedCreateRevision, entry.createRevision());
+      recent.remove(entry.key());
     }
     if (superseded != null) {
       int keyBytes = entry.key().length();
@@ -77,6 +81,8 @@ final class ResidentKeyspace {
   /// As [#supersede(LiveEntry, long, boolean)], for deleted pairs of the total size `gone`.
   void supersede(PairsSize gone, long by) {
     deletedCreateRevision = by;
+    // A search for the deleted keys would stall the loop.
+    recent.clear();
     if (superseded != null) {
       long versions = 2 * gone.keys() * SupersededBytes.VERSION_BYTES;
       superseded.add(by, versions + 2 * gone.keyBytes() + gone.valueBytes());
@@ -122,13 +128,30 @@ final class ResidentKeyspace {
         + (attaches ? LeaseTable.memoryBytes(key) : 0);
   }
 
-  /// Caches copies of `pairs`, because their values may be slices of larger blocks.
+  /// Caches the current versions among the `pairs` of a small read.
   void remember(List<KeyValue> pairs) {
-    var compact = new ArrayList<KeyValue>(pairs.size());
     for (var pair : pairs) {
-      compact.add(pair.detached());
+      var entry = current(pair);
+      if (entry != null && recent.peek(entry) == null) {
+        recent.add(pair);
+      }
     }
-    recent.addAll(compact);
+  }
+
+  /// Caches the current versions among the `pairs` of a scan, as far as there is free space.
+  void offer(List<KeyValue> pairs) {
+    int rejected = 0;
+    for (var pair : pairs) {
+      if (current(pair) != null && !recent.offer(pair) && ++rejected == MAX_REJECTED_OFFERS) {
+        return;
+      }
+    }
+  }
+
+  /// The index entry of `pair`; null if the key has changed since.
+  private @Nullable LiveEntry current(KeyValue pair) {
+    var entry = live.now().find(pair.key());
+    return entry != null && entry.main() == pair.modRevision() ? entry : null;
   }
 
   long revision() {

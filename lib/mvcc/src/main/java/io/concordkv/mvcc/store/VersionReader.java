@@ -11,6 +11,7 @@ import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.View;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -22,10 +23,17 @@ final class VersionReader {
   /// Up to this many keys are looked up one by one; more are found with one cursor.
   private static final int FEW = 4;
 
+  /// Limits the time that the loop needs to cache the pairs of one read.
+  private static final int MAX_FETCHED = 8192;
+
   final View view;
   final KeyspaceFormat format;
   private final long maxAnswerBytes;
+  private final @Nullable RecentPairs cache;
   private long answerBytes;
+
+  /// The first pairs that [#pairs] did not find in the cache.
+  private final List<KeyValue> fetched = new ArrayList<>();
 
   VersionReader(View view, KeyspaceFormat format) {
     this(view, format, Long.MAX_VALUE);
@@ -34,6 +42,17 @@ final class VersionReader {
   /// @param maxAnswerBytes limit of the pairs read; above it a read fails with
   ///   [ErrorCode#ANSWER_TOO_LARGE]
   VersionReader(View view, KeyspaceFormat format, long maxAnswerBytes) {
+    this(view, format, maxAnswerBytes, null);
+  }
+
+  /// Opens a view of `store`, and prefers its cache to that. On the loop.
+  VersionReader(MvccStore store, long maxAnswerBytes) {
+    this(store.engine.view(), store.format, maxAnswerBytes, store.keyspace.recent);
+  }
+
+  private VersionReader(
+      View view, KeyspaceFormat format, long maxAnswerBytes, @Nullable RecentPairs cache) {
+    this.cache = cache;
     this.view = view;
     this.format = format;
     this.maxAnswerBytes = maxAnswerBytes;
@@ -52,6 +71,39 @@ final class VersionReader {
 
   /// Returns the pairs of `entries`, which must be in key order.
   List<KeyValue> pairs(List<LiveEntry> entries) {
+    if (cache == null) {
+      return fetch(entries);
+    }
+    var pairs = new KeyValue[entries.size()];
+    var missing = new ArrayList<LiveEntry>();
+    for (int i = 0; i < pairs.length; i++) {
+      var cached = cache.peek(entries.get(i));
+      if (cached == null) {
+        missing.add(entries.get(i));
+      } else {
+        pairs[i] = cached;
+      }
+    }
+    var stored = fetch(missing);
+    for (int i = 0, next = 0; next < stored.size(); i++) {
+      if (pairs[i] == null) {
+        pairs[i] = stored.get(next++);
+      }
+    }
+    fetched.addAll(stored.subList(0, Math.min(stored.size(), MAX_FETCHED - fetched.size())));
+    return Arrays.asList(pairs);
+  }
+
+  /// Offers the fetched pairs to the cache of `keyspace`, unless that has replaced the content that
+  /// they came from. On the loop, after the read.
+  void offerTo(ResidentKeyspace keyspace) {
+    if (keyspace.recent == cache) {
+      keyspace.offer(fetched);
+    }
+    fetched.clear();
+  }
+
+  private List<KeyValue> fetch(List<LiveEntry> entries) {
     var pairs = new ArrayList<KeyValue>(entries.size());
     if (entries.size() <= FEW) {
       for (var entry : entries) {

@@ -137,7 +137,9 @@ final class MvccStoreProperty {
 
     /// Reads like a node: caches the pairs that were not in memory.
     private static Result.Ranged read(MvccStore store, RangeQuery query) {
-      var result = store.range(query).run();
+      var read = store.range(query);
+      var result = read.run();
+      store.fillCache(read);
       store.remember(query, result);
       return result;
     }

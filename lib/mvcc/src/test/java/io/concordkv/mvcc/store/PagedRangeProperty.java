@@ -204,6 +204,7 @@ final class PagedRangeProperty {
       var open = reads.remove(gen.below(reads.size()));
       var page = open.read.run();
       assertThat(page).as("%s", open.query).isEqualTo(open.expected);
+      store.fillCache(open.read);
       store.remember(open.query, page);
       if (page.more() && !page.pairs().isEmpty()) {
         var last = gen.oneIn(4) ? gen.oneOf(page.pairs()) : page.pairs().getLast();
