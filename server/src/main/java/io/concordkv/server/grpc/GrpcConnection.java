@@ -82,6 +82,7 @@ public final class GrpcConnection extends ClientHttp2Handler {
   private final Queue<NetworkCall<?, ?>> due = new ConcurrentLinkedQueue<>();
   private final Queue<Runnable> encodings = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean turnPosted = new AtomicBoolean();
+  private final FrameBatches batches = new FrameBatches();
   private final Runnable turn = this::turn;
 
   private @Nullable ChannelHandlerContext context;
@@ -186,6 +187,7 @@ public final class GrpcConnection extends ClientHttp2Handler {
   @Override
   public void handlerAdded(ChannelHandlerContext added) throws Exception {
     context = added;
+    added.pipeline().addBefore(added.name(), "batches", batches);
     pings = new ConnectionPings(added, this, service.limits());
     if (added.channel().config().getRecvByteBufAllocator()
         instanceof MaxMessagesRecvByteBufAllocator reads) {
@@ -327,6 +329,18 @@ public final class GrpcConnection extends ClientHttp2Handler {
     pings().reply();
     unsentWrites++;
     return context().newPromise();
+  }
+
+  /// Queues `slices` after the stream's earlier frames. `call` must then call [#written()].
+  void write(NetworkCall<?, ?> call, Http2Stream stream, AnswerPart.Slices slices) {
+    pings().reply();
+    unsentWrites++;
+    var data = new SlicedData(call, stream.id(), batches, slices);
+    if (stream.state().localSideOpen()) {
+      encoder().flowController().addFlowControlled(stream, data);
+    } else {
+      data.complete(false);
+    }
   }
 
   void written() {

@@ -66,7 +66,7 @@ final class NetworkCall<Q, A> extends ServerCall<Q, A> {
   // Guarded by `this`.
   private boolean responded;
   private @Nullable Http2Headers unsentHeaders;
-  private @Nullable List<ByteBuf> unsentAnswers;
+  private @Nullable List<AnswerPart> unsentAnswers;
   private @Nullable Http2Headers unsentTrailers;
   private final SendBuffer unsent;
   private int sentMessages;
@@ -232,7 +232,7 @@ final class NetworkCall<Q, A> extends ServerCall<Q, A> {
   public void sendMessage(A answer) {
     try {
       if (status == null) {
-        send(AnswerBuffers.encode(method.streamResponse(answer), connection.context().alloc()));
+        send(AnswerBuffers.encode(method, answer, connection.context().alloc()));
       }
     } catch (StatusException e) {
       LOG.warn("no direct memory for a response method={}", method.getFullMethodName());
@@ -242,25 +242,25 @@ final class NetworkCall<Q, A> extends ServerCall<Q, A> {
     }
   }
 
-  private void send(List<ByteBuf> buffers) {
+  private void send(List<AnswerPart> parts) {
     long bytes = 0;
-    for (var buffer : buffers) {
-      bytes += buffer.readableBytes();
+    for (var part : parts) {
+      bytes += part.bytes();
     }
     int number;
     synchronized (this) {
       if (status != null) {
-        buffers.forEach(ByteBuf::release);
+        parts.forEach(AnswerPart::release);
         return;
       } else if (!responded) {
-        buffers.forEach(ByteBuf::release);
+        parts.forEach(AnswerPart::release);
         throw new IllegalStateException("an answer needs headers before it");
       } else if (unsentAnswers == null) {
-        unsentAnswers = buffers;
+        unsentAnswers = parts;
       } else {
-        unsentAnswers.addAll(buffers);
+        unsentAnswers.addAll(parts);
       }
-      unsent.add(buffers.size(), bytes);
+      unsent.add(parts.size(), bytes);
       number = sentMessages++;
     }
     bytes -= RequestReader.PREFIX_BYTES;
@@ -328,19 +328,19 @@ final class NetworkCall<Q, A> extends ServerCall<Q, A> {
   /// connection flushes afterwards.
   void advance() {
     Http2Headers headers;
-    List<ByteBuf> buffers;
+    List<AnswerPart> parts;
     Http2Headers trailers;
     synchronized (this) {
       due = false;
       headers = unsentHeaders;
-      buffers = unsentAnswers == null ? List.of() : unsentAnswers;
+      parts = unsentAnswers == null ? List.of() : unsentAnswers;
       trailers = unsentTrailers;
       unsentHeaders = null;
       unsentAnswers = null;
       unsentTrailers = null;
     }
     if (lost || ended) {
-      buffers.forEach(ByteBuf::release);
+      parts.forEach(AnswerPart::release);
       // Without a reset, a stream that the client never ends would stay in memory.
       connection.reset(stream, lost ? resetCode : Http2Error.NO_ERROR);
       if (lost) {
@@ -353,32 +353,47 @@ final class NetworkCall<Q, A> extends ServerCall<Q, A> {
       finish();
       connection.refuse(stream, trailers, requests.isComplete());
     } else {
-      write(headers, buffers, trailers);
+      write(headers, parts, trailers);
       deliver();
     }
   }
 
   private void write(
-      @Nullable Http2Headers headers, List<ByteBuf> buffers, @Nullable Http2Headers trailers) {
+      @Nullable Http2Headers headers, List<AnswerPart> parts, @Nullable Http2Headers trailers) {
     var channel = connection.context();
     var encoder = connection.encoder();
     if (headers != null) {
       headersWritten = true;
       var _ = encoder.writeHeaders(channel, stream.id(), headers, 0, false, channel.newPromise());
     }
-    for (var buffer : buffers) {
-      int bytes = buffer.readableBytes();
-      var promise =
-          trailers != null
-              ? channel.newPromise()
-              : connection.writing().addListener(done -> answerWritten(bytes, done.isSuccess()));
-      var _ = encoder.writeData(channel, stream.id(), buffer, 0, false, promise);
+    for (var part : parts) {
+      switch (part) {
+        case AnswerPart.Slices slices -> connection.write(this, stream, slices);
+        case AnswerPart.Buffered(var buffer) -> {
+          int bytes = buffer.readableBytes();
+          var promise =
+              trailers != null
+                  ? channel.newPromise()
+                  : connection
+                      .writing()
+                      .addListener(done -> answerWritten(bytes, done.isSuccess()));
+          var _ = encoder.writeData(channel, stream.id(), buffer, 0, false, promise);
+        }
+      }
     }
     if (trailers != null) {
       trailersWritten = true;
       var promise = connection.writing().addListener(done -> statusWritten(done.isSuccess()));
       var _ = encoder.writeHeaders(channel, stream.id(), trailers, 0, true, promise);
     }
+  }
+
+  /// Slices also fail without direct memory. Clients continue a watch after this reset code.
+  void slicesWritten(int bytes, boolean sent) {
+    if (!sent && !lost) {
+      resetCode = Http2Error.INTERNAL_ERROR;
+    }
+    answerWritten(bytes, sent);
   }
 
   /// A write succeeds only during a flush, so no other event of the call is running.

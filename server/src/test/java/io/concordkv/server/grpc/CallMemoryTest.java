@@ -11,6 +11,7 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.netty.buffer.AbstractByteBufAllocator;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -90,14 +91,30 @@ final class CallMemoryTest {
   void an_answer_without_direct_memory_ends_its_call() {
     var served = open(1, "Unary");
     var usual = client.server.alloc();
-    client.server.config().setAllocator(new Exhausted());
+    client.server.config().setAllocator(new Exhausted(0));
     served.call.sendMessage(new byte[10]);
     client.server.config().setAllocator(usual);
     served.call.close(Status.OK, new Metadata());
     assertThat(client.frames().get(1)).contains("grpc-status=14", "no direct memory");
   }
 
+  @Test
+  void events_without_direct_memory_reset_only_their_stream() {
+    var served = open(1, "Stream");
+    var _ = client.frames();
+    client.server.config().setAllocator(new Exhausted(1000));
+    served.sendEvents(new byte[2000]);
+    assertThat(client.frames()).containsExactly("1 reset INTERNAL_ERROR");
+    assertThat(client.server.isOpen()).isTrue();
+  }
+
   private static final class Exhausted extends AbstractByteBufAllocator {
+    private final int maxBytes;
+
+    Exhausted(int maxBytes) {
+      this.maxBytes = maxBytes;
+    }
+
     @Override
     protected ByteBuf newHeapBuffer(int bytes, int mostBytes) {
       return newDirectBuffer(bytes, mostBytes);
@@ -105,7 +122,10 @@ final class CallMemoryTest {
 
     @Override
     protected ByteBuf newDirectBuffer(int bytes, int mostBytes) {
-      throw new OutOfMemoryError("on purpose");
+      if (bytes > maxBytes) {
+        throw new OutOfMemoryError("on purpose");
+      }
+      return Unpooled.buffer(bytes, mostBytes);
     }
 
     @Override

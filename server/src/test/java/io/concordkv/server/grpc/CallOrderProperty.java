@@ -55,7 +55,8 @@ final class CallOrderProperty {
       case 4 -> client.reading = !client.reading;
       case 5, 6 -> client.window(stream, 1 + random.nextInt(200_000));
       case 7, 8, 9 -> call.request(1);
-      case 10, 11, 12, 13 -> call.sendMessage(message);
+      case 10, 11 -> call.sendMessage(message);
+      case 12, 13 -> client.calls.get(chosen).sendEvents(message);
       case 14, 15 -> client.server.runPendingTasks();
       default -> client.data(stream, WiredClient.framed(0, message), random.nextInt(5) == 0);
     }

@@ -2,8 +2,10 @@ package io.concordkv.server.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryUse;
+import io.concordkv.proto.etcdserverpb.WatchResponse;
 import io.concordkv.server.arrival.ArrivalMemory;
 import io.concordkv.server.arrival.HeaderBlocks;
 import io.grpc.Attributes;
@@ -101,6 +103,17 @@ final class WiredClient implements AutoCloseable {
     Served(ServerCall<byte[], byte[]> call, Metadata headers) {
       this.call = call;
       this.headers = headers;
+    }
+
+    /// Sends a watch response, which bypasses the method's marshaller. Returns its encoding.
+    @SuppressWarnings("unchecked")
+    byte[] sendEvents(byte[]... values) {
+      var response = WatchResponse.newBuilder();
+      for (var value : values) {
+        response.addEventsBuilder().getKvBuilder().setValue(ByteString.copyFrom(value));
+      }
+      ((ServerCall<?, Object>) (ServerCall<?, ?>) call).sendMessage(response.build());
+      return response.build().toByteArray();
     }
 
     @Override
