@@ -102,7 +102,7 @@ final class AnswerBuffers extends OutputStream {
   private void slice(MessageLite message) throws IOException {
     int length = message.getSerializedSize();
     missingBytes = (long) RequestReader.PREFIX_BYTES + length;
-    spareHeapBytes = EXTRA_HEAP_BYTES + length / 8;
+    spareHeapBytes = EXTRA_HEAP_BYTES + length / 8L;
     var encoder = CodedOutputStream.newInstance(this, ENCODER_BYTES);
     encoder.writeRawByte(0);
     encoder.writeFixed32NoTag(Integer.reverseBytes(length));

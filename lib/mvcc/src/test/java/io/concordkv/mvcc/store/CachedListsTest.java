@@ -9,10 +9,12 @@ import io.concordkv.mvcc.MvccOptions;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Span;
+import io.concordkv.mvcc.index.LiveEntry;
 import io.concordkv.storage.engine.WriteBatch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -125,6 +127,25 @@ final class CachedListsTest {
     put(store, "a", keys, 10);
     apply(store, new Operation.DeleteRange(all("a").span(), false));
     assertThat(pool.bytes()).isZero();
+  }
+
+  @Test
+  void a_worker_never_gets_another_key_while_the_loop_reuses_slots() {
+    var cache = new RecentPairs(4);
+    var entries =
+        IntStream.range(0, 5)
+            .mapToObj(i -> new LiveEntry(Bytes.of("k" + i), 2, 2, i, 1, 0, 0))
+            .toList();
+    var wanted = entries.getFirst();
+    var wrong =
+        CompletableFuture.supplyAsync(() ->
+            IntStream.range(0, 3_000_000)
+                .mapToObj(_ -> cache.peek(wanted))
+                .anyMatch(pair -> pair != null && !pair.key().equals(wanted.key())));
+    while (!wrong.isDone()) {
+      entries.forEach(entry -> cache.add(entry.keyOnly()));
+    }
+    assertThat(wrong.join()).isFalse();
   }
 
   @Test
