@@ -133,7 +133,8 @@ final class ResidentKeyspace {
     for (var pair : pairs) {
       var entry = current(pair);
       if (entry != null && recent.peek(entry) == null) {
-        recent.add(pair);
+        // The value may be a slice of a block of twice its size.
+        recent.add(pair.detached());
       }
     }
   }
