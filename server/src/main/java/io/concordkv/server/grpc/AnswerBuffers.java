@@ -159,8 +159,7 @@ final class AnswerBuffers extends OutputStream {
   private boolean addSlice(byte[] bytes, int offset, int length) {
     boolean shared = length > ENCODER_BYTES;
     // A shared slice retains its whole array. The encoder has copied the start of the value, which
-    // is
-    // already counted.
+    // is already counted.
     int extra = shared ? Math.max(0, bytes.length - length - ENCODER_BYTES) : length;
     spareHeapBytes -= (long) SLICE_BYTES + extra;
     if (spareHeapBytes < 0) {
