@@ -448,7 +448,7 @@ bench-tls: cache $(bench-jar) ## measure puts, lists, watches and a rolling rest
 bench-report: stamp $(bench-jar) cache ## measure again beside ETCD=path, and write the benchmark pages and the chart; only some: PARTS='cluster backups'
 	@ETCD='$(ETCD)' bench/report.sh $(PARTS)
 
-chart: $(bench-jar) ## draw the chart of the README from RUN=file, the output of `make bench` with ETCD=path
+chart: $(bench-jar) ## draw the chart of the benchmarks from RUN=file, the output of `make bench` with ETCD=path
 	@$(java) $(bench) io.concordkv.bench.chart.RatioChart '$(RUN)' docs/images/beside-etcd.svg
 
 bench-transactions: cache $(bench-jar) ## measure transactions over two keyspaces

@@ -133,7 +133,7 @@ final class ProductionRun {
     }
     Runnable lists = () -> send(60, BenchCluster.NODES, KVGrpc.getRangeMethod(), ALL::toByteArray);
     report.accept("first 60 lists of 10 MB: CPU ms per list", cpuMillis(lists) / 60);
-    report.accept("next 60 lists: CPU ms per list", cpuMillis(lists) / 60);
+    report.accept("next 120 lists: CPU ms per list", (cpuMillis(lists) + cpuMillis(lists)) / 120);
   }
 
   private void connectClients() {

@@ -1,4 +1,4 @@
-/// Draws the chart of the README from the output of a benchmark.
+/// Draws the chart of the benchmark page from the output of a benchmark.
 @NullMarked
 package io.concordkv.bench.chart;
 
