@@ -15,7 +15,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /// Derives the findings and the verdict from the description of a cluster. Each check is a pure
-/// function of that description; docs/operate/monitoring.md lists them.
+/// function of that description; docs/reference/diagnostics.md lists them.
 final class ClusterDiagnosis {
   static final int MAX_OF_KIND = 20;
 
