@@ -45,7 +45,8 @@ final class PeerCertificates implements PeerTls {
     accepting =
         listening.isEmpty()
             ? null
-            : TlsContext.server(options.files(), options.authenticated(), PeerCertificates::report);
+            : TlsContext.server(options.files(), options.authenticated(), PeerCertificates::report)
+                .preferNative(provider -> LOG.info("peers tls {}", provider));
   }
 
   /// @throws io.concordkv.tls.TlsException if they are unusable
@@ -59,16 +60,16 @@ final class PeerCertificates implements PeerTls {
     if (!secure.isEmpty()) {
       files.gaps(options.listenPeer()).forEach(PeerCertificates::report);
     }
+    if (!files.dialing().certFile().isEmpty()) {
+      // Reports unusable files at the start.
+      var _ = TlsContext.client(files.dialing(), "", true, PeerCertificates::report);
+    }
     var certificates =
         new PeerCertificates(
             files,
             new HashSet<>(ListenAddresses.of(secure)),
             options.advertisePeer().getFirst().startsWith("https://"));
     certificates.members(options.initialCluster().values().stream().flatMap(List::stream).toList());
-    if (!files.dialing().certFile().isEmpty()) {
-      // Reports unusable files at the start.
-      var _ = certificates.to("localhost");
-    }
     return certificates;
   }
 
@@ -106,11 +107,21 @@ final class PeerCertificates implements PeerTls {
         || PeerTls.super.permitsReverse(listen, peer);
   }
 
+  /// Frees the native memory of the ports' context.
+  void release() {
+    if (accepting != null) {
+      accepting.releaseNative();
+    }
+  }
+
   private TlsContext to(String host) {
     if (dialing.size() >= MAX_HOSTS) {
       dialing.clear();
     }
     return dialing.computeIfAbsent(
-        host, _ -> TlsContext.client(options.dialing(), host, true, PeerCertificates::report));
+        host,
+        _ ->
+            TlsContext.client(options.dialing(), host, true, PeerCertificates::report)
+                .preferNative(provider -> LOG.info("peers tls to={} {}", host, provider)));
   }
 }
