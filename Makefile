@@ -28,6 +28,7 @@ DRAWS ?=
 MODULE ?=
 CLASS ?=
 OPTIONS ?=
+PROPERTY ?=
 AMOUNT ?= full
 $(if $(filter small sample full,$(AMOUNT)),,$(error AMOUNT must be sample or full))
 AREA ?=
@@ -73,7 +74,7 @@ comma := ,
 gate-tags := !long & !protocol & !upgrade
 # The optimizing compiler would cost short tests more processor time than it saves.
 quick-tests = $(call run-tests,$(gate-tags),$(1)) -XX:TieredStopAtLevel=1 \
-  -Djunit.jupiter.execution.timeout.default=10m $(2) $(OPTIONS)
+  -Djunit.jupiter.execution.timeout.default=10m $(2) $(addprefix -D,$(PROPERTY)) $(OPTIONS)
 # Narrows a run to the tags $(1), and its IT classes to the tags $(2). It never narrows named classes.
 only = $(if $(CLASS),,'--tags=$(gate-tags) & $(1)' '--integration-tags=$(gate-tags) & $(2)')
 long-tests = $(call run-tests,$(1),$(2)) -Dconcord.repetitions='$(AMOUNT)' -Dconcord.rotation='$(ROTATION)' \

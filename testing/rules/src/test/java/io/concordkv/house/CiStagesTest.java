@@ -98,4 +98,10 @@ final class CiStagesTest {
     var named = String.join("|", inMakefile(".*call long-tests,([\\w,*]+)")).replace("*", ".*");
     assertThat(tagged).isNotEmpty().allMatch(each -> each.matches(named));
   }
+
+  @Test
+  void no_stage_sets_a_variable_that_the_script_overrides() {
+    assertThat(stages.stream().flatMap(List::stream))
+        .noneMatch(word -> word.matches("(AMOUNT|ROTATION|RESULTS|OPTIONS)=.*"));
+  }
 }
