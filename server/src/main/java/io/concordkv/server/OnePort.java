@@ -1,6 +1,7 @@
 package io.concordkv.server;
 
 import io.concordkv.server.arrival.HeaderBlocks;
+import io.concordkv.server.arrival.TlsRecordBytes;
 import io.concordkv.server.clients.ClientConnection;
 import io.concordkv.server.grpc.GrpcConnection;
 import io.concordkv.server.grpc.GrpcService;
@@ -152,7 +153,9 @@ final class OnePort {
                   RefusedConnections.reportHandshake(context.channel(), done.cause());
                 }
               });
-      context.pipeline().addAfter(context.name(), "tls", handler);
+      var records = new TlsRecordBytes(http.paths().arrivals(), handler.handshakeFuture());
+      context.pipeline().addAfter(context.name(), "records", records);
+      context.pipeline().addAfter("records", "tls", handler);
       context.pipeline().addAfter("tls", "decrypted", decrypted);
       context.pipeline().remove(this);
     }
