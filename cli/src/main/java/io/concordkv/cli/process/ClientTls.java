@@ -3,6 +3,7 @@ package io.concordkv.cli.process;
 import io.concordkv.cli.options.KeyspaceOptions;
 import io.concordkv.cli.options.ListenUrl;
 import io.concordkv.cli.options.ServerOptions;
+import io.concordkv.server.secure.NativeSignatures;
 import io.concordkv.server.secure.ServerTls;
 import io.concordkv.tls.TlsContext;
 import io.concordkv.tls.TlsSettings;
@@ -47,7 +48,8 @@ final class ClientTls {
     return new ServerTls(
         TlsContext.server(
                 complete.files(), complete.authenticated(), problem -> LOG.warn("tls {}", problem))
-            .preferNative(provider -> LOG.info("clients tls {}", provider)),
+            .preferNative(
+                NativeSignatures::configure, provider -> LOG.info("clients tls {}", provider)),
         complete.logins());
   }
 }

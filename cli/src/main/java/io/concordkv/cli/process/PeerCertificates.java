@@ -4,6 +4,7 @@ import io.concordkv.base.NetworkUrl;
 import io.concordkv.cli.options.ListenUrl;
 import io.concordkv.cli.options.ServerOptions;
 import io.concordkv.cli.options.TlsOptions;
+import io.concordkv.server.secure.NativeSignatures;
 import io.concordkv.tls.TlsContext;
 import io.concordkv.transport.peer.PeerTls;
 import java.net.InetSocketAddress;
@@ -46,7 +47,8 @@ final class PeerCertificates implements PeerTls {
         listening.isEmpty()
             ? null
             : TlsContext.server(options.files(), options.authenticated(), PeerCertificates::report)
-                .preferNative(provider -> LOG.info("peers tls {}", provider));
+                .preferNative(
+                    NativeSignatures::configure, provider -> LOG.info("peers tls {}", provider));
   }
 
   /// @throws io.concordkv.tls.TlsException if they are unusable
@@ -122,6 +124,8 @@ final class PeerCertificates implements PeerTls {
         host,
         _ ->
             TlsContext.client(options.dialing(), host, true, PeerCertificates::report)
-                .preferNative(provider -> LOG.info("peers tls to={} {}", host, provider)));
+                .preferNative(
+                    NativeSignatures::configure,
+                    provider -> LOG.info("peers tls to={} {}", host, provider)));
   }
 }

@@ -13,12 +13,12 @@ import io.netty.util.ReferenceCountUtil;
 import java.nio.ByteBuffer;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.ECPublicKey;
+import java.security.interfaces.EdECPublicKey;
 import java.security.interfaces.RSAPublicKey;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
-import javax.net.ssl.ExtendedSSLSession;
+import java.util.function.LongConsumer;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +27,12 @@ import org.jspecify.annotations.Nullable;
 /// reason to use the JDK instead, as text for the log.
 ///
 /// @param identity null for a client without a certificate
-record BoringSsl(TlsProtocols protocols, @Nullable TlsIdentity identity, PeerCheck check) {
+/// @param signatures sets the signature algorithms of an `SSL*`
+record BoringSsl(
+    TlsProtocols protocols,
+    @Nullable TlsIdentity identity,
+    PeerCheck check,
+    LongConsumer signatures) {
   /// The suites that Netty enables for the JDK. Its defaults for BoringSSL add RSA key exchange,
   /// which has no forward secrecy.
   private static final List<String> DEFAULT_SUITES =
@@ -46,7 +51,7 @@ record BoringSsl(TlsProtocols protocols, @Nullable TlsIdentity identity, PeerChe
   private static final int MAX_MESSAGE_BYTES =
       Integer.getInteger("jdk.tls.maxHandshakeMessageSize", 32 << 10);
 
-  private static final Set<Integer> CURVE_BITS = Set.of(256, 384);
+  private static final Set<Integer> CURVE_BITS = Set.of(256, 384, 521);
   private static final int MIN_RSA_BITS = 1024;
   private static final int MAX_RSA_BITS = 8192;
 
@@ -65,6 +70,9 @@ record BoringSsl(TlsProtocols protocols, @Nullable TlsIdentity identity, PeerChe
     }
     if (identity == null) {
       return null;
+    }
+    if (identity.certificate().getPublicKey() instanceof EdECPublicKey) {
+      return "Netty cannot pass an EdDSA key to BoringSSL";
     }
     var obstacle = obstacle(identity.certificate());
     return obstacle != null ? obstacle : selfTest();
@@ -85,8 +93,7 @@ record BoringSsl(TlsProtocols protocols, @Nullable TlsIdentity identity, PeerChe
             .formatted(CertificateNames.describe(leaf));
   }
 
-  /// Returns the obstacle of a certificate's key, or null. Netty cannot enable BoringSSL's
-  /// verification of Ed25519 and P-521 signatures.
+  /// Returns the obstacle of a certificate's key, or null.
   static @Nullable String keyObstacle(X509Certificate certificate) {
     var key = certificate.getPublicKey();
     var type = key.getAlgorithm();
@@ -99,6 +106,9 @@ record BoringSsl(TlsProtocols protocols, @Nullable TlsIdentity identity, PeerChe
       int bits = ec.getParams().getCurve().getField().getFieldSize();
       supported = CURVE_BITS.contains(bits);
       type = "P-" + bits;
+    } else if (key instanceof EdECPublicKey edwards) {
+      type = edwards.getParams().getName();
+      supported = type.equals("Ed25519");
     }
     return supported
         ? null
@@ -112,9 +122,10 @@ record BoringSsl(TlsProtocols protocols, @Nullable TlsIdentity identity, PeerChe
     try {
       for (var side : List.of(TlsContext.Side.CLIENT, TlsContext.Side.OPEN_SERVER)) {
         var context =
-            new BoringSsl(protocols, identity, PeerCheck.UNVERIFIED).context(side, List.of());
+            new BoringSsl(protocols, identity, PeerCheck.UNVERIFIED, signatures)
+                .context(side, List.of());
         try {
-          engines.add(context.newEngine(ByteBufAllocator.DEFAULT));
+          engines.add(configure(context.newEngine(ByteBufAllocator.DEFAULT)));
         } finally {
           context.release();
         }
@@ -123,6 +134,8 @@ record BoringSsl(TlsProtocols protocols, @Nullable TlsIdentity identity, PeerChe
       return null;
     } catch (SSLException e) {
       return "BoringSSL rejects the certificate or the settings: " + TlsFailure.reason(e);
+    } catch (IllegalStateException e) {
+      return e.getMessage();
     } finally {
       engines.forEach(ReferenceCountUtil::release);
     }
@@ -183,18 +196,19 @@ record BoringSsl(TlsProtocols protocols, @Nullable TlsIdentity identity, PeerChe
     return context;
   }
 
-  /// Whether a server would sign its handshake with SHA-1, which the JDK forbids. BoringSSL does so
-  /// in TLS 1.2 if the client offers no better hash for the key type.
-  static boolean wouldSignWithSha1(ReferenceCountedOpenSslEngine engine, String keyType) {
-    var session = (ExtendedSSLSession) engine.getSession();
-    return session.getProtocol().equals("TLSv1.2")
-        && Stream.of(session.getPeerSupportedSignatureAlgorithms())
-            .noneMatch(name -> name.matches("SHA(256|384|512)with" + keyType + ".*"));
-  }
-
-  /// Disables session tickets, which Netty enables for each engine. A ticket would skip the check
-  /// of the certificate for two days, and Netty cannot shorten that time.
-  static void disableTickets(SSLEngine engine) {
-    SSL.setOptions(((ReferenceCountedOpenSslEngine) engine).sslPointer(), SSL.SSL_OP_NO_TICKET);
+  /// Sets a new engine's signature algorithms, and disables session tickets. A ticket would skip
+  /// the check of the certificate for two days, and Netty cannot shorten that time.
+  ///
+  /// @throws IllegalStateException if that fails. The engine is released then
+  SSLEngine configure(SSLEngine engine) {
+    long ssl = ((ReferenceCountedOpenSslEngine) engine).sslPointer();
+    SSL.setOptions(ssl, SSL.SSL_OP_NO_TICKET);
+    try {
+      signatures.accept(ssl);
+      return engine;
+    } catch (IllegalStateException e) {
+      ReferenceCountUtil.release(engine);
+      throw e;
+    }
   }
 }

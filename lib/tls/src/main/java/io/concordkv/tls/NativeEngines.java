@@ -4,6 +4,7 @@ import io.concordkv.tls.TlsContext.Side;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.ReferenceCountedOpenSslContext;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.util.ReferenceCountUtil;
 import java.security.cert.X509Certificate;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -12,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +40,7 @@ final class NativeEngines {
   private static final int MAX_ADDRESSES = 1024;
 
   private final Side side;
+  private final LongConsumer signatures;
   private final Consumer<String> log;
   private final RefusalLog failures;
 
@@ -60,7 +63,8 @@ final class NativeEngines {
 
   private String logged = "";
 
-  NativeEngines(Side side, Consumer<String> log) {
+  NativeEngines(Side side, LongConsumer signatures, Consumer<String> log) {
+    this.signatures = signatures;
     this.side = side;
     this.log = log;
     failures = new RefusalLog(log);
@@ -69,11 +73,17 @@ final class NativeEngines {
   /// Selects the provider for new files, and releases the contexts of the previous ones.
   ///
   /// @param authorities the configured CAs. Their key types are likely those of the other side.
-  synchronized void load(BoringSsl next, List<X509Certificate> authorities, List<String> alpn) {
+  synchronized void load(
+      TlsProtocols protocols,
+      @Nullable TlsIdentity identity,
+      PeerCheck check,
+      List<X509Certificate> authorities,
+      List<String> alpn) {
     if (closed) {
       return;
     }
     release();
+    var next = new BoringSsl(protocols, identity, check, signatures);
     var obstacle =
         authorities.stream()
             .map(BoringSsl::keyObstacle)
@@ -85,7 +95,9 @@ final class NativeEngines {
       return;
     }
     provider = next;
-    if (withContext(alpn, context -> true) != null) {
+    var trial = create(alpn, each -> each.newEngine(ByteBufAllocator.DEFAULT), engine -> engine);
+    if (trial != null) {
+      ReferenceCountUtil.release(trial);
       announce("provider=BoringSSL");
     }
   }
@@ -97,10 +109,11 @@ final class NativeEngines {
       return null;
     }
     var handler =
-        withContext(
-            alpn, each -> each.newHandler(memory, peer, port, HandshakeThreads.THREAD_POOL));
+        create(
+            alpn,
+            each -> each.newHandler(memory, peer, port, HandshakeThreads.THREAD_POOL),
+            SslHandler::engine);
     if (handler != null) {
-      BoringSsl.disableTickets(handler.engine());
       handler
           .handshakeFuture()
           .addListener(done -> {
@@ -122,16 +135,18 @@ final class NativeEngines {
       retryWithJdk(previous.getPeerHost(), false);
     }
     var engine =
-        consumeRetry(peer) ? null : withContext(alpn, each -> each.newEngine(memory, peer, port));
-    if (engine != null) {
-      BoringSsl.disableTickets(engine);
-    }
+        consumeRetry(peer)
+            ? null
+            : create(alpn, each -> each.newEngine(memory, peer, port), each -> each);
     unobserved = side == Side.CLIENT ? engine : null;
     return engine;
   }
 
-  private synchronized <T> @Nullable T withContext(
-      List<String> alpn, Function<ReferenceCountedOpenSslContext, T> use) {
+  /// Returns a configured engine or handler, or null if the connection must use the JDK.
+  private synchronized <T> @Nullable T create(
+      List<String> alpn,
+      Function<ReferenceCountedOpenSslContext, T> factory,
+      Function<T, SSLEngine> engineOf) {
     if (provider == null) {
       return null;
     }
@@ -142,13 +157,19 @@ final class NativeEngines {
       fallBack("BoringSSL rejects the CAs or the settings: " + TlsFailure.reason(e));
       return null;
     }
+    if (side != Side.CLIENT) {
+      contexts.put(alpn, context);
+    }
     try {
-      return use.apply(context);
+      var created = factory.apply(context);
+      provider.configure(engineOf.apply(created));
+      return created;
+    } catch (IllegalStateException e) {
+      fallBack(String.valueOf(e.getMessage()));
+      return null;
     } finally {
       if (side == Side.CLIENT) {
         context.release();
-      } else {
-        contexts.put(alpn, context);
       }
     }
   }

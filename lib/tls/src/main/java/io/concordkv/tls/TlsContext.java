@@ -20,6 +20,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
@@ -186,9 +187,11 @@ public final class TlsContext extends SslContext {
   /// the first connection. Each engine must then be released, as an `SslHandler` in a pipeline
   /// does, and a server must call [#releaseNative].
   ///
+  /// @param signatures sets the signature algorithms of an `SSL*`, which Java 17 cannot do. Its
+  ///   [IllegalStateException] selects the JDK
   /// @param log receives the provider whenever it changes, with the reason for a fallback
-  public synchronized TlsContext preferNative(Consumer<String> log) {
-    nativeEngines = new NativeEngines(side, log);
+  public synchronized TlsContext preferNative(LongConsumer signatures, Consumer<String> log) {
+    nativeEngines = new NativeEngines(side, signatures, log);
     loadNative(current);
     if (!isNative()) {
       // Spares the connection thread this work.
@@ -215,7 +218,9 @@ public final class TlsContext extends SslContext {
     if (engines != null) {
       boolean ownAuthorities = verifiesPeer() && !settings.authoritiesFile().isEmpty();
       engines.load(
-          new BoringSsl(settings.protocols(), loaded.identity, loaded.check),
+          settings.protocols(),
+          loaded.identity,
+          loaded.check,
           ownAuthorities ? List.of(loaded.check.getAcceptedIssuers()) : List.of(),
           protocols);
     }

@@ -1,6 +1,5 @@
 package io.concordkv.tls;
 
-import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
 import java.math.BigInteger;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
@@ -131,10 +130,7 @@ final class TlsIdentity extends X509ExtendedKeyManager {
   @Override
   public @Nullable String chooseEngineServerAlias(
       String keyType, Principal @Nullable [] issuers, SSLEngine engine) {
-    return engine instanceof ReferenceCountedOpenSslEngine boring
-            && BoringSsl.wouldSignWithSha1(boring, key.getAlgorithm())
-        ? null
-        : alias(keyType);
+    return alias(keyType);
   }
 
   @Override

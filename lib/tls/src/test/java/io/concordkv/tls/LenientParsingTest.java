@@ -33,11 +33,13 @@ final class LenientParsingTest {
 
   private final Signed root = authority("CN=root authority").selfSigned();
   private final TestProvider provider;
-  private final MemoryHandshake handshake;
+  private final Path directory;
+  private MemoryHandshake handshake;
 
   LenientParsingTest(TestProvider provider, @TempDir Path directory) {
     handshake = new MemoryHandshake(directory, provider);
     this.provider = provider;
+    this.directory = directory;
   }
 
   private void assertAccepted(Signed trusted, Signed certificate) throws IOException {
@@ -49,13 +51,14 @@ final class LenientParsingTest {
   @ParameterizedTest
   @CsvSource({"EC, 256, SHA256withECDSA", "RSA, 2048, SHA256withRSA", "EdDSA, 255, Ed25519"})
   void certificates_need_no_subject(String kind, int bits, String algorithm) throws IOException {
+    if (kind.equals("EdDSA")) {
+      // BoringSSL's default signature algorithms lack it.
+      handshake = new MemoryHandshake(directory);
+    }
     var keys = DraftCertificate.newKeys(kind, bits);
     var own = leaf("").keys(keys).algorithm(algorithm).names(HOST).selfSigned();
     assertAccepted(own, own);
-    if (provider == TestProvider.JDK || !kind.equals("EdDSA")) {
-      // NativeEnginesIT covers the other case, which needs a second attempt.
-      assertAccepted(root, leaf("").keys(keys).names(HOST).signedBy(root));
-    }
+    assertAccepted(root, leaf("").keys(keys).names(HOST).signedBy(root));
     var nameless = authority("").keys(keys).algorithm(algorithm).selfSigned();
     var issued = leaf("CN=a").algorithm(algorithm).names(HOST).signedBy(nameless);
     assertAccepted(nameless, issued);

@@ -4,15 +4,13 @@ import static io.concordkv.tls.DraftCertificate.authority;
 import static io.concordkv.tls.DraftCertificate.leaf;
 import static io.concordkv.tls.DraftCertificate.newKeys;
 import static io.concordkv.tls.MemoryHandshake.ACCEPTED;
+import static io.concordkv.tls.TestProvider.DEFAULT_SIGNATURES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.concordkv.tls.DraftCertificate.Signed;
 import io.netty.buffer.ByteBufAllocator;
-import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
-import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
@@ -26,10 +24,10 @@ import java.security.KeyPairGenerator;
 import java.security.cert.X509Certificate;
 import java.security.spec.RSAKeyGenParameterSpec;
 import java.util.Collections;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import javax.net.ssl.SSLEngine;
 import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.KeyUsage;
@@ -69,7 +67,7 @@ final class NativeEnginesIT {
   }
 
   private TlsContext server(TlsSettings settings) {
-    return TlsContext.server(settings, true, _ -> {}).preferNative(log::add);
+    return TlsContext.server(settings, true, _ -> {}).preferNative(DEFAULT_SIGNATURES, log::add);
   }
 
   private static TlsContext client(TlsSettings settings) {
@@ -83,8 +81,7 @@ final class NativeEnginesIT {
   private static Signed unusual(String kind) {
     var draft =
         switch (kind) {
-          case "EdDSA" -> leaf("CN=a").keys(newKeys(kind, 255));
-          case "P-521" -> leaf("CN=a").keys(newKeys("EC", 521));
+          case "EdDSA" -> leaf("CN=a").keys(newKeys(kind, 448));
           case "digitalSignature" ->
               leaf("CN=a").with(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyEncipherment));
           default -> leaf("CN=a").keys(withLargeExponent());
@@ -124,7 +121,7 @@ final class NativeEnginesIT {
   void a_context_is_freed_after_its_replacement_and_its_last_connection() throws Exception {
     var settings = of(USUAL);
     var server = server(settings);
-    var client = client(of(RSA)).preferNative(log::add);
+    var client = client(of(RSA)).preferNative(DEFAULT_SIGNATURES, log::add);
     var first = connections.run(client, server);
     assertThat(contextReferences(first.client().handler().engine())).isZero();
     assertThat(contextReferences(first.server().handler().engine())).isOne();
@@ -173,7 +170,8 @@ final class NativeEnginesIT {
   void a_client_without_a_certificate_affects_only_a_few_connections_of_its_address()
       throws IOException {
     var server = server(of(USUAL));
-    var anonymous = client(TlsSettings.DEFAULT.withoutVerification()).preferNative(_ -> {});
+    var anonymous =
+        client(TlsSettings.DEFAULT.withoutVerification()).preferNative(DEFAULT_SIGNATURES, _ -> {});
     var outcome = connections.run(anonymous, server);
     assertThat(outcome.server().verdict()).isEqualTo("the other side has no certificate");
     assertThat(outcome.client().verdict()).endsWith("(certificate required)");
@@ -185,12 +183,12 @@ final class NativeEnginesIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"EdDSA", "P-521", "digitalSignature", "rejects the certificate"})
+  @ValueSource(strings = {"EdDSA", "digitalSignature", "rejects the certificate"})
   void an_unusual_own_certificate_selects_the_jdk_until_it_is_replaced(String kind)
       throws IOException {
     var settings = of(unusual(kind));
     var server = server(settings);
-    assertConnects(client(settings).preferNative(log::add), server);
+    assertConnects(client(settings).preferNative(DEFAULT_SIGNATURES, log::add), server);
     assertThat(log).hasSize(2).allSatisfy(line -> assertThat(line).contains("provider=JDK", kind));
     Files.writeString(Path.of(settings.certFile()), USUAL.pem());
     Files.writeString(Path.of(settings.keyFile()), USUAL.keyPem());
@@ -199,13 +197,13 @@ final class NativeEnginesIT {
 
   @Test
   void an_authority_with_an_unusual_key_selects_the_jdk() throws IOException {
-    var other = authority("CN=other").keys(newKeys("EC", 521)).selfSigned();
+    var other = authority("CN=other").keys(newKeys("EdDSA", 448)).algorithm("Ed448").selfSigned();
     var server = server(of(USUAL).withAuthorities(files.file(ROOT.pem() + other.pem())));
-    assertConnects(client(of(unusual("P-521"))), server);
+    assertConnects(client(of(unusual("EdDSA"))), server);
   }
 
   @ParameterizedTest
-  @CsvSource({"EdDSA, true", "P-521, true", "digitalSignature, true", "exponent, false"})
+  @CsvSource({"EdDSA, true", "digitalSignature, true", "exponent, false"})
   void an_unusual_client_connects_from_its_second_attempt_on(String kind, boolean wholePort)
       throws IOException {
     var settings = of(USUAL);
@@ -224,7 +222,7 @@ final class NativeEnginesIT {
   @CsvSource({"EdDSA, true", "EdDSA, false", "digitalSignature, false", "exponent, false"})
   void the_second_dial_reaches_an_unusual_server(String kind, boolean likeGrpc) throws IOException {
     var server = server(of(unusual(kind)));
-    var client = client(of(USUAL)).preferNative(_ -> {});
+    var client = client(of(USUAL)).preferNative(DEFAULT_SIGNATURES, _ -> {});
     Function<Channel, SslHandler> dial =
         likeGrpc ? _ -> new SslHandler(client.newEngine(MEMORY, "server", 1)) : client::handler;
     assertThat(connections.run(dial, server::handler).client().isNative()).isTrue();
@@ -332,21 +330,15 @@ final class NativeEnginesIT {
         .hasMessageContaining("too weak");
   }
 
-  @ParameterizedTest
-  @CsvSource({"0401, true", "0804, true", "0201, false"})
-  void a_server_never_signs_with_sha1(String scheme, boolean signs) throws IOException {
-    var engine = server(of(RSA)).newEngine(MEMORY);
-    // A ClientHello of TLS 1.2 with ECDHE_RSA, P-256 and one signature scheme.
-    var hello =
-        "160303003f0100003b0303"
-            + "00".repeat(32)
-            + "000002c02f01000010000a000400020017000d00040002"
-            + scheme;
-    var channel = new EmbeddedChannel(new SslHandler(engine));
-    var bytes = Unpooled.wrappedBuffer(HexFormat.of().parseHex(hello));
-    var failure = catchThrowable(() -> channel.writeInbound(bytes));
-    assertThat(failure == null ? "" : TlsFailure.reason(failure))
-        .isEqualTo(signs ? "" : "no cipher suite or signature algorithm in common");
-    channel.finishAndReleaseAll();
+  @Test
+  void a_failure_to_set_the_signature_algorithms_selects_the_jdk() throws IOException {
+    LongConsumer failing =
+        _ -> {
+          throw new IllegalStateException("no function");
+        };
+    assertConnects(
+        client(TlsSettings.DEFAULT.withoutVerification()).preferNative(failing, log::add),
+        TlsContext.server(of(USUAL), false, _ -> {}).preferNative(failing, log::add));
+    assertThat(log).hasSize(2).containsOnly("provider=JDK reason=\"no function\"");
   }
 }

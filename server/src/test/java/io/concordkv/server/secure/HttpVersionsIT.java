@@ -47,7 +47,7 @@ final class HttpVersionsIT {
     var tls =
         new ServerTls(
             TlsContext.server(certificates.settings("server"), false, _ -> {})
-                .preferNative(_ -> {}),
+                .preferNative(NativeSignatures::configure, _ -> {}),
             false);
     var any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     var listen = List.of(ListenAddress.secure(any));

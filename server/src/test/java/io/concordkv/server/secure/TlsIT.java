@@ -65,7 +65,11 @@ final class TlsIT {
             .settings("server")
             .withRevocations(certificates.file("revoked.crl").toString())
             .withAllowed(List.of(), List.of("allowed.example"));
-    var tls = new ServerTls(TlsContext.server(settings, true, _ -> {}).preferNative(_ -> {}), true);
+    var tls =
+        new ServerTls(
+            TlsContext.server(settings, true, _ -> {})
+                .preferNative(NativeSignatures::configure, _ -> {}),
+            true);
     var listen = List.of(ListenAddress.secure(ANY_PORT));
     server =
         LiveServer.open(

@@ -4,6 +4,7 @@ import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.node.members.MemberIntroductions;
+import io.concordkv.server.secure.NativeSignatures;
 import io.concordkv.tls.IssuedCertificate;
 import io.concordkv.tls.TlsContext;
 import io.concordkv.tls.TlsSettings;
@@ -128,7 +129,9 @@ public final class MemberTrust {
     var context =
         TlsContext.client(dialing, host, substitute, problem -> LOG.warn("tls {}", problem));
     context.alsoTrust(certificate -> isKnown(certificate, Card::certificate));
-    return context.preferNative(provider -> LOG.info("forwarding tls to={} {}", host, provider));
+    return context.preferNative(
+        NativeSignatures::configure,
+        provider -> LOG.info("forwarding tls to={} {}", host, provider));
   }
 
   /// Returns the signature of this member for `text`.

@@ -54,16 +54,17 @@ public final class TestTls implements PeerTls {
 
   @Override
   public TlsContext accepting(InetSocketAddress listen) {
-    return TlsContext.server(settings, true, _ -> {}).preferNative(_ -> {});
+    return TlsContext.server(settings, true, _ -> {}).preferNative(_ -> {}, _ -> {});
   }
 
   /// The context of a port that asks for no certificate.
   TlsContext acceptingAnybody() {
-    return TlsContext.server(settings, false, _ -> {}).preferNative(_ -> {});
+    return TlsContext.server(settings, false, _ -> {}).preferNative(_ -> {}, _ -> {});
   }
 
   @Override
   public TlsContext dialing(InetSocketAddress peer) {
-    return TlsContext.client(settings, peer.getHostString(), true, _ -> {}).preferNative(_ -> {});
+    return TlsContext.client(settings, peer.getHostString(), true, _ -> {})
+        .preferNative(_ -> {}, _ -> {});
   }
 }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.cli.programs.Ran;
+import io.concordkv.server.secure.NativeSignatures;
 import io.concordkv.tls.TlsContext;
 import io.concordkv.tls.TlsSettings;
 import java.io.IOException;
@@ -115,7 +116,10 @@ final class ConformanceIT {
         TlsSettings.DEFAULT.withCertificate(files.file("server.pem"), files.file("server.key"));
     try (var server =
         new InteropServer(
-            tls ? TlsContext.server(settings, false, _ -> {}).preferNative(_ -> {}) : null)) {
+            tls
+                ? TlsContext.server(settings, false, _ -> {})
+                    .preferNative(NativeSignatures::configure, _ -> {})
+                : null)) {
       for (var name : INTEROP_CASES) {
         var ran =
             run(

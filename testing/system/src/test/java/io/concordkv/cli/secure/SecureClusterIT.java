@@ -57,7 +57,7 @@ final class SecureClusterIT {
   void the_first_call_succeeds_with_a_key_that_boringssl_lacks() throws NoSuchAlgorithmException {
     try (var cluster = new SecureCluster(directory, 1)) {
       cluster.found();
-      cluster.certificates().rekeyClient(KeyPairGenerator.getInstance("Ed25519").generateKeyPair());
+      cluster.certificates().rekeyClient(KeyPairGenerator.getInstance("Ed448").generateKeyPair());
       try (var client = cluster.clientAt(0)) {
         assertThat(client.kv().get("a")).isEmpty();
       }
