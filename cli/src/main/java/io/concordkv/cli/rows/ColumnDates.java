@@ -1,6 +1,8 @@
 package io.concordkv.cli.rows;
 
 import io.concordkv.cli.rows.RowOptions.DateOrder;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// The cells of a column that look like dates: whether they are dates, and their order.
@@ -9,8 +11,8 @@ final class ColumnDates {
 
   private final CellReadings readings = new CellReadings();
 
-  /// Dates with dots come from another source, and say nothing about these.
-  private final CellReadings withoutDots = new CellReadings();
+  /// Dates with different separators may come from different sources, so each needs its own proof.
+  private final Map<String, CellReadings> bySeparator = new LinkedHashMap<>();
 
   private final RowOptions options;
   private long doubtful;
@@ -40,9 +42,10 @@ final class ColumnDates {
     if (date == null || !readings.add(date.local(true), date.local(false), line, cell)) {
       return false;
     }
-    if (!date.hasDots()) {
-      var _ = withoutDots.add(date.local(true), date.local(false), line, cell);
-    }
+    var _ =
+        bySeparator
+            .computeIfAbsent(date.separator(), _ -> new CellReadings())
+            .add(date.local(true), date.local(false), line, cell);
     boolean declared = options.dateOrder == DateOrder.YMD && date.beginsWithYear();
     doubtful += date.isDoubtful() && !declared ? 1 : 0;
     shortYears |= date.hasShortYear();
@@ -99,9 +102,14 @@ final class ColumnDates {
       return new CellReadings.Doubt(unclearYear, OPTIONS + " for the years 1969 to 2068");
     } else if (ambiguous != null && (dots ? readings.onlySecond > 0 : readings.proof() == 0)) {
       return new CellReadings.Doubt(ambiguous, OPTIONS);
-    } else if (withoutDots.ambiguous != null && withoutDots.proof() == 0) {
-      return new CellReadings.Doubt(withoutDots.ambiguous, OPTIONS);
     } else {
+      for (var entry : bySeparator.entrySet()) {
+        var own = entry.getValue();
+        boolean hasDefault = entry.getKey().equals(".") && readings.onlySecond == 0;
+        if (own.ambiguous != null && own.proof() == 0 && !hasDefault) {
+          return new CellReadings.Doubt(own.ambiguous, OPTIONS);
+        }
+      }
       dayFirst = readings.onlyFirst >= readings.onlySecond;
     }
     return null;

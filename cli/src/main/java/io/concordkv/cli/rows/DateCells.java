@@ -103,7 +103,11 @@ final class DateCells {
 
   /// Such dates usually have the day before the month.
   boolean hasDots() {
-    return parts.group("sign").equals(".");
+    return separator().equals(".");
+  }
+
+  String separator() {
+    return parts.group("sign");
   }
 
   boolean hasTime() {

@@ -334,4 +334,22 @@ final class ImportedPairsTest {
     assertThat(pairs(oneLine, "{name}", "--format=jsonl")).containsExactly("shops " + oneLine);
     stops("{'type':'FeatureCollection'," + features, "invalid JSON");
   }
+
+  @Test
+  void the_order_of_one_spelling_of_dates_does_not_decide_another() {
+    for (var cells :
+        List.of(
+            "12/25/2026 03.04.2026",
+            "12-25-2026 03.04.2026",
+            "12/25/2026 03-04-2026",
+            "25-12-2026 03/04/2026",
+            "25.12.2026 03-04-2026")) {
+      var file = "t\n" + cells.replace(' ', '\n');
+      assertThat(pairs(file, "{#}")).endsWith("2 {'t':'" + cells.substring(11) + "'}");
+      hints(file, "--date-order=dmy");
+    }
+    assertThat(pairs("t\n25/12/2026\n03.04.2026", "{#}")).endsWith("2 {'t':'2026-04-03'}");
+    assertThat(pairs("t\n12/25/2026\n12-26-2026\n03-04-2026", "{#}"))
+        .endsWith("3 {'t':'2026-03-04'}");
+  }
 }
