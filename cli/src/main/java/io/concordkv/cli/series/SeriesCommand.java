@@ -138,10 +138,14 @@ public final class SeriesCommand {
       if (!isNumber(value)) {
         throw badArguments(value + " is not a number such as 21.5");
       }
+      long millis = SeriesTimes.time("--time", time, ZoneOffset.UTC);
+      var truncated = new TruncatedTimes();
+      truncated.observe(time, millis);
+      truncated.warning().ifPresent(session().err()::println);
       var point =
           SelectorText.series(words.get(1))
               .message()
-              .addTimes(SeriesTimes.time("--time", time, ZoneOffset.UTC))
+              .addTimes(millis)
               .addValues(Double.parseDouble(value));
       var answer = series().append(List.of(point.build()));
       failIfExpired(answer.getExpired());

@@ -100,6 +100,7 @@ final class SeriesImportCommand extends OfSeries {
     long replaced = batch.times.replaced(batch.expired);
     out().line("Points imported: " + (batch.sent - batch.expired - replaced)).flush();
     var err = session().err();
+    batch.truncated.warning().ifPresent(err::println);
     if (replaced > 0) {
       err.println(
           "warning: "
@@ -134,6 +135,9 @@ final class SeriesImportCommand extends OfSeries {
         points.put(name(row, column), RowFields.text(value));
       }
     }
+    if (!points.isEmpty()) {
+      batch.truncated.observe(text, millis);
+    }
     points.forEach((series, value) -> batch.add(series, millis, value));
   }
 
@@ -161,6 +165,7 @@ final class SeriesImportCommand extends OfSeries {
   private final class Batch {
     private final Map<SeriesName, SeriesPoints.Builder> all = new LinkedHashMap<>();
     private final ImportedTimes times = new ImportedTimes(Runtime.getRuntime().maxMemory() / 2);
+    private final TruncatedTimes truncated = new TruncatedTimes();
     private long bytes;
     private long sent;
     private long expired;

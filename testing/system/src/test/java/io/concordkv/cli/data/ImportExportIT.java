@@ -160,4 +160,27 @@ final class ImportExportIT {
     assertThat(unclear.exit()).isEqualTo(3);
     assertThat(unclear.err()).contains("--decimal");
   }
+
+  @Test
+  void no_time_of_a_point_changes_silently() {
+    server.run("", "series", "create", "fine").succeeded();
+    String[] command = {"series", "import", "fine", "-", "--values=v"};
+    for (var form :
+        List.of(
+            "2026-01-01T10:00:00.123%sZ",
+            "01.02.2026 10:00:00.123%s", "1769860800.123%s", "1769860800123.%s")) {
+      for (var file : List.of("time,v\n%s,1", "{\"time\":\"%s\",\"v\":1}")) {
+        var cut = server.run(file.formatted(form.formatted("000001")), command);
+        assertThat(cut.succeeded()).contains("imported: 1");
+        assertThat(cut.err()).as(form).contains("truncated times: 1, such as");
+        assertThat(server.run(file.formatted(form.formatted("000000")), command).err())
+            .doesNotContain("truncated");
+      }
+    }
+    assertThat(server.run("{\"time\":1769860800.123000001,\"v\":1}", command).err())
+        .contains("truncated times: 1");
+    assertThat(
+            server.run("", "series", "append", "fine", "v", "1", "--time=@1769860800.1234").err())
+        .contains("truncated times: 1");
+  }
 }
