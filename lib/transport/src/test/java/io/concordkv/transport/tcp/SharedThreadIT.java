@@ -49,7 +49,7 @@ final class SharedThreadIT {
   }
 
   @Test
-  void it_opens_delivers_and_closes_on_that_thread() {
+  void it_opens_and_closes_on_that_thread_and_sends_its_last_frames() {
     try (var first = open(1, ANY);
         var second = open(2, ANY)) {
       var received = new CompletableFuture<Frame>();
@@ -57,11 +57,12 @@ final class SharedThreadIT {
       first.roster(Roster.of(new TreeMap<>(Map.of(2L, second.localAddress()))));
       new TestLoop().runUntil(() -> first.connected(2));
       var frame = new Frame(Lane.DATA, 1, 1, Bytes.of("entry"));
-      owner.post(() -> first.send(2, frame));
-      assertThat(received.join()).isEqualTo(frame);
-
-      CompletableFuture.runAsync(second::close, owner.thread()).join();
-      new TestLoop().runUntil(() -> !first.connected(2));
+      owner.post(() -> {
+        first.send(2, frame);
+        first.close();
+      });
+      assertThat(received).succeedsWithin(Duration.ofSeconds(30)).isEqualTo(frame);
+      assertThat(first.connected(2)).isFalse();
       assertThat(owner.thread().isShuttingDown()).isFalse();
     }
   }
