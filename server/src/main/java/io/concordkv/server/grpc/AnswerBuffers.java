@@ -45,6 +45,9 @@ final class AnswerBuffers extends OutputStream {
   /// A shorter list leaves faster as a single buffer.
   private static final int MIN_SLICED_LIST_BYTES = 16 << 10;
 
+  /// G1 gives huge arrays whole regions, so they can take twice the memory that was reserved.
+  private static final int MAX_SHARED_BYTES = 256 << 10;
+
   /// The memory of a slice without its content.
   private static final int SLICE_BYTES = 32;
 
@@ -162,7 +165,7 @@ final class AnswerBuffers extends OutputStream {
     // is already counted.
     int extra = shared ? Math.max(0, bytes.length - length - ENCODER_BYTES) : length;
     spareHeapBytes -= (long) SLICE_BYTES + extra;
-    if (spareHeapBytes < 0) {
+    if (spareHeapBytes < 0 || bytes.length > MAX_SHARED_BYTES) {
       return false;
     }
     slices.add(

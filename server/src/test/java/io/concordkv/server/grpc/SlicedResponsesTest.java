@@ -124,6 +124,17 @@ final class SlicedResponsesTest {
   }
 
   @Test
+  void a_response_retains_no_huge_array() throws StatusException {
+    var list = RangeResponse.newBuilder();
+    list.addKvsBuilder().setValue(UnsafeByteOperations.unsafeWrap(value(530_000)));
+    var parts = AnswerBuffers.encode(KVGrpc.getRangeMethod(), list.build(), client.server.alloc());
+    parts.forEach(AnswerPart::release);
+    assertThat(parts)
+        .filteredOn(AnswerPart.Slices.class::isInstance)
+        .allMatch(part -> part.bytes() < 1000);
+  }
+
+  @Test
   void a_failed_write_closes_the_connection() {
     var served = open(1);
     var failing =

@@ -27,6 +27,9 @@ public final class RecentPairs {
   /// The loop serves no larger values, and they evict no other entries.
   private static final int MAX_VALUE_BYTES = 4096;
 
+  /// G1 gives huge arrays whole regions, so they can take twice the memory that they count for.
+  private static final int MAX_OFFERED_BYTES = 256 << 10;
+
   private static final long MAX_BYTES = 32 << 20;
 
   /// The memory of an entry's objects and its slot.
@@ -135,7 +138,8 @@ public final class RecentPairs {
     remove(pair.key(), hash);
     long limit =
         pool == null ? MAX_BYTES : Math.min(MAX_BYTES, pool.maxBytes - pool.bytes + before);
-    int slot = bytes + weight(pair) <= limit ? makeEmptySlot(hash) : -1;
+    int slot =
+        weight(pair) <= Math.min(MAX_OFFERED_BYTES, limit - bytes) ? makeEmptySlot(hash) : -1;
     if (slot >= 0) {
       insert(slot, hash, pair);
     }

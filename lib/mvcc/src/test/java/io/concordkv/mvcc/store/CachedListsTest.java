@@ -130,6 +130,13 @@ final class CachedListsTest {
   }
 
   @Test
+  void a_list_caches_no_huge_values() {
+    put(store, "a", 2, 530_000);
+    assertThat(rowsReadBy(all("a"))).isPositive();
+    assertThat(pool.bytes()).isZero();
+  }
+
+  @Test
   void a_worker_never_gets_another_key_while_the_loop_reuses_slots() {
     var cache = new RecentPairs(4);
     var entries =
