@@ -84,7 +84,9 @@ public final class ServerUnderTest implements StartedServer {
     var command = new ArrayList<String>();
     command.add("env");
     command.add("CONCORD_JAVA_HOME=" + System.getProperty("java.home"));
-    command.add("CONCORD_JAVA_OPTS=-Xmx" + heapMegabytes + "m -XX:TieredStopAtLevel=1");
+    var jdkTls = "io.netty.handler.ssl.noOpenSsl";
+    var provider = Boolean.getBoolean(jdkTls) ? " -D" + jdkTls + "=true" : "";
+    command.add("CONCORD_JAVA_OPTS=-Xmx" + heapMegabytes + "m -XX:TieredStopAtLevel=1" + provider);
     command.add(launcher.toString());
     command.addAll(arguments);
     return command;
