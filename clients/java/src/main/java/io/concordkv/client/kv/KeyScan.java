@@ -46,6 +46,7 @@ public final class KeyScan implements Iterable<KeyValue> {
   /// Reads the first page of a snapshot. Internal.
   ///
   /// @param calls sends a read of the snapshot
+  /// @hidden
   public KeyScan(
       Function<RangeRequest, RangeResponse> calls, PrefixRange range, List<WatchPosition> cursor) {
     this.range = range;
@@ -58,6 +59,7 @@ public final class KeyScan implements Iterable<KeyValue> {
   ///
   /// @param shards the shards of a sharded keyspace that can have keys of the range
   /// @param await waits for an answer
+  /// @hidden
   public KeyScan(
       List<ScannedShard> shards,
       Function<CompletableFuture<RangeResponse>, RangeResponse> await,
@@ -107,6 +109,8 @@ public final class KeyScan implements Iterable<KeyValue> {
         : new MergedPairs(shards.stream().map(ScanPages::pairs));
   }
 
+  /// Returns the key-value pairs in key order. Pages are fetched as the stream is consumed, so its
+  /// operations can throw a [io.concordkv.client.ClientException].
   public Stream<KeyValue> stream() {
     return StreamSupport.stream(spliterator(), false);
   }

@@ -28,8 +28,14 @@ import java.util.function.Consumer;
 ///
 /// A selector has the notation of Prometheus: `temperature{room=~"a|b"}`. Put text of users into
 /// the `matchers` of a request, where it needs no escapes.
+///
+/// A failed call throws a [io.concordkv.client.ClientException]. After
+/// [io.concordkv.client.ClientException.OutcomeUnknown], a change may have been applied: check the
+/// current state before you retry.
 public final class SeriesClient {
   /// Sends a call and waits for its answer.
+  ///
+  /// @hidden
   public interface Calls {
     <Q, A> A call(MethodDescriptor<Q, A> method, Q request, boolean repeatable);
   }
@@ -37,6 +43,8 @@ public final class SeriesClient {
   private final Calls calls;
 
   /// Programs get one from `ConcordClient.series()`.
+  ///
+  /// @hidden
   public SeriesClient(Calls calls) {
     this.calls = calls;
   }
@@ -52,11 +60,12 @@ public final class SeriesClient {
             .build());
   }
 
+  /// As [#create(String, Duration)], with all settings of the request.
   public SeriesKeyspace create(CreateSeriesRequest request) {
     return calls.call(SeriesGrpc.getCreateMethod(), request, false);
   }
 
-  /// Settings that are not set stay as they are.
+  /// Changes the settings of a time series keyspace. Unset fields keep their values.
   public SeriesKeyspace alter(String keyspace, SeriesSettings settings) {
     return calls.call(
         SeriesGrpc.getAlterMethod(),
