@@ -210,7 +210,6 @@ public final class LeaseClient {
   /// @param endpoint the member to call, or null for the current one
   /// @return the TTLs in seconds by ID, with 0 for a lease that does not exist. After a failure or
   ///   `timeout`, the leases without a response are missing
-  /// @hidden
   public Map<Long, Long> tryKeepAlive(
       Collection<Long> ids, @Nullable Endpoint endpoint, Duration timeout) {
     var token = CallRouter.await(calls.login().token());

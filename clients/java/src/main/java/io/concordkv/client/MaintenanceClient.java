@@ -60,8 +60,6 @@ public final class MaintenanceClient {
 
   /// Internal: the ids and the applied revision of a member, without a login. Empty if the member
   /// does not tell them.
-  ///
-  /// @hidden
   public Optional<ResponseHeader> identify(Endpoint endpoint) {
     return FirstHeader.of(calls.member(endpoint), calls.options().callTimeout());
   }

@@ -23,8 +23,6 @@ public final class Snapshot implements AutoCloseable {
   private final @Nullable ConcordDb store;
 
   /// Internal: applications call [ConcordDb#snapshot()].
-  ///
-  /// @hidden
   public Snapshot(SharedView content) {
     this(content, null);
   }

@@ -44,8 +44,6 @@ public final class IndexClient {
   }
 
   /// Internal: applications call `ConcordClient.index`.
-  ///
-  /// @hidden
   public IndexClient(Calls calls, String name) {
     this.calls = calls;
     this.name = name;

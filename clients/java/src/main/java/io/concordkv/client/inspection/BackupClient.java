@@ -24,8 +24,6 @@ public final class BackupClient {
   }
 
   /// Internal: applications call `ConcordClient.backups`.
-  ///
-  /// @hidden
   public BackupClient(Calls calls) {
     this.calls = calls;
   }

@@ -62,8 +62,6 @@ public final class InspectionClient {
   }
 
   /// Internal: applications call `ConcordClient.inspection`.
-  ///
-  /// @hidden
   public InspectionClient(LeaderlessCalls calls) {
     this.calls = calls;
   }

@@ -17,8 +17,6 @@ public final class ShadowClient {
   private final BackupClient.Calls calls;
 
   /// Internal: applications call `ConcordClient.shadow`.
-  ///
-  /// @hidden
   public ShadowClient(BackupClient.Calls calls) {
     this.calls = calls;
   }

@@ -46,7 +46,6 @@ public final class KeyScan implements Iterable<KeyValue> {
   /// Reads the first page of a snapshot. Internal.
   ///
   /// @param calls sends a read of the snapshot
-  /// @hidden
   public KeyScan(
       Function<RangeRequest, RangeResponse> calls, PrefixRange range, List<WatchPosition> cursor) {
     this.range = range;
@@ -55,11 +54,10 @@ public final class KeyScan implements Iterable<KeyValue> {
     this.cursor = List.copyOf(cursor);
   }
 
-  /// Reads the first page of each shard, all at the same time.
+  /// Internal: reads the first page of all shards concurrently.
   ///
   /// @param shards the shards of a sharded keyspace that can have keys of the range
   /// @param await waits for an answer
-  /// @hidden
   public KeyScan(
       List<ScannedShard> shards,
       Function<CompletableFuture<RangeResponse>, RangeResponse> await,

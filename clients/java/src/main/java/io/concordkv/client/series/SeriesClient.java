@@ -42,9 +42,7 @@ public final class SeriesClient {
 
   private final Calls calls;
 
-  /// Programs get one from `ConcordClient.series()`.
-  ///
-  /// @hidden
+  /// Internal: applications call `ConcordClient.series`.
   public SeriesClient(Calls calls) {
     this.calls = calls;
   }

@@ -23,9 +23,7 @@ import java.time.Duration;
 public final class StandbyClient {
   private final InspectionClient.LeaderlessCalls calls;
 
-  /// `ConcordClient.standby` creates it.
-  ///
-  /// @hidden
+  /// Internal: applications call `ConcordClient.standby`.
   public StandbyClient(InspectionClient.LeaderlessCalls calls) {
     this.calls = calls;
   }

@@ -27,9 +27,7 @@ public final class ValidatorClient {
 
   private final Calls calls;
 
-  /// Programs use `ConcordClient.validators()`.
-  ///
-  /// @hidden
+  /// Internal: applications call `ConcordClient.validators`.
   public ValidatorClient(Calls calls) {
     this.calls = calls;
   }
