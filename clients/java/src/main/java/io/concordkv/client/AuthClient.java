@@ -41,6 +41,9 @@ import io.grpc.Metadata;
 
 /// Manages users, roles and their permissions, and turns authentication on and off. Changes need
 /// the role `root` as soon as authentication is on.
+///
+/// A failed call throws a [ClientException]. After [ClientException.OutcomeUnknown], a change may
+/// have been applied: check the current state before you retry.
 public final class AuthClient {
   private final CallRouter calls;
 
@@ -66,11 +69,18 @@ public final class AuthClient {
         calls.write(AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance()));
   }
 
+  /// Turns authentication off. Users and roles are kept.
+  ///
+  /// @throws ClientException.Rejected with `KEYSPACE_KEEPS_USERS` in a closed keyspace, or with
+  ///   `TENANTS_NEED_AUTH` while tenants depend on it
   public AuthDisableResponse disable() {
     return CallRouter.await(
         calls.write(AuthGrpc.getAuthDisableMethod(), AuthDisableRequest.getDefaultInstance()));
   }
 
+  /// Adds a user who has no roles yet.
+  ///
+  /// @throws ClientException.Rejected with `USER_EXISTS` if the name is taken
   public AuthUserAddResponse addUser(String name, String password) {
     return CallRouter.await(
         calls.write(
@@ -102,6 +112,10 @@ public final class AuthClient {
         calls.read(AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance()));
   }
 
+  /// Deletes a user.
+  ///
+  /// @throws ClientException.Rejected if the user does not exist, or is `root` while authentication
+  ///   is on
   public AuthUserDeleteResponse deleteUser(String name) {
     return CallRouter.await(
         calls.write(
@@ -120,6 +134,9 @@ public final class AuthClient {
                 .build()));
   }
 
+  /// Gives a user the permissions of a role.
+  ///
+  /// @throws ClientException.Rejected with `USER_NOT_FOUND` or `ROLE_NOT_FOUND`
   public AuthUserGrantRoleResponse grantRole(String user, String role) {
     return CallRouter.await(
         calls.write(
@@ -127,6 +144,9 @@ public final class AuthClient {
             AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role).build()));
   }
 
+  /// Removes a role from a user.
+  ///
+  /// @throws ClientException.Rejected with `ROLE_NOT_GRANTED` if the user does not have it
   public AuthUserRevokeRoleResponse revokeRole(String user, String role) {
     return CallRouter.await(
         calls.write(
@@ -134,6 +154,9 @@ public final class AuthClient {
             AuthUserRevokeRoleRequest.newBuilder().setName(user).setRole(role).build()));
   }
 
+  /// Adds a role that has no permissions yet.
+  ///
+  /// @throws ClientException.Rejected with `ROLE_EXISTS` if the name is taken
   public AuthRoleAddResponse addRole(String name) {
     return CallRouter.await(
         calls.write(

@@ -53,7 +53,8 @@ public abstract sealed class ClientException extends RuntimeException {
       return connectionLost;
     }
 
-    /// The limit of the member behind `etcdserver: too many requests`, with its figures.
+    /// The limit that caused `etcdserver: too many requests`, with its values. Empty if the server
+    /// named none.
     public Optional<String> limit() {
       return Optional.ofNullable(getCause())
           .map(Status::trailersFromThrowable)
@@ -66,6 +67,7 @@ public abstract sealed class ClientException extends RuntimeException {
       return getMessage() + limit().map(limit -> " (" + limit + ")").orElse("");
     }
 
+    /// The gRPC status code. [#errorName()] distinguishes errors that share a code.
     public Status.Code code() {
       return code;
     }
@@ -106,6 +108,8 @@ public abstract sealed class ClientException extends RuntimeException {
           || errorName().equals("TOO_MANY_REQUESTS");
     }
 
+    /// The endpoint of the failed call. For an error that the client detected itself, this is its
+    /// preferred endpoint.
     public Endpoint endpoint() {
       return endpoint;
     }
@@ -202,8 +206,9 @@ public abstract sealed class ClientException extends RuntimeException {
     }
   }
 
-  /// The write was sent, but no answer arrived: it may have been executed. The client never repeats
-  /// it automatically.
+  /// The write was sent, but no definite response arrived. It may have been applied, or may still
+  /// be applied later. Retry it only if it is idempotent or has a condition that prevents a second
+  /// execution.
   public static final class OutcomeUnknown extends ClientException {
     private final Endpoint endpoint;
 
@@ -219,6 +224,7 @@ public abstract sealed class ClientException extends RuntimeException {
       this.endpoint = endpoint;
     }
 
+    /// The endpoint to which the write was sent.
     public Endpoint endpoint() {
       return endpoint;
     }
@@ -229,7 +235,7 @@ public abstract sealed class ClientException extends RuntimeException {
     }
   }
 
-  /// A read without an answer within the timeout.
+  /// A read received no response within the call timeout. It is safe to retry.
   public static final class Overdue extends ClientException {
     Overdue(String call, Endpoint endpoint, Duration timeout, String reason, Throwable cause) {
       super(
@@ -244,6 +250,8 @@ public abstract sealed class ClientException extends RuntimeException {
     }
   }
 
+  /// The reason why one endpoint was unreachable.
+  ///
   /// @param reason readable text such as `connection refused`
   public record Failure(Endpoint endpoint, String reason) {}
 

@@ -10,21 +10,22 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
+/// The immutable configuration of a [ConcordClient]. Start with [#of]; each `with` method returns a
+/// modified copy.
+///
 /// @param endpoints the members to connect to, in order of preference
-/// @param dialTimeout time limit until a connection is ready for requests
-/// @param callTimeout time limit of a call, including its connection and all attempts
-/// @param credentials user of the calls
-/// @param tls certificates. Endpoints without a scheme use TLS if it is set, those with `https://`
-///   always, and those with `http://` never. Null: the authorities that this machine trusts, and no
-///   certificate of the client
-/// @param keyspace the keyspace of all calls; empty: the endpoints decide, and usually mean the
-///   default one
-/// @param keyspaceCredentials users of other keyspaces, by the name of the keyspace. Transactions
-///   over several keyspaces need them
-/// @param datacenter the datacenter whose members get the calls while they can serve; empty: that
-///   with the shortest round trip
+/// @param dialTimeout the timeout for establishing a connection
+/// @param callTimeout the timeout of a call, including connecting and all retries
+/// @param credentials the identity that calls use
+/// @param tls the certificates, or null to trust the system's CAs and send no client certificate.
+///   Endpoints without a scheme use TLS if it is set, those with `https://` always, and those with
+///   `http://` never
+/// @param keyspace the keyspace of all calls. If empty, the endpoint decides, and usually serves
+///   the default keyspace
+/// @param keyspaceCredentials credentials by keyspace name, for transactions across keyspaces
+/// @param datacenter the preferred datacenter, or empty for the one with the shortest round trip
 /// @param proxy the HTTP proxy of all connections
-/// @param memberRefresh the period in which the endpoints follow the members; zero: they do not
+/// @param memberRefresh how often the endpoints are updated from the member list, or zero for never
 public record ClientOptions(
     List<Endpoint> endpoints,
     Duration dialTimeout,
@@ -38,6 +39,10 @@ public record ClientOptions(
     Duration memberRefresh) {
   private static final Pattern KEYSPACE = Pattern.compile("[a-z0-9-]{1,63}");
 
+  /// Validates the options and copies the collections.
+  ///
+  /// @throws IllegalArgumentException if there is no endpoint, `memberRefresh` is negative, or a
+  ///   keyspace name is invalid
   public ClientOptions {
     endpoints = List.copyOf(endpoints);
     datacenter = datacenter.strip().toLowerCase(Locale.ROOT);
@@ -135,8 +140,10 @@ public record ClientOptions(
     this(endpoints, dialTimeout, callTimeout, Credentials.none());
   }
 
-  /// Sets both timeouts to 5 s. On a slow processor, the first connection of a program takes
-  /// seconds.
+  /// Returns options for these endpoints, with dial and call timeouts of 5 s. On a slow processor,
+  /// a program's first connection takes seconds.
+  ///
+  /// @throws IllegalArgumentException if there is no endpoint, or one is malformed
   public static ClientOptions of(String... endpoints) {
     return new ClientOptions(
         List.of(endpoints).stream().map(Endpoint::parse).toList(),
@@ -144,10 +151,14 @@ public record ClientOptions(
         Duration.ofSeconds(5));
   }
 
+  /// Sets the timeout of each call, including connecting and all retries.
   public ClientOptions withCallTimeout(Duration timeout) {
     return withConnection(endpoints, timeout, tls, datacenter, proxy, memberRefresh);
   }
 
+  /// Replaces the endpoints, which are in order of preference.
+  ///
+  /// @throws IllegalArgumentException if the list is empty
   public ClientOptions withEndpoints(List<Endpoint> others) {
     return withConnection(others, callTimeout, tls, datacenter, proxy, memberRefresh);
   }
@@ -171,14 +182,21 @@ public record ClientOptions(
     return new Endpoint(endpoint.host(), endpoint.port(), "https://" + place);
   }
 
+  /// Makes the client log in with a password before its first call, and again when its token
+  /// expires.
+  ///
+  /// @throws IllegalArgumentException if the name is empty
   public ClientOptions withUser(String name, String password) {
     return withCredentials(new Credentials.Password(name, password));
   }
 
+  /// Replaces the credentials for the client's own keyspace.
   public ClientOptions withCredentials(Credentials other) {
     return withAccess(other, keyspace, keyspaceCredentials);
   }
 
+  /// Sets the certificates, and enables TLS for endpoints without a scheme. Null restores the
+  /// default. The files are first read when the client is opened.
   public ClientOptions withTls(@Nullable TlsSettings other) {
     return withConnection(endpoints, callTimeout, other, datacenter, proxy, memberRefresh);
   }

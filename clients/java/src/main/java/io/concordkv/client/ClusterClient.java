@@ -18,8 +18,10 @@ import io.concordkv.proto.v1.Replacement;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// The members of the cluster. Changes are sent once; if the result of one is unknown, check
-/// [#members].
+/// Lists and changes the members of the cluster.
+///
+/// A failed call throws a [ClientException]. After [ClientException.OutcomeUnknown], a change may
+/// have been applied: check the current state before you retry.
 public final class ClusterClient {
   private final CallRouter calls;
 
@@ -27,11 +29,16 @@ public final class ClusterClient {
     this.calls = calls;
   }
 
-  /// @param linearizable false: return the local knowledge of one member, even without a leader
+  /// Returns the members with their IDs and URLs.
+  ///
+  /// @param linearizable if false, one member responds from its own state, which may be stale but
+  ///   needs no leader
   public MemberListResponse members(boolean linearizable) {
     return CallRouter.await(membersAsync(linearizable));
   }
 
+  /// As [#members(boolean)], without blocking. If the call fails, the future completes
+  /// exceptionally.
   public CompletableFuture<MemberListResponse> membersAsync(boolean linearizable) {
     var request = MemberListRequest.newBuilder().setLinearizable(linearizable).build();
     return linearizable

@@ -92,22 +92,30 @@ public final class ConcordClient implements AutoCloseable {
     }
   }
 
+  /// Creates a client with the defaults of [ClientOptions#of]. It connects on the first call, so
+  /// this succeeds even if the cluster is down.
+  ///
+  /// @throws IllegalArgumentException if there is no endpoint, or one is malformed
   public static ConcordClient open(String... endpoints) {
     return open(ClientOptions.of(endpoints));
   }
 
+  /// Reads and writes the keys of this client's keyspace.
   public KvClient kv() {
     return kv;
   }
 
+  /// Grants, renews and revokes leases in this client's keyspace.
   public LeaseClient lease() {
     return lease;
   }
 
+  /// Opens watches and local copies in this client's keyspace.
   public WatchClient watch() {
     return watch;
   }
 
+  /// Lists, adds, replaces and removes members.
   public ClusterClient cluster() {
     return cluster;
   }
@@ -117,10 +125,12 @@ public final class ConcordClient implements AutoCloseable {
     return new ValidatorClient(calls::blocking);
   }
 
+  /// Provides status, alarms, snapshots and defragmentation of individual members.
   public MaintenanceClient maintenance() {
     return maintenance;
   }
 
+  /// Manages the users, roles and permissions of this client's keyspace.
   public AuthClient auth() {
     return auth;
   }
@@ -200,14 +210,12 @@ public final class ConcordClient implements AutoCloseable {
   }
 
   /// Runs `block` in a transaction and commits its writes in one request. If another client has
-  /// changed a key that the block read or writes, the block runs again, up to
-  /// [TransactionLoop#MAX_RUNS] times. So it must have no other effects. An exception from the
-  /// block ends the transaction without a write.
+  /// changed a key that the block reads or writes, the block is retried, for at most 100 attempts,
+  /// so it must have no side effects. An exception from the block ends the transaction without a
+  /// write.
   ///
-  /// The commit is sent once. [ClientException.OutcomeUnknown] means that it may have been
-  /// executed.
-  ///
-  /// @throws ClientException.Rejected with the code `ABORTED` if every run met a conflict
+  /// @throws ClientException.Rejected with the code `ABORTED` if every attempt had a conflict
+  /// @throws ClientException.OutcomeUnknown if the commit may have been applied. It is never resent
   public <T extends @Nullable Object> T transact(Function<OptimisticTransaction, T> block) {
     return transact(IsolationLevel.SERIALIZABLE_SNAPSHOT, block);
   }
@@ -218,15 +226,17 @@ public final class ConcordClient implements AutoCloseable {
     return new TransactionLoop(kv::txn).run(level, block, calls::aborted);
   }
 
-  /// Runs `block` in a transaction over several keyspaces. All of them need the setting
-  /// `transactions`. If another client has changed a key that the block has read, the block runs
-  /// again, up to [StoreTransactions#MAX_RUNS] times. So it must have no other effects. An
-  /// exception from the block ends the transaction without a write.
+  /// Runs `block` in a transaction across keyspaces or shards. Each keyspace needs the setting
+  /// `transactions`. If another client has changed a key that the block has read, the block is
+  /// retried, for at most 100 attempts, so it must have no side effects. An exception from the
+  /// block ends the transaction without a write.
   ///
-  /// If the commit gets no answer, the client sends it again until it knows the outcome. The commit
-  /// takes effect once.
+  /// If the commit gets no response, the client resends it for up to 2 minutes. It takes effect at
+  /// most once.
   ///
-  /// @throws ClientException.Rejected with the code `ABORTED` if every run met a conflict
+  /// @throws ClientException.Rejected with the code `ABORTED` if every attempt had a conflict
+  /// @throws ClientException.OutcomeUnknown if the outcome is still unknown after that time, or the
+  ///   client was closed or a keyspace dropped in the meantime
   public <T extends @Nullable Object> T transact(
       TransactionIsolation isolation, Function<ClientTransaction, T> block) {
     return transact(isolation, TransactionPriority.NORMAL, block);

@@ -11,11 +11,15 @@ public sealed interface Credentials {
     return new None();
   }
 
+  /// No login. The server may still identify the user by the client certificate.
   record None() implements Credentials {}
 
   /// A user with a password. The client logs in before its first call, and again whenever a server
   /// no longer accepts its token.
   record Password(String user, String password) implements Credentials {
+    /// Stores the credentials; the server checks them at the first call.
+    ///
+    /// @throws IllegalArgumentException if the user name is empty
     public Password {
       if (user.isEmpty()) {
         throw new IllegalArgumentException("the user name is empty");
@@ -33,6 +37,9 @@ public sealed interface Credentials {
   /// @param password called for each login, on a thread of its own. It may block for 30 s. If it
   ///   throws, the waiting calls fail with its exception
   record Supplied(String user, Supplier<String> password) implements Credentials {
+    /// Stores the supplier without calling it.
+    ///
+    /// @throws IllegalArgumentException if the user name is empty
     public Supplied {
       if (user.isEmpty()) {
         throw new IllegalArgumentException("the user name is empty");

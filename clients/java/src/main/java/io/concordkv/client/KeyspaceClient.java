@@ -30,11 +30,12 @@ import io.grpc.Status;
 import java.util.List;
 import java.util.Optional;
 
-/// The keyspaces of the cluster. Each one is an independent store. An etcd keyspace has its own
-/// revisions, leases, users and alarms. A sharded keyspace divides its keys over many shards.
+/// Manages the keyspaces of the cluster. Each one is an independent store. An etcd keyspace has its
+/// own revisions, leases, users and alarms. A sharded keyspace partitions its keys across shards.
 /// [ClientOptions#withKeyspace] selects one.
 ///
-/// Changes are sent once; if the result of one is unknown, check [#list].
+/// A failed call throws a [ClientException]. After [ClientException.OutcomeUnknown], a change may
+/// have been applied: check the current state before you retry.
 public final class KeyspaceClient {
   private static final Metadata.Key<String> HEADER =
       Metadata.Key.of("concord-keyspace", Metadata.ASCII_STRING_MARSHALLER);
@@ -117,6 +118,7 @@ public final class KeyspaceClient {
   /// Creates an empty keyspace.
   ///
   /// @param name 1 to 63 lower-case letters, digits and hyphens, with no hyphen at an end
+  /// @throws ClientException.Rejected with `KEYSPACE_EXISTS` or `BAD_KEYSPACE_NAME`
   public Keyspace create(String name) {
     return create(name, KeyspaceSettings.getDefaultInstance());
   }
@@ -149,7 +151,9 @@ public final class KeyspaceClient {
     return list("");
   }
 
-  /// One keyspace.
+  /// Returns the settings and shards of a keyspace.
+  ///
+  /// @throws ClientException.Rejected with `KEYSPACE_NOT_FOUND`
   public Keyspace describe(String name) {
     return list(name).get(0);
   }
@@ -166,7 +170,7 @@ public final class KeyspaceClient {
     return CallRouter.await(calls.write(KeyspacesGrpc.getAlterMethod(), request)).getKeyspace();
   }
 
-  /// Moves the replicas to these members, during service.
+  /// Moves the keyspace's replicas to these members. It stays available meanwhile.
   public Keyspace place(String name, List<Long> members) {
     var request = AlterKeyspaceRequest.newBuilder().setName(name).addAllMembers(members).build();
     return CallRouter.await(calls.write(KeyspacesGrpc.getAlterMethod(), request)).getKeyspace();

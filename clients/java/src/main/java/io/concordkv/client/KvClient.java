@@ -37,7 +37,14 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Reads and writes keys.
+/// Reads and writes keys. It is thread-safe.
+///
+/// A failed call throws a [ClientException]. Reads are retried on other members within the call
+/// timeout. A write is retried only if no member can have applied it. After
+/// [ClientException.OutcomeUnknown], it may have been applied, so read before you retry.
+///
+/// An interrupt ends a blocking call with a [java.util.concurrent.CancellationException]. The
+/// outcome of a write is then unknown, too.
 public final class KvClient {
   /// Nesting limit of messages in an answer. It suffices for 256 nested transactions, the maximum
   /// of a server. The default is 100.
@@ -63,12 +70,14 @@ public final class KvClient {
     return new KvClient(calls.withCallTimeout(timeout));
   }
 
-  /// Returns the latest version of `key`. The read is linearizable.
+  /// Returns the latest version of `key`, or an empty result if it does not exist. The read is
+  /// linearizable.
   public Optional<KeyValue> get(ByteString key) {
     var answer = range(RangeRequest.newBuilder().setKey(key).build());
     return answer.getKvsList().stream().findFirst();
   }
 
+  /// As [#get(ByteString)], with strings encoded as UTF-8.
   public Optional<KeyValue> get(String key) {
     return get(ByteString.copyFromUtf8(key));
   }
@@ -159,10 +168,21 @@ public final class KvClient {
     return calls.shards().scan(range, calls);
   }
 
+  /// Creates a key or replaces its value, and detaches it from any lease. Returns when the write is
+  /// committed; the response header has its revision.
+  ///
+  /// @throws ClientException.Rejected if the key is empty, the request is too large, or a
+  ///   permission, quota or validator forbids the write
+  /// @throws ClientException.OutcomeUnknown if the write was sent, but may or may not have been
+  ///   applied
   public PutResponse put(ByteString key, ByteString value) {
     return put(PutRequest.newBuilder().setKey(key).setValue(value).build());
   }
 
+  /// As [#put(ByteString, ByteString)], with strings encoded as UTF-8.
+  ///
+  /// @throws ClientException.OutcomeUnknown if the write was sent, but may or may not have been
+  ///   applied
   public PutResponse put(String key, String value) {
     return put(ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(value));
   }
@@ -171,6 +191,9 @@ public final class KvClient {
   /// grants a lease, so it costs two writes.
   ///
   /// @param timeToLive rounded up to seconds; the cluster may grant more
+  /// @throws IllegalArgumentException if `timeToLive` is not positive
+  /// @throws ClientException.OutcomeUnknown if the write was sent, but may or may not have been
+  ///   applied
   public PutResponse put(ByteString key, ByteString value, Duration timeToLive) {
     return put(PutRequest.newBuilder().setKey(key).setValue(value).build(), timeToLive);
   }
@@ -184,14 +207,22 @@ public final class KvClient {
         .expiring(timeToLive, id -> put(request.toBuilder().setLease(id).build()));
   }
 
+  /// As [#put(ByteString, ByteString, Duration)], with strings encoded as UTF-8.
   public PutResponse put(String key, String value, Duration timeToLive) {
     return put(ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(value), timeToLive);
   }
 
+  /// Reads a key or range in one response. The read is linearizable unless the request is
+  /// `serializable`. Use [#scan(ByteString, ByteString)] for large ranges.
+  ///
+  /// @throws ClientException.Rejected with `COMPACTED` or `FUTURE_REVISION` if the requested
+  ///   revision is not available
   public RangeResponse range(RangeRequest request) {
     return CallRouter.await(rangeAsync(request));
   }
 
+  /// As [#range(RangeRequest)], without blocking. If the call fails, the future completes
+  /// exceptionally.
   public CompletableFuture<RangeResponse> rangeAsync(RangeRequest request) {
     return send(
         KVGrpc.getRangeMethod(),
@@ -201,8 +232,10 @@ public final class KvClient {
         RangeResponse::getHeader);
   }
 
-  /// Returns a version of `key` that has all writes acknowledged more than `maxStaleness` ago. A
-  /// member usually answers without a message to another one.
+  /// Returns a version of `key` that reflects all writes acknowledged more than `maxStaleness` ago.
+  /// A member can usually respond without contacting the leader.
+  ///
+  /// @throws IllegalArgumentException if `maxStaleness` is negative
   public Optional<KeyValue> get(String key, Duration maxStaleness) {
     return range(
             RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build(), maxStaleness)
@@ -216,6 +249,8 @@ public final class KvClient {
     return CallRouter.await(rangeAsync(request, maxStaleness));
   }
 
+  /// As [#range(RangeRequest, Duration)], without blocking. If the call fails, the future completes
+  /// exceptionally.
   public CompletableFuture<RangeResponse> rangeAsync(RangeRequest request, Duration maxStaleness) {
     if (maxStaleness.isNegative()) {
       throw new IllegalArgumentException("the maximum staleness is negative: " + maxStaleness);
@@ -235,10 +270,18 @@ public final class KvClient {
             header);
   }
 
+  /// As [#put(ByteString, ByteString)], with options such as a lease or returning the previous
+  /// value.
+  ///
+  /// @throws ClientException.Rejected with `LEASE_NOT_FOUND` if the lease has expired
+  /// @throws ClientException.OutcomeUnknown if the write was sent, but may or may not have been
+  ///   applied
   public PutResponse put(PutRequest request) {
     return CallRouter.await(putAsync(request));
   }
 
+  /// As [#put(PutRequest)], without blocking. If the call fails, the future completes
+  /// exceptionally.
   public CompletableFuture<PutResponse> putAsync(PutRequest request) {
     return send(
         KVGrpc.getPutMethod(),
@@ -248,27 +291,41 @@ public final class KvClient {
         PutResponse::getHeader);
   }
 
+  /// Deletes a key. A missing key is not an error: the response then counts 0 deleted keys.
+  ///
+  /// @throws ClientException.OutcomeUnknown if the write was sent, but may or may not have been
+  ///   applied
   public DeleteRangeResponse delete(ByteString key) {
     return delete(DeleteRangeRequest.newBuilder().setKey(key).build());
   }
 
+  /// As [#delete(ByteString)], with strings encoded as UTF-8.
   public DeleteRangeResponse delete(String key) {
     return delete(ByteString.copyFromUtf8(key));
   }
 
-  /// Deletes all keys that begin with `prefix`.
+  /// Deletes all keys that begin with `prefix`, as [#delete(DeleteRangeRequest)] does. An empty
+  /// prefix deletes every key.
   ///
-  /// @param prefix empty: all keys
+  /// @throws ClientException.OutcomeUnknown if the write was sent, but may or may not have been
+  ///   applied
   public DeleteRangeResponse deletePrefix(String prefix) {
     var range = PrefixRange.of(prefix);
     return delete(
         DeleteRangeRequest.newBuilder().setKey(range.key()).setRangeEnd(range.end()).build());
   }
 
+  /// Deletes a key or range. The deletion is atomic within a shard. If the range spans shards, a
+  /// failed call may have deleted the keys of some of them.
+  ///
+  /// @throws ClientException.OutcomeUnknown if the write was sent, but may or may not have been
+  ///   applied
   public DeleteRangeResponse delete(DeleteRangeRequest request) {
     return CallRouter.await(deleteAsync(request));
   }
 
+  /// As [#delete(DeleteRangeRequest)], without blocking. If the call fails, the future completes
+  /// exceptionally.
   public CompletableFuture<DeleteRangeResponse> deleteAsync(DeleteRangeRequest request) {
     return send(
         KVGrpc.getDeleteRangeMethod(),
@@ -278,11 +335,20 @@ public final class KvClient {
         DeleteRangeResponse::getHeader);
   }
 
+  /// Atomically evaluates the comparisons and executes the success or failure branch. A false
+  /// comparison is not an error: check `getSucceeded()`. A transaction with writes is executed at
+  /// most once.
+  ///
+  /// @throws ClientException.Rejected if a branch has too many operations or writes a key twice, or
+  ///   the keys are in several shards
+  /// @throws ClientException.OutcomeUnknown if the write was sent, but may or may not have been
+  ///   applied
   public TxnResponse txn(TxnRequest request) {
     return CallRouter.await(txnAsync(request));
   }
 
-  /// Executes a transaction at most once, unless it only reads.
+  /// As [#txn(TxnRequest)], without blocking. If the call fails, the future completes
+  /// exceptionally.
   public CompletableFuture<TxnResponse> txnAsync(TxnRequest request) {
     return send(
         TXN,
@@ -304,10 +370,16 @@ public final class KvClient {
         : shard.send(calls, method, request, kind, headers);
   }
 
+  /// Executes a batch atomically, as [#txn(TxnRequest)] does. `getSucceeded()` tells whether all
+  /// its conditions were true.
+  ///
+  /// @throws ClientException.OutcomeUnknown if the write was sent, but may or may not have been
+  ///   applied
   public TxnResponse txn(KvBatch batch) {
     return txn(batch.request());
   }
 
+  /// As [#txn(KvBatch)], without blocking. If the call fails, the future completes exceptionally.
   public CompletableFuture<TxnResponse> txnAsync(KvBatch batch) {
     return txnAsync(batch.request());
   }
@@ -320,10 +392,18 @@ public final class KvClient {
                 || (operation.hasRequestTxn() && onlyReads(operation.getRequestTxn())));
   }
 
+  /// Discards the history before a revision. Reads and watches at earlier revisions then fail.
+  ///
+  /// @throws ClientException.Rejected if the revision is already compacted or in the future, or the
+  ///   keyspace is sharded
+  /// @throws ClientException.OutcomeUnknown if the write was sent, but may or may not have been
+  ///   applied
   public CompactionResponse compact(CompactionRequest request) {
     return CallRouter.await(compactAsync(request));
   }
 
+  /// As [#compact(CompactionRequest)], without blocking. If the call fails, the future completes
+  /// exceptionally.
   public CompletableFuture<CompactionResponse> compactAsync(CompactionRequest request) {
     return calls.write(KVGrpc.getCompactMethod(), request);
   }

@@ -50,6 +50,7 @@ public final class Lease implements AutoCloseable {
     this.keeper = ClientThreads.start("lease-" + Long.toHexString(id), this::keep);
   }
 
+  /// The ID to pass to a put, so that the key is deleted when this lease ends.
   public long id() {
     return id;
   }

@@ -23,6 +23,9 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /// Manages leases, which delete their keys when they expire.
+///
+/// A failed call throws a [ClientException]. After [ClientException.OutcomeUnknown], a change may
+/// have been applied: check the current state before you retry.
 public final class LeaseClient {
   private final CallRouter calls;
 
@@ -90,6 +93,11 @@ public final class LeaseClient {
     }
   }
 
+  /// Grants a lease with an ID that the cluster chooses. The caller must renew it;
+  /// [#open(Duration)] does so automatically.
+  ///
+  /// @throws ClientException.OutcomeUnknown if the write was sent, but may or may not have been
+  ///   applied
   public LeaseGrantResponse grant(long ttlSeconds) {
     return grant(ttlSeconds, 0);
   }
@@ -104,6 +112,11 @@ public final class LeaseClient {
             LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).setID(id).build()));
   }
 
+  /// Ends a lease and deletes its keys.
+  ///
+  /// @throws ClientException.Rejected with `LEASE_NOT_FOUND` if it has already ended
+  /// @throws ClientException.OutcomeUnknown if the write was sent, but may or may not have been
+  ///   applied
   public LeaseRevokeResponse revoke(long id) {
     return CallRouter.await(
         calls.write(
@@ -170,6 +183,8 @@ public final class LeaseClient {
     return CallRouter.await(keepAliveOnceAsync(id));
   }
 
+  /// As [#keepAliveOnce(long)], without blocking. If the call fails, the future completes
+  /// exceptionally.
   public CompletableFuture<LeaseKeepAliveResponse> keepAliveOnceAsync(long id) {
     var endpoint = calls.preferred();
     return calls
@@ -202,6 +217,10 @@ public final class LeaseClient {
         calls.member(endpoint == null ? calls.preferred() : endpoint), token, ids, timeout);
   }
 
+  /// Returns a lease's remaining time to live in seconds, without renewing it. The TTL is -1 if the
+  /// lease does not exist.
+  ///
+  /// @param keys whether to list the attached keys
   public LeaseTimeToLiveResponse timeToLive(long id, boolean keys) {
     return CallRouter.await(
         calls.read(
@@ -209,6 +228,7 @@ public final class LeaseClient {
             LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(keys).build()));
   }
 
+  /// Returns the IDs of all leases. The call needs no leader, so the result may be stale.
   public LeaseLeasesResponse list() {
     return CallRouter.await(
         calls.localRead(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance()));

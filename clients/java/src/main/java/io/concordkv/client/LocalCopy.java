@@ -67,10 +67,13 @@ public final class LocalCopy implements AutoCloseable {
     return new TreeMap<>(ByteString.unsignedLexicographicalComparator());
   }
 
+  /// Returns a key from memory, or an empty result if the copy does not have it. The result can lag
+  /// behind the cluster, and is also returned while the copy is [#stale()].
   public synchronized Optional<KeyValue> get(ByteString key) {
     return Optional.ofNullable(pairs.get(key));
   }
 
+  /// As [#get(ByteString)], with strings encoded as UTF-8.
   public Optional<KeyValue> get(String key) {
     return get(ByteString.copyFromUtf8(key));
   }

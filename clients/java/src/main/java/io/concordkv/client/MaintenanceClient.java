@@ -24,6 +24,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /// Status requests and commands to single members.
+///
+/// A failed call throws a [ClientException]. After [ClientException.OutcomeUnknown], a change may
+/// have been applied: check the current state before you retry.
 public final class MaintenanceClient {
   private final CallRouter calls;
 
@@ -37,14 +40,19 @@ public final class MaintenanceClient {
     return new MaintenanceClient(calls.withCallTimeout(timeout));
   }
 
+  /// The endpoints in the client's options, for the calls that address one member.
   public List<Endpoint> endpoints() {
     return calls.options().endpoints();
   }
 
+  /// Returns one member's version, data size, leader and Raft position. The call never fails over
+  /// to another endpoint.
   public StatusResponse status(Endpoint endpoint) {
     return CallRouter.await(statusAsync(endpoint));
   }
 
+  /// As [#status(Endpoint)], without blocking. If the call fails, the future completes
+  /// exceptionally.
   public CompletableFuture<StatusResponse> statusAsync(Endpoint endpoint) {
     return calls.readAt(
         endpoint, MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
@@ -56,7 +64,9 @@ public final class MaintenanceClient {
     return FirstHeader.of(calls.member(endpoint), calls.options().callTimeout());
   }
 
-  /// @param revision 0: the latest revision of the member
+  /// Returns a hash of one member's key history, for comparison with other members.
+  ///
+  /// @param revision the last revision to include, or 0 for the member's latest
   public HashKVResponse hashKv(Endpoint endpoint, long revision) {
     var request = HashKVRequest.newBuilder().setRevision(revision).build();
     return CallRouter.await(calls.readAt(endpoint, MaintenanceGrpc.getHashKVMethod(), request));

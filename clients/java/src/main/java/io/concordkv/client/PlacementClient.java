@@ -17,9 +17,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 
-/// The members and shards of the cluster: which members have the replicas of the keyspaces.
+/// Lists and changes the placement of replicas on members.
 ///
-/// Changes are sent once; if the result of one is unknown, check the lists.
+/// A failed call throws a [ClientException]. After [ClientException.OutcomeUnknown], a change may
+/// have been applied: check the current state before you retry.
 public final class PlacementClient {
   private static final long SPLIT_POLL_NANOS = 200_000_000;
 
@@ -76,7 +77,8 @@ public final class PlacementClient {
         .getShardsList();
   }
 
-  /// Moves a replica to another member, during service. Returns when the move begins.
+  /// Moves a replica to another member while the shard stays available. Returns when the move
+  /// begins.
   public void move(long shard, long from, long to) {
     var request = MoveReplicaRequest.newBuilder().setShard(shard).setFrom(from).setTo(to).build();
     CallRouter.await(calls.write(PlacementGrpc.getMoveReplicaMethod(), request));

@@ -14,10 +14,10 @@ import java.security.NoSuchAlgorithmException;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.jspecify.annotations.Nullable;
 
-/// The state of one member, as a stream of bytes for a file. A single thread reads it. The last 32
-/// bytes are the SHA-256 of all others; the stream checks it.
+/// One member's state as a stream of bytes, for a single reader thread. The last 32 bytes are the
+/// SHA-256 of all others, which the stream verifies.
 ///
-/// Memory is bounded: the member sends at most [#WINDOW] messages ahead of the reader.
+/// Memory is bounded: the member sends only a few messages ahead of the reader.
 public final class SnapshotStream implements AutoCloseable {
   private static final int WINDOW = 4;
   private static final int CHECKSUM_BYTES = 32;

@@ -28,8 +28,8 @@ public final class WatchClient {
     return open(request, List.of());
   }
 
-  /// Watches the range of a scan from the state on that the scan shows, so that no change is
-  /// missed. It works in all keyspaces.
+  /// Watches the range of a scan, starting right after the scanned state, so that no change is
+  /// missed. It also works in sharded keyspaces.
   public Watcher after(KeyScan pairs) {
     return pairs.cursor().isEmpty()
         ? open(create(pairs.range(), pairs.revision() + 1).build())
@@ -99,11 +99,15 @@ public final class WatchClient {
     return watcher;
   }
 
-  /// @param revision first revision to return; 0: only new changes
+  /// Watches one key, as [#open(WatchCreateRequest)] does. If the revision is compacted,
+  /// [Watcher#next] throws [ClientException.Compacted].
+  ///
+  /// @param revision the first revision to deliver, or 0 for new changes only
   public Watcher key(ByteString key, long revision) {
     return open(WatchCreateRequest.newBuilder().setKey(key).setStartRevision(revision).build());
   }
 
+  /// As [#key(ByteString, long)], with strings encoded as UTF-8.
   public Watcher key(String key, long revision) {
     return key(ByteString.copyFromUtf8(key), revision);
   }

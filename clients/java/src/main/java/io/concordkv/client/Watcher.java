@@ -31,11 +31,12 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// A watch with a single reader thread. When its member closes the connection, stops answering or
-/// loses its leader, the watch continues at another member. Every event is delivered exactly once.
+/// A watch with a single reader thread. When its member disconnects, stops responding or loses its
+/// leader, the watch resumes on another member. Every event is delivered exactly once.
 ///
-/// The first answer of each connection must fit the [WatchHistory]. If it does not, the member may
-/// only lag, so a linearizable read decides whether the watch connects again or ends.
+/// The first response on each connection must match the history that the watch has seen. A mismatch
+/// can mean a restore or just a lagging member, so a linearizable read decides whether the watch
+/// ends or reconnects.
 ///
 /// Memory is bounded: the client requests only a few messages ahead of the reader.
 public final class Watcher implements AutoCloseable {
@@ -468,7 +469,7 @@ public final class Watcher implements AutoCloseable {
         failure);
   }
 
-  /// Any thread may call this. It wakes a waiting reader.
+  /// Cancels the watch and wakes a waiting reader. Any thread may call it.
   @Override
   public void close() {
     closed = true;

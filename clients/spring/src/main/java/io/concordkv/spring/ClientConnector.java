@@ -29,6 +29,11 @@ public final class ClientConnector {
   private final ClientOptions options;
   private final @Nullable SslContext tls;
 
+  /// Resolves the properties without connecting.
+  ///
+  /// @param bundles called only if the properties name an SSL bundle
+  /// @throws IllegalArgumentException if an endpoint or the bundle is unusable, or the user does
+  ///   not come with exactly one of password and password file
   public ClientConnector(ConcordProperties properties, Supplier<SslBundles> bundles) {
     var bundle = properties.sslBundle().strip();
     var endpoints =
@@ -43,8 +48,9 @@ public final class ClientConnector {
             .withTls(tls == null ? null : TlsSettings.DEFAULT);
   }
 
-  /// As the constructor, but the server of a `@ConcordTest` replaces the configured cluster. It has
-  /// properties of its own, since no order of the sources holds for beans, imports and refreshes.
+  /// As the constructor, but in a `@ConcordTest`, the test server replaces the configured cluster.
+  /// The test uses separate properties, because beans, imports and refreshes order their property
+  /// sources differently.
   public static ClientConnector of(
       ConcordProperties properties, Supplier<SslBundles> bundles, Binder binder) {
     var endpoint = binder.bind("concord.test.endpoint", String.class);
@@ -66,6 +72,8 @@ public final class ClientConnector {
     return new ClientConnector(test, bundles);
   }
 
+  /// Opens a new client, which the caller must close. The customizers run in order, after the SSL
+  /// bundle is applied.
   public ConcordClient open(List<ConcordChannelCustomizer> customizers) {
     return ConcordClient.open(
         options,

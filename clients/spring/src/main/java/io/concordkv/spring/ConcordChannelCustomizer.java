@@ -6,5 +6,6 @@ import io.grpc.netty.NettyChannelBuilder;
 
 @FunctionalInterface
 public interface ConcordChannelCustomizer {
+  /// Configures the channel to one endpoint before it is built. The SSL bundle is already applied.
   void customize(NettyChannelBuilder channel);
 }

@@ -29,6 +29,7 @@ public record ConcordProperties(
     @DefaultValue("5s") @DurationUnit(ChronoUnit.SECONDS) Duration timeout,
     @DefaultValue("") String proxy,
     @DefaultValue("0") @DurationUnit(ChronoUnit.SECONDS) Duration memberRefresh) {
+  /// Binds the `concord.*` properties. [ClientConnector] validates them.
   @ConstructorBinding
   public ConcordProperties {}
 

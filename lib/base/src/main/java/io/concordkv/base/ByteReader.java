@@ -20,6 +20,7 @@ public final class ByteReader {
   private final int end;
   private int position;
 
+  /// Starts at the first byte. The input is not copied.
   public ByteReader(Bytes bytes) {
     array = bytes.sharedArray();
     start = bytes.sharedOffset();
@@ -27,15 +28,18 @@ public final class ByteReader {
     end = start + bytes.length();
   }
 
+  /// Reads one byte as 0 to 255.
   public int u8() {
     need(1);
     return array[position++] & 0xFF;
   }
 
+  /// Reads two big-endian bytes as 0 to 65,535.
   public int u16() {
     return u8() << 8 | u8();
   }
 
+  /// Reads four big-endian bytes. The result is negative if the highest bit is set.
   public int u32() {
     need(4);
     int value = (int) INT.get(array, position);
@@ -43,6 +47,7 @@ public final class ByteReader {
     return value;
   }
 
+  /// Reads eight big-endian bytes. The result is negative if the highest bit is set.
   public long u64() {
     need(8);
     long value = (long) LONG.get(array, position);
@@ -50,6 +55,7 @@ public final class ByteReader {
     return value;
   }
 
+  /// Reads one byte, which must be 0 (false) or 1 (true).
   public boolean flag() {
     int value = u8();
     if (value > 1) {
@@ -58,6 +64,7 @@ public final class ByteReader {
     return value == 1;
   }
 
+  /// Reads an unsigned LEB128 number of at most 64 bits.
   public long varint() {
     long value = 0;
     for (int shift = 0; shift < 64; shift += 7) {
@@ -91,15 +98,18 @@ public final class ByteReader {
     return bytes;
   }
 
+  /// Reads a varint length and that many bytes, which share memory with the input.
   public Bytes bytes() {
     return raw(length());
   }
 
+  /// Decodes the result of [#bytes()] as UTF-8.
   public String text() {
     var bytes = bytes();
     return bytes.isEmpty() ? "" : bytes.toUtf8();
   }
 
+  /// Reads a varint count, then each item with `read`. An item must occupy at least one byte.
   public <T> List<T> list(Function<ByteReader, T> read) {
     int count = length();
     var items = new ArrayList<T>(count);
@@ -114,10 +124,12 @@ public final class ByteReader {
     return raw(remaining());
   }
 
+  /// The number of unread bytes.
   public int remaining() {
     return end - position;
   }
 
+  /// The number of bytes read so far.
   public int position() {
     return position - start;
   }

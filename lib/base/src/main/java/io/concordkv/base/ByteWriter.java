@@ -19,24 +19,29 @@ public final class ByteWriter {
   private byte[] array;
   private int size;
 
+  /// Starts with a 64-byte buffer, which grows as needed.
   public ByteWriter() {
     this(64);
   }
 
+  /// Starts with a buffer of `capacity` bytes, which grows as needed.
   public ByteWriter(int capacity) {
     array = new byte[capacity];
   }
 
+  /// Appends the lowest 8 bits.
   public ByteWriter u8(int value) {
     reserve(1);
     array[size++] = (byte) value;
     return this;
   }
 
+  /// Appends the lowest 16 bits, big-endian.
   public ByteWriter u16(int value) {
     return u8(value >>> 8).u8(value);
   }
 
+  /// Appends four bytes, big-endian.
   public ByteWriter u32(int value) {
     reserve(4);
     INT.set(array, size, value);
@@ -44,6 +49,7 @@ public final class ByteWriter {
     return this;
   }
 
+  /// Appends eight bytes, big-endian.
   public ByteWriter u64(long value) {
     reserve(8);
     LONG.set(array, size, value);
@@ -51,6 +57,7 @@ public final class ByteWriter {
     return this;
   }
 
+  /// Appends one byte: 1 for true, 0 for false.
   public ByteWriter flag(boolean value) {
     return u8(value ? 1 : 0);
   }
@@ -79,6 +86,7 @@ public final class ByteWriter {
     return varint(bytes.length()).raw(bytes);
   }
 
+  /// Appends a varint length in bytes, then the UTF-8 encoding.
   public ByteWriter text(String text) {
     return bytes(Bytes.wrap(text.getBytes(StandardCharsets.UTF_8)));
   }
@@ -92,6 +100,7 @@ public final class ByteWriter {
     return this;
   }
 
+  /// The number of bytes written so far.
   public int size() {
     return size;
   }

@@ -36,6 +36,7 @@ public final class Bytes implements Comparable<Bytes> {
     return length == 0 ? EMPTY : new Bytes(array, offset, length);
   }
 
+  /// Copies `array`, so the caller may reuse it.
   public static Bytes copyOf(byte[] array) {
     return wrap(array.clone());
   }
@@ -52,14 +53,19 @@ public final class Bytes implements Comparable<Bytes> {
     return wrap(text.getBytes(StandardCharsets.UTF_8));
   }
 
+  /// The number of bytes.
   public int length() {
     return length;
   }
 
+  /// Whether the length is 0.
   public boolean isEmpty() {
     return length == 0;
   }
 
+  /// Returns the byte at a zero-based index.
+  ///
+  /// @throws IndexOutOfBoundsException if the index is negative or not below the length
   public byte at(int index) {
     Objects.checkIndex(index, length);
     return array[offset + index];
@@ -71,10 +77,12 @@ public final class Bytes implements Comparable<Bytes> {
     return from == to ? EMPTY : new Bytes(array, offset + from, to - from);
   }
 
+  /// As [#slice(int, int)], up to the end.
   public Bytes slice(int from) {
     return slice(from, length);
   }
 
+  /// Returns a copy of these bytes followed by `tail`.
   public Bytes plus(Bytes tail) {
     var joined = Arrays.copyOfRange(array, offset, offset + length + tail.length);
     System.arraycopy(tail.array, tail.offset, joined, length, tail.length);
@@ -99,6 +107,7 @@ public final class Bytes implements Comparable<Bytes> {
     return wrap(Arrays.copyOf(toArray(), length + 1));
   }
 
+  /// Whether the first bytes equal `prefix`. Always true for an empty prefix.
   public boolean startsWith(Bytes prefix) {
     return length >= prefix.length
         && Arrays.equals(
@@ -116,14 +125,21 @@ public final class Bytes implements Comparable<Bytes> {
     return array.length > 2 * length + 64 ? wrap(toArray()) : this;
   }
 
+  /// Returns a copy, which the caller may modify.
   public byte[] toArray() {
     return Arrays.copyOfRange(array, offset, offset + length);
   }
 
+  /// Copies all bytes into `target`, starting at `targetOffset`.
+  ///
+  /// @throws IndexOutOfBoundsException if they do not fit
   public void copyTo(byte[] target, int targetOffset) {
     System.arraycopy(array, offset, target, targetOffset, length);
   }
 
+  /// Copies all bytes into `target` and advances its position.
+  ///
+  /// @throws java.nio.BufferOverflowException if they do not fit
   public void copyTo(ByteBuffer target) {
     target.put(array, offset, length);
   }
@@ -143,6 +159,7 @@ public final class Bytes implements Comparable<Bytes> {
     return offset;
   }
 
+  /// Decodes the bytes as UTF-8. Malformed input becomes U+FFFD.
   public String toUtf8() {
     return new String(array, offset, length, StandardCharsets.UTF_8);
   }

@@ -5,15 +5,18 @@ package io.concordkv.base;
 public final class ConcordException extends RuntimeException {
   private final ErrorCode code;
 
+  /// Uses the code's standard message.
   public ConcordException(ErrorCode code) {
     this(code, code.message());
   }
 
+  /// Uses `detail` in place of the code's standard message.
   public ConcordException(ErrorCode code, String detail) {
     super(detail);
     this.code = code;
   }
 
+  /// The cause of the failure. Compare this instead of the message.
   public ErrorCode code() {
     return code;
   }

@@ -11,10 +11,12 @@ public final class CorruptionError extends Error {
           + " engine repair'. In a cluster, remove this member and add it again with an empty"
           + " directory: the other members have all data";
 
+  /// Reports corruption with a message that names the data and the failed check.
   public CorruptionError(String message) {
     super(message);
   }
 
+  /// Reports corruption at a byte offset of a file; `why` names the failed check.
   public CorruptionError(String file, long offset, String why) {
     super("damaged file " + file + " at offset " + offset + ": " + why);
   }

@@ -8,10 +8,12 @@ import java.util.zip.CRC32C;
 public final class Crc32c {
   private Crc32c() {}
 
+  /// The checksum of all of `bytes`.
   public static int of(Bytes bytes) {
     return of(bytes.sharedArray(), bytes.sharedOffset(), bytes.length());
   }
 
+  /// The checksum of `length` bytes, starting at `offset`.
   public static int of(byte[] array, int offset, int length) {
     var crc = new CRC32C();
     crc.update(array, offset, length);

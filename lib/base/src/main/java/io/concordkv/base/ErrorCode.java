@@ -465,6 +465,7 @@ public enum ErrorCode {
     this.message = message;
   }
 
+  /// The category that determines this error's gRPC status code.
   public Kind kind() {
     return kind;
   }

@@ -32,6 +32,9 @@ public record BackupOptions(
   public static final BackupOptions DEFAULT =
       new BackupOptions(Duration.ofHours(1), null, 1L << 30, 64 << 20);
 
+  /// Validates the options.
+  ///
+  /// @throws ConcordException if a value is outside the range that its `with` method states
   public BackupOptions {
     requireNonNull(segmentAge, "segmentAge");
     if (segmentAge.compareTo(MIN_AGE) < 0 || segmentAge.compareTo(MAX_AGE) > 0) {
@@ -42,19 +45,26 @@ public record BackupOptions(
     OptionRange.check("backup-bytes-per-second", bytesPerSecond, MIN_RATE, TIB);
   }
 
+  /// Returns a copy that closes log segments at this age: 10 ms to 365 days, 1 hour by default.
   public BackupOptions withSegmentAge(Duration age) {
     return new BackupOptions(age, archive, archiveLagBytes, bytesPerSecond);
   }
 
+  /// Returns a copy that archives the log, for point-in-time recovery. The directory must be
+  /// outside the store, and used by no other store.
   public BackupOptions withArchive(Path directory) {
     requireNonNull(directory, "directory");
     return new BackupOptions(segmentAge, directory, archiveLagBytes, bytesPerSecond);
   }
 
+  /// Returns a copy that blocks writes when the archive lags by more than `bytes`: 64 KiB to 1 TiB,
+  /// 1 GiB by default.
   public BackupOptions withArchiveLag(long bytes) {
     return new BackupOptions(segmentAge, archive, bytes, bytesPerSecond);
   }
 
+  /// Returns a copy that limits the bytes that a backup reads per second: 64 KiB to 1 TiB, 64 MiB
+  /// by default.
   public BackupOptions withRate(long bytesOfSecond) {
     return new BackupOptions(segmentAge, archive, archiveLagBytes, bytesOfSecond);
   }

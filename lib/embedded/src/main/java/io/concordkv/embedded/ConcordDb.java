@@ -145,6 +145,10 @@ public final class ConcordDb implements AutoCloseable {
     }
   }
 
+  /// Returns the latest committed value of `key`, or null if it does not exist.
+  ///
+  /// @throws CorruptionError if the stored data is damaged
+  /// @throws StoppedException if the store is closed or has failed
   public @Nullable Bytes get(Bytes key) {
     long began = meters.get().begin();
     var content = acquireView();
@@ -168,11 +172,17 @@ public final class ConcordDb implements AutoCloseable {
     }
   }
 
+  /// Creates a key or replaces its value. On return, the write is visible to all readers, and as
+  /// durable as [Options#durability()] requires.
+  ///
+  /// @throws LockTimeoutException if a transaction keeps the key locked; nothing is written
+  /// @throws StoppedException if the store is closed or has failed; the write may or may not be
+  ///   present after reopening
   public void put(Bytes key, Bytes value) {
     writeOwn(new WriteBatch().put(Transaction.copyOf(key), value));
   }
 
-  /// Does nothing if the key does not exist.
+  /// Deletes a key if it exists, with the durability and errors of [#put].
   public void delete(Bytes key) {
     writeOwn(new WriteBatch().delete(Transaction.copyOf(key)));
   }
@@ -190,7 +200,8 @@ public final class ConcordDb implements AutoCloseable {
     return this.<@Nullable Bytes>transact(Isolation.SNAPSHOT, tx -> tx.update(key, change));
   }
 
-  /// Writes the whole batch or nothing, and sets its mark to the number of the commit.
+  /// Writes a batch atomically, with the durability and errors of [#put]. Sets the batch's mark to
+  /// the commit number.
   public void write(WriteBatch batch) {
     // The loop reads a batch even after the reply, when the caller may change it again.
     var copy = requireNonNull(batch, "batch").copy();
@@ -394,7 +405,7 @@ public final class ConcordDb implements AutoCloseable {
   /// copy is more than 64 MiB of commits behind. Afterwards, the store opens with that engine.
   ///
   /// If the migration fails or is interrupted, the store keeps its engine and all its data. A
-  /// [ConcordException] reports data that the other engine rejected. One migration runs at a time.
+  /// `ConcordException` reports data that the other engine rejected. One migration runs at a time.
   ///
   /// @param settings of the engine, by name
   /// @param progress receives updates in this thread; an exception from it cancels the migration
@@ -416,7 +427,7 @@ public final class ConcordDb implements AutoCloseable {
   /// Reads continue. Writes to the key ranges of the tables wait during the ingestion, all writes
   /// during its last step, and transactions that have already read conflict.
   ///
-  /// On failure nothing changes. Throws a [ConcordException] if the engine does not support
+  /// On failure nothing changes. Throws a `ConcordException` if the engine does not support
   /// ingestion (`lsm` does) or the files are invalid, a [CorruptionError] if they are damaged, and
   /// a [LockTimeoutException] if a transaction holds locks in their ranges. One ingestion runs at a
   /// time. The log archive lacks the tables: back up the store afterwards.

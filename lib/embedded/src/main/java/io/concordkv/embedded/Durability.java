@@ -31,6 +31,7 @@ public sealed interface Durability {
   /// engine may already have made some of them durable. A process that exits normally, or by a
   /// signal such as SIGTERM, writes the log first.
   record Interval(Duration every) implements Durability {
+    /// Requires a non-null interval. [Options] checks its range.
     public Interval {
       requireNonNull(every, "every");
     }
@@ -39,6 +40,8 @@ public sealed interface Durability {
   Durability EVERY_WRITE = new EveryWrite();
   Durability GROUPED = new Grouped();
 
+  /// Returns the [Interval] mode, in which a crash can lose acknowledged writes. [Options] accepts
+  /// 1 ms to 1 hour.
   static Durability interval(Duration every) {
     return new Interval(every);
   }

@@ -47,6 +47,7 @@ public final class HostedStore {
     return archive == null ? null : root.child(archive.toString());
   }
 
+  /// The open store, whose calls run on the environment's loop.
   public ConcordDb db() {
     return db;
   }

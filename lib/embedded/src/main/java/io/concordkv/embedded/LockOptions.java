@@ -23,6 +23,9 @@ public record LockOptions(Duration timeout, Deadlocks deadlocks, int ofOne, int 
   public static final LockOptions DEFAULT =
       new LockOptions(Duration.ofSeconds(5), Deadlocks.DETECT, 100_000, 1_000_000);
 
+  /// Validates the options.
+  ///
+  /// @throws ConcordException if a value is outside the range that its `with` method states
   public LockOptions {
     requireNonNull(timeout, "timeout");
     requireNonNull(deadlocks, "deadlocks");
@@ -45,14 +48,18 @@ public record LockOptions(Duration timeout, Deadlocks deadlocks, int ofOne, int 
     return new LockConfig(timeout, policy, ofOne, inAll);
   }
 
+  /// Returns a copy with another maximum wait for a lock: 1 ms to 1 hour.
   public LockOptions withTimeout(Duration longest) {
     return new LockOptions(longest, deadlocks, ofOne, inAll);
   }
 
+  /// Returns a copy with another policy for choosing the transaction to abort.
   public LockOptions withDeadlocks(Deadlocks rule) {
     return new LockOptions(timeout, rule, ofOne, inAll);
   }
 
+  /// Returns a copy with other limits on the locks per transaction and per store, each 1 to
+  /// 100,000,000. The defaults are 100,000 and 1,000,000.
   public LockOptions withLimits(int locksOfOne, int locksInAll) {
     return new LockOptions(timeout, deadlocks, locksOfOne, locksInAll);
   }

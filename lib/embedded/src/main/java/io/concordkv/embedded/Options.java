@@ -64,6 +64,9 @@ public record Options(
           LockOptions.DEFAULT,
           BackupOptions.DEFAULT);
 
+  /// Validates the options. The engine and its settings are checked when the store opens.
+  ///
+  /// @throws ConcordException if a value is outside the range that its `with` method states
   public Options {
     requireNonNull(engine, "engine");
     requireNonNull(durability, "durability");
@@ -140,10 +143,17 @@ public record Options(
     });
   }
 
+  /// Returns a copy that acknowledges writes according to `mode`. An interval must be 1 ms to 1
+  /// hour.
   public Options withDurability(Durability mode) {
     return with(it -> it.durability = mode);
   }
 
+  /// Returns a copy with other sizes for the write-ahead log.
+  ///
+  /// @param maxBytes the unflushed log size that triggers a flush: 64 KiB to 1 TiB, 128 MiB by
+  ///   default
+  /// @param bytesOfSegment the size of a log file: 16 KiB to 1 GiB, 16 MiB by default
   public Options withLog(long maxBytes, long bytesOfSegment) {
     return with(it -> {
       it.logBytes = maxBytes;
@@ -151,22 +161,29 @@ public record Options(
     });
   }
 
+  /// Returns a copy with another maximum batch size: 1 KiB to 256 MiB, 8 MiB by default.
   public Options withBatchBytes(int bytes) {
     return with(it -> it.batchBytes = bytes);
   }
 
+  /// Returns a copy that remembers this many written keys for conflict detection: 1 to 100,000,000,
+  /// and 100,000 by default.
   public Options withRecentKeys(int keys) {
     return with(it -> it.recentKeys = keys);
   }
 
+  /// Returns a copy with another limit on the attempts of [ConcordDb#transact]: 1 to 1,000,000, and
+  /// 50 by default.
   public Options withAttempts(int count) {
     return with(it -> it.attempts = count);
   }
 
+  /// Returns a copy with another lock timeout, deadlock policy and lock limits.
   public Options withLocks(LockOptions how) {
     return with(it -> it.locks = how);
   }
 
+  /// Returns a copy with other settings for log archiving and backup throttling.
   public Options withBackup(BackupOptions how) {
     return with(it -> it.backup = how);
   }

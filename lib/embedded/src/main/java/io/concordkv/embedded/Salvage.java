@@ -41,6 +41,7 @@ public record Salvage(
   ///   data that they were based on may be missing
   public record Order(
       @Nullable String engine, SortedMap<String, String> settings, boolean pastDamage) {
+    /// Copies the settings, whose names and values must not be null.
     public Order {
       settings = new TreeMap<>(Options.checkedCopy(settings));
     }

@@ -22,6 +22,7 @@ public final class Snapshot implements AutoCloseable {
   /// Null: unknown.
   private final @Nullable ConcordDb store;
 
+  /// Internal: applications call [ConcordDb#snapshot()].
   public Snapshot(SharedView content) {
     this(content, null);
   }
@@ -36,6 +37,7 @@ public final class Snapshot implements AutoCloseable {
     return requireNonNull(db, "db").equals(store);
   }
 
+  /// Returns the value that `key` had when the snapshot was taken, or null if it did not exist.
   public @Nullable Bytes get(Bytes key) {
     retain();
     try {
@@ -82,7 +84,7 @@ public final class Snapshot implements AutoCloseable {
     return content.sequence;
   }
 
-  /// Does nothing if the snapshot is closed.
+  /// Releases the snapshot. Its open cursors stay usable. Further calls do nothing.
   @Override
   public void close() {
     if (closed.compareAndSet(false, true)) {

@@ -10,10 +10,13 @@ public final class StoppedException extends RuntimeException {
     super(reason, cause);
   }
 
+  /// Returns the exception for a call to a closed store. It has no cause.
   public static StoppedException closed() {
     return new StoppedException("the store is closed", null);
   }
 
+  /// Returns the exception for a store that `cause` has stopped. The message names the plugin that
+  /// threw it, if any.
   public static StoppedException failed(Throwable cause) {
     return new StoppedException(
         "the store has stopped after an error: "

@@ -61,6 +61,8 @@ public final class Transaction implements AutoCloseable {
     return requireNonNull(db, "db").equals(store);
   }
 
+  /// Returns the value of `key`, or null if it does not exist. The read sees this transaction's own
+  /// writes; [Isolation] determines which other commits it sees.
   public @Nullable Bytes get(Bytes key) {
     return read(key, false);
   }
@@ -89,12 +91,17 @@ public final class Transaction implements AutoCloseable {
     return deleted.covers(key) ? null : control.get(key, forUpdate);
   }
 
+  /// Buffers a copy of the key and value until [#commit()]. A pessimistic transaction first locks
+  /// the key.
+  ///
+  /// @throws ConflictException if the write conflicts with another transaction
+  /// @throws LockTimeoutException if the lock is not granted in time
   public void put(Bytes key, Bytes value) {
     requireNonNull(value, "value");
     write(key, Optional.of(value));
   }
 
-  /// Does nothing if the key does not exist.
+  /// Buffers a deletion, with the locking and errors of [#put]. A missing key is not an error.
   public void delete(Bytes key) {
     write(key, Optional.empty());
   }
@@ -169,6 +176,9 @@ public final class Transaction implements AutoCloseable {
 
   /// Makes the writes visible, and as durable as the store is configured, and ends the transaction.
   /// After a [ConflictException] nothing was written, and the transaction can run again.
+  ///
+  /// @throws StoppedException if the store is closed or has failed; the writes may or may not be
+  ///   present after reopening
   public synchronized void commit() {
     try {
       check();

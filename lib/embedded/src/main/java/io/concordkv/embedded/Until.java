@@ -14,6 +14,7 @@ public sealed interface Until {
 
   /// The content at `instant`: all groups of commits written before the end of its millisecond.
   record Time(Instant instant) implements Until {
+    /// Requires a non-null instant.
     public Time {
       requireNonNull(instant, "instant");
     }
@@ -21,10 +22,12 @@ public sealed interface Until {
 
   Until NEWEST = new Newest();
 
+  /// Restores up to and including a commit, as numbered by [Transaction#number()].
   static Until commit(long number) {
     return new Commit(number);
   }
 
+  /// Restores the commits written up to `instant`, with millisecond precision.
   static Until time(Instant instant) {
     return new Time(instant);
   }

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 /// @param commits the number of later commits in the log
 /// @param findings the damage
 public record Verification(String engine, long mark, long commits, Findings findings) {
-  /// Verifies the store in `directory`. Throws a [FileException] with [FileException.Kind#LOCKED]
-  /// if it is open.
+  /// Verifies the store in `directory`. Throws a `FileException` with the kind `LOCKED` if it is
+  /// open.
   ///
   /// @param engine the name of the engine, if the file STORE is missing or damaged
   /// @param progress receives the bytes read so far

@@ -34,6 +34,7 @@ public record TlsProtocols(List<String> versions, List<String> cipherSuites) {
           "TLS_RSA_WITH_AES_256_GCM_SHA384",
           "TLS_RSA_WITH_RC4_128_SHA");
 
+  /// Copies the lists without checking the names; [#of] checks them.
   public TlsProtocols {
     versions = List.copyOf(versions);
     cipherSuites = List.copyOf(cipherSuites);

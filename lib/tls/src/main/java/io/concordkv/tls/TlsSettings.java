@@ -29,19 +29,24 @@ public record TlsSettings(
   public static final TlsSettings DEFAULT =
       new TlsSettings("", "", "", "", List.of(), List.of(), false, true, TlsProtocols.DEFAULT);
 
+  /// Copies the lists. No file is read until the settings are used.
   public TlsSettings {
     allowedNames = List.copyOf(allowedNames);
     allowedHosts = List.copyOf(allowedHosts);
   }
 
+  /// Returns a copy that presents this certificate chain, as mutual TLS requires. Both files are
+  /// PEM.
   public TlsSettings withCertificate(String certFile, String keyFile) {
     return withFiles(certFile, keyFile, authoritiesFile, revocationFile);
   }
 
+  /// Returns a copy that trusts the CAs in this PEM file instead of the system's.
   public TlsSettings withAuthorities(String authoritiesFile) {
     return withFiles(certFile, keyFile, authoritiesFile, revocationFile);
   }
 
+  /// Returns a copy that rejects the certificates in this revocation list (PEM or DER).
   public TlsSettings withRevocations(String revocationFile) {
     return withFiles(certFile, keyFile, authoritiesFile, revocationFile);
   }
@@ -60,12 +65,17 @@ public record TlsSettings(
         protocols);
   }
 
+  /// Returns a copy that restricts the names in the peer's certificate. An empty list sets no
+  /// restriction.
+  ///
   /// @param allowedNames common names
   /// @param allowedHosts host names or addresses
   public TlsSettings withAllowed(List<String> allowedNames, List<String> allowedHosts) {
     return withRules(allowedNames, allowedHosts, addressChecked, verified, protocols);
   }
 
+  /// Returns a copy that sets whether a server checks a client's certificate against its source
+  /// address.
   public TlsSettings withAddressChecked(boolean addressChecked) {
     return withRules(allowedNames, allowedHosts, addressChecked, verified, protocols);
   }
@@ -75,6 +85,7 @@ public record TlsSettings(
     return withRules(allowedNames, allowedHosts, addressChecked, false, protocols);
   }
 
+  /// Returns a copy that permits only these TLS versions and cipher suites.
   public TlsSettings withProtocols(TlsProtocols protocols) {
     return withRules(allowedNames, allowedHosts, addressChecked, verified, protocols);
   }

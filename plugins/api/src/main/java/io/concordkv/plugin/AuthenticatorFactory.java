@@ -6,10 +6,10 @@ import java.util.Set;
 /// `META-INF/services/io.concordkv.plugin.AuthenticatorFactory`.
 
 public interface AuthenticatorFactory {
-  /// Checks the settings. It should not need another system, so that the process starts during an
-  /// outage of that system.
+  /// Validates the settings and creates the authenticator. It should not contact the external
+  /// system, so that a member can start while that system is down.
   ///
-  /// @throws IllegalArgumentException if a setting is wrong; users see the message
+  /// @throws IllegalArgumentException if a setting is invalid; users see the message
   Authenticator create(PluginSettings settings) throws Exception;
 
   /// The method that a member calls, from version 2 of the API on. Override it if a group has

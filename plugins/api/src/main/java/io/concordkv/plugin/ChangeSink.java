@@ -11,10 +11,10 @@ public interface ChangeSink extends AutoCloseable {
   ///   possibly in smaller lists. A [DeliveryException] says more
   void deliver(List<SinkChange> changes) throws Exception;
 
-  /// Called when all present keys have followed a reset, for a receiver that cannot forget keys by
-  /// itself. Since version 2 of the API.
+  /// Called after a reset, once all current keys have been delivered. A receiver that cannot clear
+  /// its keys at the reset can remove the stale ones here. Since version 2 of the API.
   ///
-  /// @return false to be called again: each call has the time limit of a delivery
+  /// @return false to be called again. Each call has the timeout of a delivery
   default boolean finishReset(SinkChange reset) throws Exception {
     return true;
   }

@@ -9,6 +9,9 @@ public sealed interface LoginVerdict {
   /// @param user the one name of this person, however the client has spelled it
   /// @param groups the settings of the member map them to roles
   record Accepted(String user, Set<String> groups) implements LoginVerdict {
+    /// Keeps an unmodifiable copy of the groups.
+    ///
+    /// @throws IllegalArgumentException if the user name is empty
     public Accepted {
       if (user.isEmpty()) {
         throw new IllegalArgumentException("the user name is empty");

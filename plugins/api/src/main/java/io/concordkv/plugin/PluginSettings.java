@@ -19,6 +19,7 @@ import javax.net.ssl.TrustManagerFactory;
 public final class PluginSettings {
   private final Map<String, String> values;
 
+  /// Copies the settings. Plugins receive an instance, and need this constructor only in tests.
   public PluginSettings(Map<String, String> values) {
     this.values = Collections.unmodifiableMap(new TreeMap<>(values));
   }
@@ -38,6 +39,9 @@ public final class PluginSettings {
     }
   }
 
+  /// Returns the value of a mandatory setting.
+  ///
+  /// @throws IllegalArgumentException if it is missing or empty
   public String required(String name) {
     var value = text(name, "");
     if (value.isEmpty()) {
@@ -46,6 +50,7 @@ public final class PluginSettings {
     return value;
   }
 
+  /// Returns the value of a setting, or `otherwise` if it is missing or empty.
   public String text(String name, String otherwise) {
     var value = values.getOrDefault(name, "");
     return value.isEmpty() ? otherwise : value;

@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 /// @param value empty unless the kind is [Kind#PUT]
 @SuppressWarnings("ArrayRecordComponent") // never compared
 public record SinkChange(Kind kind, String keyspace, long revision, byte[] key, byte[] value) {
+  /// The operation that the receiver must apply.
   public enum Kind {
     PUT,
     DELETE,

@@ -3,10 +3,10 @@ package io.concordkv.plugin;
 /// Creates a [WriteValidator]. A plugin names at most one such class in
 /// `META-INF/services/io.concordkv.plugin.WriteValidatorFactory`.
 public interface WriteValidatorFactory {
-  /// Checks the settings. They come from the root of a keyspace, who may be a tenant: do not take
-  /// them as names of files or hosts.
+  /// Validates the settings and creates the validator. The settings come from a keyspace's root
+  /// user, who may be an untrusted tenant, so never use them as file or host names.
   ///
-  /// @throws IllegalArgumentException if a setting is wrong; users see the message
+  /// @throws IllegalArgumentException if a setting is invalid; users see the message
   WriteValidator create(PluginSettings settings) throws Exception;
 
   /// The most heap that [#create] needs. The member reserves it first.

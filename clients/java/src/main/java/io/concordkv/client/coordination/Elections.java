@@ -12,6 +12,7 @@ import java.util.Optional;
 public final class Elections {
   private final ConcordClient client;
 
+  /// Uses the keyspace of `client`, which must stay open to renew the leases of candidates.
   public Elections(ConcordClient client) {
     this.client = client;
   }
@@ -34,7 +35,7 @@ public final class Elections {
         .map(ownership -> new Leadership(client, ownership));
   }
 
-  /// Returns the present leader with its key and value.
+  /// Returns the current leader's key and value, or an empty result if there is no candidate.
   public Optional<LeaderResponse> leader(String name) {
     var answer = client.kv().range(first(QueuedCandidacy.prefix(name)));
     client.keyspaces().checkLockName(name);

@@ -113,7 +113,7 @@ public final class LeaderObserver implements AutoCloseable {
     values.add(LeaderResponse.newBuilder().setHeader(header).setKv(pair).build());
   }
 
-  /// Any thread may call this. It wakes a waiting reader.
+  /// Stops observing and wakes a waiting reader. Any thread may call it.
   @Override
   public void close() {
     closed = true;

@@ -10,6 +10,7 @@ import java.util.Optional;
 public final class Locks {
   private final ConcordClient client;
 
+  /// Uses the keyspace of `client`, which must stay open to renew the leases of held locks.
   public Locks(ConcordClient client) {
     this.client = client;
   }

@@ -17,11 +17,11 @@ import io.grpc.MethodDescriptor;
 import java.util.List;
 import java.util.Objects;
 
-/// Keeps a client within one history of its keyspace: the first one that an answer names. After a
-/// restore, the same revisions can mean other changes. Thread-safe.
+/// Detects that a keyspace's history ID differs from the first one that a response reported. After
+/// a restore, the same revisions can refer to different changes. It is thread-safe.
 ///
-/// A watch gets no events of another history, and connects again. Its member may only lag, so the
-/// next read or write decides whether the history has changed.
+/// A watch receives no events from a different history, and reconnects instead. Its member may just
+/// be lagging, so the next read or write decides whether the history has changed.
 public final class HistoryGuard {
   private static final Metadata.Key<String> HEADER =
       Metadata.Key.of("concord-history", Metadata.ASCII_STRING_MARSHALLER);
@@ -42,12 +42,13 @@ public final class HistoryGuard {
     return ConcordClient.open(options, channel -> channel.intercept(new Interceptor()));
   }
 
-  /// Empty while the cluster has named none, as etcd and older releases do.
+  /// The accepted history ID. It is empty until the cluster reports one, which etcd and older
+  /// releases never do.
   public String history() {
     return history;
   }
 
-  /// Whether a read or a write has met another history.
+  /// Whether the response to a read or write has reported a different history ID.
   public boolean changed() {
     return changed;
   }
@@ -73,7 +74,7 @@ public final class HistoryGuard {
     return changed;
   }
 
-  /// Accepts the history of the next answer.
+  /// Forgets the accepted history ID, so that the next response sets it.
   public synchronized void reset() {
     history = "";
     doubted = false;

@@ -23,6 +23,10 @@ import java.util.stream.Stream;
 
 /// One index of the client's keyspace. A query sees all acknowledged writes, and only the keys that
 /// the user may read.
+///
+/// A failed call throws a [io.concordkv.client.ClientException]. After
+/// [io.concordkv.client.ClientException.OutcomeUnknown], a change may have been applied: check the
+/// current state before you retry.
 public final class IndexClient {
   private static final int PAGE_HITS = 500;
   private static final long POLL_MILLIS = 100;
@@ -30,13 +34,16 @@ public final class IndexClient {
   private final Calls calls;
   private final String name;
 
-  /// Sends calls and waits for their answers. `ConcordClient` provides it.
+  /// Internal: the connection that `ConcordClient` provides.
   public interface Calls {
+    /// Sends a request and waits for its response.
+    ///
     /// @param repeatable whether several members may execute the call
     /// @param local whether a member without a leader can answer
     <Q, A> A call(MethodDescriptor<Q, A> method, Q request, boolean repeatable, boolean local);
   }
 
+  /// Internal: applications call `ConcordClient.index`.
   public IndexClient(Calls calls, String name) {
     this.calls = calls;
     this.name = name;
@@ -97,7 +104,9 @@ public final class IndexClient {
     return describe(false);
   }
 
-  /// @param serializable whether a member answers from its own state, without a quorum
+  /// Returns the declaration and the build status.
+  ///
+  /// @param serializable whether a member responds from its own state, without a quorum
   public ListIndexesResponse describe(boolean serializable) {
     var request = ListIndexesRequest.newBuilder().setName(name).setSerializable(serializable);
     return calls.call(IndexesGrpc.getListMethod(), request.build(), true, serializable);
@@ -121,7 +130,10 @@ public final class IndexClient {
         false);
   }
 
-  /// One page of hits.
+  /// Returns one page of hits. [IndexSearch#after] requests the next one.
+  ///
+  /// @throws io.concordkv.client.ClientException.Rejected with `INDEX_NOT_FOUND`, `INDEX_NOT_READY`
+  ///   or `BAD_QUERY`
   public SearchResponse search(IndexSearch search) {
     var request = search.request().toBuilder();
     boolean local = request.getQueryBuilder().setIndex(name).getSerializable();
@@ -142,6 +154,7 @@ public final class IndexClient {
         .flatMap(page -> page.orElseThrow().getHitsList().stream());
   }
 
+  /// Returns one row of measures per group. It fails as [#search] does.
   public AggregateResponse aggregate(IndexAggregation aggregation) {
     var request = aggregation.request().toBuilder();
     boolean local = request.getQueryBuilder().setIndex(name).getSerializable();

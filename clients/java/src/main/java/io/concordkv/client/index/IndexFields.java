@@ -22,6 +22,7 @@ public final class IndexFields {
     return of(path, IndexField.Type.KEYWORD);
   }
 
+  /// A numeric value, for range conditions, sorting and aggregation.
   public static IndexField number(String path) {
     return of(path, IndexField.Type.NUMBER);
   }

@@ -23,6 +23,8 @@ public record IndexSearch(SearchRequest request) {
         SearchRequest.newBuilder().setQuery(IndexQuery.newBuilder().setText(text)).build());
   }
 
+  /// Adds filters to those of earlier calls.
+  ///
   /// @param conditions from [FieldConditions]; all must hold
   public IndexSearch where(FieldCondition... conditions) {
     return with(next -> next.getQueryBuilder().addAllWhere(List.of(conditions)));
@@ -48,6 +50,7 @@ public record IndexSearch(SearchRequest request) {
     return with(next -> next.addOrderBuilder().setField(field));
   }
 
+  /// As [#orderBy], with the largest value first.
   public IndexSearch orderByDescending(String field) {
     return with(next -> next.addOrderBuilder().setField(field).setDescending(true));
   }
@@ -65,7 +68,7 @@ public record IndexSearch(SearchRequest request) {
     return with(next -> next.setLimit(hits));
   }
 
-  /// The page behind `previous`, whose field `next` must not be empty.
+  /// Selects the page after `previous`, whose field `next` must not be empty.
   public IndexSearch after(SearchResponse previous) {
     return with(next -> next.setAfter(previous.getNext()));
   }
@@ -85,6 +88,7 @@ public record IndexSearch(SearchRequest request) {
     return with(next -> next.setCount(true));
   }
 
+  /// Omits the values from the hits.
   public IndexSearch keysOnly() {
     return with(next -> next.setKeysOnly(true));
   }

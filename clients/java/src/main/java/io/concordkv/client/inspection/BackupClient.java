@@ -8,15 +8,23 @@ import io.concordkv.proto.v1.ScheduleBackupRequest;
 import io.concordkv.proto.v1.UnscheduleBackupRequest;
 import io.grpc.MethodDescriptor;
 
-/// The schedules of backups. All calls need the root of the default keyspace, and a quorum.
+/// Manages backup schedules. All calls need a quorum, and the role `root` in the default keyspace.
+///
+/// A failed call throws a [io.concordkv.client.ClientException]. After
+/// [io.concordkv.client.ClientException.OutcomeUnknown], a change may have been applied: check the
+/// current state before you retry.
 public final class BackupClient {
   private final Calls calls;
 
-  /// Sends a call and waits for its answer. `ConcordClient` provides it.
+  /// Internal: the connection that `ConcordClient` provides.
   public interface Calls {
+    /// Sends a request and waits for its response.
+    ///
+    /// @param repeatable whether several members may execute the call
     <Q, A> A call(MethodDescriptor<Q, A> method, Q request, boolean repeatable);
   }
 
+  /// Internal: applications call `ConcordClient.backups`.
   public BackupClient(Calls calls) {
     this.calls = calls;
   }

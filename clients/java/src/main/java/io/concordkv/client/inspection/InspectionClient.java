@@ -42,12 +42,16 @@ import io.concordkv.proto.v1.SlowRequestsResponse;
 import io.concordkv.proto.v1.TransferLeaderRequest;
 import io.grpc.MethodDescriptor;
 
-/// The state of a running cluster. One member asks all others, so most calls need no quorum. A
-/// login with a password does need one. Each answer names the members that were silent.
+/// Inspects a running cluster. One member queries all others, so most calls need no quorum,
+/// although a password login does. Each response names the members that did not respond.
+///
+/// A failed call throws a [io.concordkv.client.ClientException]. After
+/// [io.concordkv.client.ClientException.OutcomeUnknown], a change may have been applied: check the
+/// current state before you retry.
 public final class InspectionClient {
   private final LeaderlessCalls calls;
 
-  /// Sends calls to any member, also to one without a leader. `ConcordClient` provides it.
+  /// Internal: sends calls to any member, even one without a leader.
   public interface LeaderlessCalls {
     /// Waits for the answer.
     ///
@@ -55,6 +59,7 @@ public final class InspectionClient {
     <Q, A> A call(MethodDescriptor<Q, A> method, Q request, boolean repeatable);
   }
 
+  /// Internal: applications call `ConcordClient.inspection`.
   public InspectionClient(LeaderlessCalls calls) {
     this.calls = calls;
   }

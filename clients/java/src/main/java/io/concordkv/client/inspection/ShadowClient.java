@@ -9,9 +9,14 @@ import io.concordkv.proto.v1.ShadowStatusRequest;
 import io.concordkv.proto.v1.ShadowsGrpc;
 
 /// The shadow of a keyspace that follows an etcd. All calls need the root of that keyspace.
+///
+/// A failed call throws a [io.concordkv.client.ClientException]. After
+/// [io.concordkv.client.ClientException.OutcomeUnknown], a change may have been applied: check the
+/// current state before you retry.
 public final class ShadowClient {
   private final BackupClient.Calls calls;
 
+  /// Internal: applications call `ConcordClient.shadow`.
   public ShadowClient(BackupClient.Calls calls) {
     this.calls = calls;
   }

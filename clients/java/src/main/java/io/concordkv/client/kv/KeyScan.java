@@ -54,7 +54,7 @@ public final class KeyScan implements Iterable<KeyValue> {
     this.cursor = List.copyOf(cursor);
   }
 
-  /// Reads the first page of each shard, all at the same time.
+  /// Internal: reads the first page of all shards concurrently.
   ///
   /// @param shards the shards of a sharded keyspace that can have keys of the range
   /// @param await waits for an answer
@@ -107,6 +107,8 @@ public final class KeyScan implements Iterable<KeyValue> {
         : new MergedPairs(shards.stream().map(ScanPages::pairs));
   }
 
+  /// Returns the key-value pairs in key order. Pages are fetched as the stream is consumed, so its
+  /// operations can throw a [io.concordkv.client.ClientException].
   public Stream<KeyValue> stream() {
     return StreamSupport.stream(spliterator(), false);
   }

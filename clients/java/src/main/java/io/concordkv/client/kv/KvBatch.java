@@ -22,7 +22,7 @@ public final class KvBatch {
     return ByteString.copyFromUtf8(text);
   }
 
-  /// The key has this value.
+  /// Adds the condition that the key exists and has this value.
   public KvBatch ifValue(ByteString key, ByteString value) {
     return ifTrue(
         Compare.newBuilder()
@@ -32,13 +32,14 @@ public final class KvBatch {
             .build());
   }
 
+  /// As [#ifValue(ByteString, ByteString)], with strings encoded as UTF-8.
   public KvBatch ifValue(String key, String value) {
     return ifValue(bytes(key), bytes(value));
   }
 
-  /// The key was last changed at this revision, which reads return.
+  /// Adds the condition that the key was last modified at this revision.
   ///
-  /// @param modRevision 0: the key does not exist
+  /// @param modRevision the value from an earlier read, or 0 to require that the key does not exist
   public KvBatch ifRevision(ByteString key, long modRevision) {
     return ifTrue(
         Compare.newBuilder()
@@ -48,15 +49,17 @@ public final class KvBatch {
             .build());
   }
 
+  /// As [#ifRevision(ByteString, long)], with strings encoded as UTF-8.
   public KvBatch ifRevision(String key, long modRevision) {
     return ifRevision(bytes(key), modRevision);
   }
 
-  /// The key does not exist.
+  /// Adds the condition that the key does not exist.
   public KvBatch ifAbsent(String key) {
     return ifRevision(key, 0);
   }
 
+  /// Adds the condition that the key exists, with any value.
   public KvBatch ifPresent(String key) {
     return ifTrue(
         Compare.newBuilder()
@@ -79,40 +82,50 @@ public final class KvBatch {
     return this;
   }
 
+  /// Adds a write that creates or replaces a key, without a lease.
   public KvBatch put(ByteString key, ByteString value) {
     return put(key, value, 0);
   }
 
-  /// @param lease the pair is deleted with this lease; 0: none
+  /// Adds a write that creates or replaces a key.
+  ///
+  /// @param lease the ID of the lease whose end deletes the key, or 0 for none
   public KvBatch put(ByteString key, ByteString value, long lease) {
     var put = PutRequest.newBuilder().setKey(key).setValue(value).setLease(lease);
     return add(RequestOp.newBuilder().setRequestPut(put).build());
   }
 
+  /// As [#put(ByteString, ByteString)], with strings encoded as UTF-8.
   public KvBatch put(String key, String value) {
     return put(bytes(key), bytes(value));
   }
 
+  /// Adds the deletion of a key. A missing key is not an error.
   public KvBatch delete(ByteString key) {
     var delete = DeleteRangeRequest.newBuilder().setKey(key);
     return add(RequestOp.newBuilder().setRequestDeleteRange(delete).build());
   }
 
+  /// As [#delete(ByteString)], with strings encoded as UTF-8.
   public KvBatch delete(String key) {
     return delete(bytes(key));
   }
 
+  /// Adds the deletion of all keys that begin with `prefix`. An empty prefix deletes every key.
   public KvBatch deletePrefix(String prefix) {
     var range = PrefixRange.of(prefix);
     var delete = DeleteRangeRequest.newBuilder().setKey(range.key()).setRangeEnd(range.end());
     return add(RequestOp.newBuilder().setRequestDeleteRange(delete).build());
   }
 
+  /// Adds a read, which sees the earlier writes of the batch. The response lists results in the
+  /// order of the operations.
   public KvBatch get(ByteString key) {
     return add(
         RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(key)).build());
   }
 
+  /// As [#get(ByteString)], with strings encoded as UTF-8.
   public KvBatch get(String key) {
     return get(bytes(key));
   }

@@ -87,6 +87,7 @@ public final class OptimisticTransaction {
     }
   }
 
+  /// As [#fetch(Collection)], with strings encoded as UTF-8.
   public void fetch(String... keys) {
     fetch(Stream.of(keys).map(ByteString::copyFromUtf8).toList());
   }
@@ -129,23 +130,30 @@ public final class OptimisticTransaction {
     return scan(range.key(), range.end());
   }
 
+  /// Buffers a write without a lease until the commit. It replaces an earlier write of the key in
+  /// this transaction.
   public void put(ByteString key, ByteString value) {
     put(key, value, 0);
   }
 
-  /// @param lease the pair is deleted with this lease; 0: none
+  /// As [#put(ByteString, ByteString)], with a lease.
+  ///
+  /// @param lease the ID of the lease whose end deletes the key, or 0 for none
   public void put(ByteString key, ByteString value, long lease) {
     writes.put(key, new KvBatch().put(key, value, lease).request().getSuccess(0));
   }
 
+  /// As [#put(ByteString, ByteString)], with strings encoded as UTF-8.
   public void put(String key, String value) {
     put(ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(value));
   }
 
+  /// Buffers a deletion until the commit. A missing key is not an error.
   public void delete(ByteString key) {
     writes.put(key, new KvBatch().delete(key).request().getSuccess(0));
   }
 
+  /// As [#delete(ByteString)], with strings encoded as UTF-8.
   public void delete(String key) {
     delete(ByteString.copyFromUtf8(key));
   }

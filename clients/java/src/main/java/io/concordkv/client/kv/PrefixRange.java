@@ -14,7 +14,7 @@ public record PrefixRange(ByteString key, ByteString end) {
     return order.compare(key, other) <= 0 && (end.equals(ZERO) || order.compare(other, end) < 0);
   }
 
-  /// @param prefix empty: all keys
+  /// Returns the range of keys that begin with `prefix`. An empty prefix selects all keys.
   public static PrefixRange of(ByteString prefix) {
     for (int last = prefix.size() - 1; last >= 0; last--) {
       // No key that begins with the prefix follows a last byte of 255: the byte before it counts.
@@ -26,6 +26,7 @@ public record PrefixRange(ByteString key, ByteString end) {
     return new PrefixRange(prefix.isEmpty() ? ZERO : prefix, ZERO);
   }
 
+  /// As [#of(ByteString)], with strings encoded as UTF-8.
   public static PrefixRange of(String prefix) {
     return of(ByteString.copyFromUtf8(prefix));
   }

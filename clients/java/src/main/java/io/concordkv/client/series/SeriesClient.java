@@ -28,15 +28,22 @@ import java.util.function.Consumer;
 ///
 /// A selector has the notation of Prometheus: `temperature{room=~"a|b"}`. Put text of users into
 /// the `matchers` of a request, where it needs no escapes.
+///
+/// A failed call throws a [io.concordkv.client.ClientException]. After
+/// [io.concordkv.client.ClientException.OutcomeUnknown], a change may have been applied: check the
+/// current state before you retry.
 public final class SeriesClient {
-  /// Sends a call and waits for its answer.
+  /// Internal: the connection that `ConcordClient` provides.
   public interface Calls {
+    /// Sends a request and waits for its response.
+    ///
+    /// @param repeatable whether several members may execute the call
     <Q, A> A call(MethodDescriptor<Q, A> method, Q request, boolean repeatable);
   }
 
   private final Calls calls;
 
-  /// Programs get one from `ConcordClient.series()`.
+  /// Internal: applications call `ConcordClient.series`.
   public SeriesClient(Calls calls) {
     this.calls = calls;
   }
@@ -52,11 +59,12 @@ public final class SeriesClient {
             .build());
   }
 
+  /// As [#create(String, Duration)], with all settings of the request.
   public SeriesKeyspace create(CreateSeriesRequest request) {
     return calls.call(SeriesGrpc.getCreateMethod(), request, false);
   }
 
-  /// Settings that are not set stay as they are.
+  /// Changes the settings of a time series keyspace. Unset fields keep their values.
   public SeriesKeyspace alter(String keyspace, SeriesSettings settings) {
     return calls.call(
         SeriesGrpc.getAlterMethod(),

@@ -16,14 +16,19 @@ import java.time.Duration;
 
 /// The commands for a primary cluster and its standby. They need the role `root`, and a client with
 /// the endpoints of one cluster only. A command continues after its call has timed out.
+///
+/// A failed call throws a [io.concordkv.client.ClientException]. After
+/// [io.concordkv.client.ClientException.OutcomeUnknown], a change may have been applied: check the
+/// current state before you retry.
 public final class StandbyClient {
   private final InspectionClient.LeaderlessCalls calls;
 
-  /// `ConcordClient.standby` creates it.
+  /// Internal: applications call `ConcordClient.standby`.
   public StandbyClient(InspectionClient.LeaderlessCalls calls) {
     this.calls = calls;
   }
 
+  /// Returns this cluster's role and the state of replication between primary and standby.
   public PairStatus status() {
     return calls.call(StandbyGrpc.getStatusMethod(), PairStatusRequest.getDefaultInstance(), true);
   }
@@ -57,7 +62,7 @@ public final class StandbyClient {
     return calls.call(StandbyGrpc.getFailoverMethod(), request, false);
   }
 
-  /// Ends the pair. A standby becomes an independent cluster.
+  /// Ends replication between primary and standby. A standby becomes an independent cluster.
   public PairStatus detach() {
     return detach(false);
   }

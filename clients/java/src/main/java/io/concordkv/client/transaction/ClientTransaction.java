@@ -191,6 +191,7 @@ public final class ClientTransaction {
     fetch(Map.of(keyspace, keys));
   }
 
+  /// As [#fetch(String, Collection)], with strings encoded as UTF-8.
   public void fetch(String keyspace, String... keys) {
     fetch(keyspace, Stream.of(keys).map(ByteString::copyFromUtf8).toList());
   }
@@ -292,11 +293,17 @@ public final class ClientTransaction {
     }
   }
 
+  /// Buffers a write without a lease until the commit. It replaces an earlier write of the key in
+  /// this transaction.
+  ///
+  /// @param keyspace the keyspace's name, or empty for the client's keyspace
   public void put(String keyspace, ByteString key, ByteString value) {
     put(keyspace, key, value, 0);
   }
 
-  /// @param lease a lease of the keyspace, which deletes the pair when it ends; 0: none
+  /// As [#put(String, ByteString, ByteString)], with a lease.
+  ///
+  /// @param lease the ID of a lease in that keyspace, whose end deletes the key, or 0 for none
   public void put(String keyspace, ByteString key, ByteString value, long lease) {
     write(
         keyspace,
@@ -305,10 +312,12 @@ public final class ClientTransaction {
             .setPut(PutRequest.newBuilder().setKey(key).setValue(value).setLease(lease)));
   }
 
+  /// As [#put(String, ByteString, ByteString)], with strings encoded as UTF-8.
   public void put(String keyspace, String key, String value) {
     put(keyspace, ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(value));
   }
 
+  /// Buffers a deletion until the commit. A missing key is not an error.
   public void delete(String keyspace, ByteString key) {
     write(
         keyspace,
@@ -316,6 +325,7 @@ public final class ClientTransaction {
         Write.newBuilder().setDeleteRange(DeleteRangeRequest.newBuilder().setKey(key)));
   }
 
+  /// As [#delete(String, ByteString)], with strings encoded as UTF-8.
   public void delete(String keyspace, String key) {
     delete(keyspace, ByteString.copyFromUtf8(key));
   }

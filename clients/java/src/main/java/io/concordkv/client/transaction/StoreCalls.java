@@ -10,6 +10,7 @@ import io.concordkv.proto.v1.TransactionRank;
 
 /// The calls that a transaction needs.
 public interface StoreCalls {
+  /// Reads ranges of several keyspaces, all at one point in time.
   ReadResponse read(ReadRequest request);
 
   /// Sends a commit, and repeats it with the same idempotency key until the outcome is known.

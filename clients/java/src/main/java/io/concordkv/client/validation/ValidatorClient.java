@@ -13,15 +13,22 @@ import io.grpc.MethodDescriptor;
 import java.util.List;
 
 /// The validators of the client's keyspace. All calls need its role `root`.
+///
+/// A failed call throws a [io.concordkv.client.ClientException]. After
+/// [io.concordkv.client.ClientException.OutcomeUnknown], a change may have been applied: check the
+/// current state before you retry.
 public final class ValidatorClient {
-  /// Sends a call, and waits for its answer.
+  /// Internal: the connection that `ConcordClient` provides.
   public interface Calls {
+    /// Sends a request and waits for its response.
+    ///
+    /// @param repeatable whether several members may execute the call
     <Q, A> A call(MethodDescriptor<Q, A> method, Q request, boolean repeatable);
   }
 
   private final Calls calls;
 
-  /// Programs use `ConcordClient.validators()`.
+  /// Internal: applications call `ConcordClient.validators`.
   public ValidatorClient(Calls calls) {
     this.calls = calls;
   }
@@ -35,6 +42,7 @@ public final class ValidatorClient {
     return calls.call(ValidatorsGrpc.getCreateMethod(), request, false);
   }
 
+  /// Removes a validator, so that it checks no further writes. Stored values are unchanged.
   public ChangeValidatorResponse drop(String name) {
     return calls.call(
         ValidatorsGrpc.getDropMethod(),
@@ -42,14 +50,14 @@ public final class ValidatorClient {
         false);
   }
 
-  /// Sorted by name.
+  /// Returns the keyspace's validators, sorted by name.
   public List<ValidatorDefinition> list() {
     return calls
         .call(ValidatorsGrpc.getListMethod(), ListValidatorsRequest.getDefaultInstance(), true)
         .getValidatorsList();
   }
 
-  /// Returns those of at most 1,024 pairs that a validator refuses. It stores nothing.
+  /// Validates at most 1,024 key-value pairs without storing them, and returns the invalid ones.
   public List<InvalidValue> check(String name, List<KeyValue> pairs) {
     var request = CheckValuesRequest.newBuilder().setName(name).addAllPairs(pairs).build();
     return calls.call(ValidatorsGrpc.getCheckMethod(), request, true).getInvalidList();

@@ -57,7 +57,7 @@ public final class ConcordLeaders implements SmartLifecycle {
         .map(GrantedLeadership::guard);
   }
 
-  /// The same for the leadership of an event or of `onGranted`.
+  /// As [#guard(String)], for the leadership context of an event or of `onGranted`.
   public static Compare guard(Context context) {
     if (context instanceof GrantedLeadership term) {
       return term.guard();

@@ -35,6 +35,9 @@ public final class ConcordLockRegistry implements LockRegistry<ConcordLockRegist
 
   private record Hold(HeldLock lock, int count) {}
 
+  /// Creates a registry. Registries with the same keyspace and prefix share their locks.
+  ///
+  /// @param timeToLive the time after which a crashed holder loses its lock
   public ConcordLockRegistry(ConcordClient client, String prefix, Duration timeToLive) {
     this.kv = client.kv();
     this.locks = new Locks(client);
@@ -42,7 +45,7 @@ public final class ConcordLockRegistry implements LockRegistry<ConcordLockRegist
     this.timeToLive = timeToLive;
   }
 
-  /// @param key its text is the name of the lock
+  /// Returns the lock named `key.toString()`, without acquiring it.
   @Override
   public FencedLock obtain(Object key) {
     return new FencedLock(prefix + KeyNames.escape(key.toString()));
@@ -123,6 +126,9 @@ public final class ConcordLockRegistry implements LockRegistry<ConcordLockRegist
       }
     }
 
+    /// Releases one hold of this thread. The last one frees the lock.
+    ///
+    /// @throws IllegalMonitorStateException if this thread has not acquired the lock
     /// @throws ConcurrentModificationException if the lock was lost, as in Spring's registries
     @Override
     public void unlock() {

@@ -25,6 +25,9 @@ public final class ConcordServiceRegistry implements ServiceRegistry<Registratio
   private final Duration timeToLive;
   private final Map<String, RepeatedTask> keepers = new HashMap<>();
 
+  /// Creates a registry that stores each instance as `service/host:port` under `prefix`.
+  ///
+  /// @param timeToLive the time after which a crashed instance is removed
   public ConcordServiceRegistry(ConcordClient client, String prefix, Duration timeToLive) {
     this.client = client;
     this.prefix = KeyNames.folder(prefix);

@@ -7,6 +7,7 @@ public interface Clock {
   /// Nanoseconds since an arbitrary origin; never decreases. Compare with `a - b <= 0`.
   long nanos();
 
-  /// The time of day, which may jump. Never order data by it; delete only by a [SteadyClock].
+  /// The time of day, which can jump in either direction. Never order data by it, or delete data
+  /// because of a single reading.
   Instant wall();
 }

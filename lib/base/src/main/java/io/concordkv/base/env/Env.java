@@ -6,13 +6,16 @@ import java.util.random.RandomGenerator;
 
 /// The environment of one event loop: time, files, threads and random numbers.
 public interface Env {
+  /// The source of monotonic and wall-clock time. A simulation replaces it with virtual time.
   Clock clock();
 
   /// The event loop of this environment. It owns all state of its shards.
   Scheduler loop();
 
+  /// The threads for work that must not block [#loop()].
   Workers workers();
 
+  /// The file system, with paths relative to the node's directory.
   FileSystem files();
 
   /// The memory of this node, from which its holders reserve.
@@ -46,6 +49,7 @@ public interface Env {
   /// @param label one of a few texts; empty if the measure has none
   default void measure(Measure measure, String label, long value) {}
 
+  /// As [#measure(Measure, String, long)], without a label.
   default void measure(Measure measure, long value) {
     measure(measure, "", value);
   }

@@ -22,6 +22,8 @@ public final class FileException extends RuntimeException {
 
   private final Kind kind;
 
+  /// Builds the message `cannot OPERATION PATH: REASON`. The reason comes from `cause`, or from
+  /// `kind` if that is null.
   public FileException(Kind kind, String operation, String path, @Nullable Throwable cause) {
     super(
         "cannot " + operation + " " + path + ": " + (cause == null ? kind.said : cause.toString()),
@@ -29,6 +31,7 @@ public final class FileException extends RuntimeException {
     this.kind = kind;
   }
 
+  /// The category of the failure, for example to recognize a full disk.
   public Kind kind() {
     return kind;
   }

@@ -20,8 +20,12 @@ public interface FileSystem {
     CREATE
   }
 
+  /// Opens a file, which the caller must close.
+  ///
+  /// @throws FileException with `NOT_FOUND` or `EXISTS` if the requirement of `mode` is not met
   StoredFile open(String path, Mode mode);
 
+  /// Whether a file or directory has this path.
   boolean exists(String path);
 
   /// A text that identifies the file with the name `path` while that file is open, such as its
@@ -59,8 +63,12 @@ public interface FileSystem {
   /// refuses the link, the file is copied and synced, so use it only for files that never change.
   void link(String from, String to);
 
+  /// Removes a file or an empty directory. The removal is durable after [#syncDirectory(String)] on
+  /// its parent.
   void delete(String path);
 
+  /// Makes all earlier creations, renames and deletions in `directory` durable. It does not sync
+  /// file contents.
   void syncDirectory(String directory);
 
   /// Locks the file `path` until the result is closed or the process ends. Creates the file if it

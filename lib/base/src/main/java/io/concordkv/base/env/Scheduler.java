@@ -18,8 +18,8 @@ public interface Scheduler {
   /// Runs `task` on the loop after `delay`. Called on the loop.
   Timer after(Duration delay, Runnable task);
 
-  /// Like [#after], for a task that responds to a caller or releases a resource. The end of a
-  /// [Lifetime] does not cancel it, but makes it due at once.
+  /// Like [#after], for a task that responds to a caller or releases a resource. If the scheduler's
+  /// owner, such as a replica, ends first, the task runs at once instead of being canceled.
   default Timer afterOrAtEnd(Duration delay, Runnable task) {
     return after(delay, task);
   }

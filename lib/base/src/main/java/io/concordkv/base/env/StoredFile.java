@@ -4,8 +4,10 @@ import java.nio.ByteBuffer;
 
 /// An open file without a cursor. Several threads may read it at once; only one writes.
 public interface StoredFile extends AutoCloseable {
+  /// The file's path, for messages.
   String path();
 
+  /// The current length in bytes, including preallocated space.
   long size();
 
   /// Fills `target` from `position` on and returns the number of bytes read. It is smaller than the
@@ -19,6 +21,7 @@ public interface StoredFile extends AutoCloseable {
   /// size change no metadata.
   void preallocate(long bytes);
 
+  /// Discards everything after the first `size` bytes. The change is durable after [#sync()].
   void truncate(long size);
 
   /// Waits until all written data is durable. After a failure, the state of all data since the last

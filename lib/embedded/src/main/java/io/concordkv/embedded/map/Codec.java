@@ -49,11 +49,17 @@ public final class Codec<T> {
         decoder);
   }
 
+  /// Returns the stored form of a key or value.
+  ///
+  /// @throws NullPointerException if `value` is null, or the encoder returns null
   public Bytes encode(T value) {
     requireNonNull(value, "a stored key or value is never null");
     return encoder.apply(value);
   }
 
+  /// Reverses [#encode]. An exception from the decoder reaches the caller unchanged.
+  ///
+  /// @throws NullPointerException if the decoder returns null
   public T decode(Bytes bytes) {
     return requireNonNull(
         decoder.apply(requireNonNull(bytes, "bytes")), "the decoder returned null");

@@ -13,6 +13,8 @@ public final class Attempt<T> implements Supplier<Optional<T>> {
   private final Supplier<T> work;
   private boolean over;
 
+  /// Wraps a task without starting it.
+  ///
   /// @param work frees the disk space that it took when it fails on a full disk
   public Attempt(Supplier<T> work) {
     this.work = work;

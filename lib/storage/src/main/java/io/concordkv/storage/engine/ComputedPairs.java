@@ -16,6 +16,7 @@ public interface ComputedPairs {
   /// The key at position `at`, from 0 to [#size()] - 1. Keys ascend, without duplicates.
   Bytes key(long at);
 
+  /// The value that belongs to [#key(long)] at the same position.
   Bytes value(long at);
 
   /// The position of the first key at or above `key`; [#size()] if there is none.

@@ -17,10 +17,11 @@ public interface Cursor extends AutoCloseable, Iterable<Map.Entry<Bytes, Bytes>>
   /// Goes to the next pair; false at the end.
   boolean next();
 
-  /// Goes to the first pair at or behind `key` in the cursor's order, within its range; false if
-  /// there is none. Never goes back: `key` must not lie before the current pair.
+  /// Advances to the first entry at or after `key` in the cursor's order and range. Returns false
+  /// if there is none. `key` must not precede the current entry.
   boolean seek(Bytes key);
 
+  /// The current key. Valid only after [#next()] or [#seek] has returned true.
   Bytes key();
 
   /// The value of the current pair. It may be a window into a page or block of many pairs, which

@@ -24,12 +24,12 @@ public interface Engine extends View {
   /// throttles clients while the engine is [#stalled()]; a stalled engine still accepts writes.
   void write(WriteBatch batch);
 
-  /// A batch of one change.
+  /// Creates a key or replaces its value, as a [#write] of one change.
   default void put(Bytes key, Bytes value) {
     write(new WriteBatch().put(key, value));
   }
 
-  /// A batch of one change. Does nothing if the key does not exist.
+  /// Deletes a key if it exists, as a [#write] of one change.
   default void delete(Bytes key) {
     write(new WriteBatch().delete(key));
   }
@@ -144,8 +144,10 @@ public interface Engine extends View {
   /// The number of pairs: exact in memory, an estimate where an exact count would need a scan.
   long count();
 
+  /// The engine's current use of memory and disk.
   EngineSizes sizes();
 
+  /// The counters since the engine was opened. The default reports only [#count()] and [#sizes()].
   default EngineMetrics metrics() {
     return EngineMetrics.of(this);
   }

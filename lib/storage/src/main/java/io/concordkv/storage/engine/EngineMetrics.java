@@ -27,6 +27,7 @@ public record EngineMetrics(
     long damagedTables,
     WriteWork work,
     List<OperationMetrics> operations) {
+  /// Keeps an unmodifiable copy of `operations`.
   public EngineMetrics {
     operations = List.copyOf(operations);
   }

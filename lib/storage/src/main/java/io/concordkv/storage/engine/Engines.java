@@ -17,6 +17,9 @@ public final class Engines {
 
   private final Map<String, EngineProvider> providers = new TreeMap<>();
 
+  /// Offers only these providers; [#installed()] discovers all of them.
+  ///
+  /// @throws IllegalArgumentException if two have the same name
   public Engines(Iterable<EngineProvider> providers) {
     for (var provider : providers) {
       var other = this.providers.put(provider.name(), provider);
@@ -56,7 +59,7 @@ public final class Engines {
     REGISTERED.remove(name);
   }
 
-  /// Sorted.
+  /// The names that [#open] accepts, sorted.
   public List<String> names() {
     return List.copyOf(providers.keySet());
   }

@@ -21,6 +21,8 @@ public final class Findings {
   private long damageCount;
   private long lossCount;
 
+  /// Starts an empty report.
+  ///
   /// @param progress receives the number of bytes read so far from time to time
   public Findings(LongConsumer progress) {
     requireNonNull(progress, "progress");
@@ -43,6 +45,7 @@ public final class Findings {
     progress.accept(bytes);
   }
 
+  /// Records the error's message, as [#damaged(String)] does.
   public void damaged(CorruptionError damage) {
     damaged(String.valueOf(damage.getMessage()));
   }
@@ -55,6 +58,7 @@ public final class Findings {
     }
   }
 
+  /// Records a [Loss]. After the first 1,000, losses are only counted.
   public void lost(KeyRange keys, boolean olderMayShow, String why) {
     lossCount++;
     if (losses.size() < MAX_KEPT) {
@@ -74,6 +78,7 @@ public final class Findings {
     return List.copyOf(damages);
   }
 
+  /// The number of recorded damages, including those that [#damages()] omits.
   public long damageCount() {
     return damageCount;
   }
@@ -83,18 +88,22 @@ public final class Findings {
     return List.copyOf(losses);
   }
 
+  /// The number of recorded losses, including those that [#losses()] omits.
   public long lossCount() {
     return lossCount;
   }
 
+  /// The first 1,000 remarks for the operator.
   public List<String> notes() {
     return List.copyOf(notes);
   }
 
+  /// The number of files checked so far.
   public long files() {
     return files;
   }
 
+  /// The total size of the files checked so far.
   public long bytes() {
     return bytes;
   }

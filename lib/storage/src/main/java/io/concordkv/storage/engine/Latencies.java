@@ -12,6 +12,7 @@ public final class Latencies {
   private long count;
   private long max;
 
+  /// Records one duration. A negative one counts as 0.
   public void add(long nanos) {
     long duration = Math.max(0, nanos);
     if (count == 0) {

@@ -21,6 +21,8 @@ public final class MeasuredEngine implements Engine {
   private final Meter scan = new Meter("scan");
   private final Meter view = new Meter("view");
 
+  /// Wraps an engine to count all its operations and time a sample of them.
+  ///
   /// @param every measure one operation of this number; 1 measures all
   public MeasuredEngine(Engine engine, Clock clock, int every) {
     Check.that(every > 0, "the sampling interval must be positive");

@@ -36,6 +36,10 @@ public record Setting(
   private static final Pattern SIZE = Pattern.compile("([0-9]{1,18}) ?([kmg]i?b?)?");
   private static final List<String> FLAG = List.of("false", "true");
 
+  /// Validates the definition and copies the lists.
+  ///
+  /// @throws IllegalArgumentException unless there are 1 to `upTo` defaults, all from `least` to
+  ///   `most`
   public Setting {
     words = List.copyOf(words);
     defaults = List.copyOf(defaults);
@@ -47,6 +51,7 @@ public record Setting(
     }
   }
 
+  /// Defines an integer from `least` to `most` inclusive, with the default `fallback`.
   public static Setting number(String name, long least, long most, long fallback, String about) {
     return new Setting(name, Kind.NUMBER, least, most, 1, List.of(fallback), List.of(), about);
   }
@@ -57,10 +62,12 @@ public record Setting(
     return new Setting(name, Kind.NUMBER, least, most, upTo, defaults, List.of(), about);
   }
 
+  /// As [#number], for a size that users may write with KiB, MiB or GiB.
   public static Setting bytes(String name, long least, long most, long fallback, String about) {
     return new Setting(name, Kind.BYTES, least, most, 1, List.of(fallback), List.of(), about);
   }
 
+  /// Defines a setting that is `true` or `false`, with the default `fallback`.
   public static Setting flag(String name, boolean fallback, String about) {
     return new Setting(name, Kind.CHOICE, 0, 1, 1, List.of(fallback ? 1L : 0L), FLAG, about);
   }

@@ -80,6 +80,7 @@ public final class Settings {
     return Math.toIntExact(of(setting));
   }
 
+  /// The value of a setting that [Setting#flag] has defined.
   public boolean flag(Setting setting) {
     return of(setting) != 0;
   }

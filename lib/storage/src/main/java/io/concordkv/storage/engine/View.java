@@ -9,6 +9,9 @@ import org.jspecify.annotations.Nullable;
 /// read one view; the last one closes it. A view keeps memory and files in use until then, so close
 /// it soon.
 public interface View extends AutoCloseable {
+  /// Returns the value of `key`, or null if it does not exist.
+  ///
+  /// @throws io.concordkv.base.CorruptionError if the stored data is damaged
   @Nullable Bytes get(Bytes key);
 
   /// The values of `keys` in the same order, from one consistent state; null for each missing key.

@@ -14,17 +14,22 @@ public final class WriteBatch {
   public sealed interface Change {
     /// A change of one key.
     sealed interface Single extends Change {
+      /// The key that is written or deleted.
       Bytes key();
     }
 
+    /// Creates a key or replaces its value.
     record Put(Bytes key, Bytes value) implements Single {
+      /// Requires a non-null key and value.
       public Put {
         requireNonNull(key, "key");
         requireNonNull(value, "value");
       }
     }
 
+    /// Deletes a key if it exists.
     record Delete(Bytes key) implements Single {
+      /// Requires a non-null key.
       public Delete {
         requireNonNull(key, "key");
       }
@@ -40,6 +45,7 @@ public final class WriteBatch {
   private long mark;
   private boolean hasRanges;
 
+  /// Creates an empty batch with the mark 0. A batch is not thread-safe.
   public WriteBatch() {
     this(new ArrayList<>());
   }
@@ -65,12 +71,14 @@ public final class WriteBatch {
     return copy;
   }
 
+  /// Adds a write that creates or replaces a key. The key and value are not copied.
   public WriteBatch put(Bytes key, Bytes value) {
     changes.add(new Change.Put(key, value));
     bytes += key.length() + value.length();
     return this;
   }
 
+  /// Adds the deletion of a key. A missing key is not an error.
   public WriteBatch delete(Bytes key) {
     changes.add(new Change.Delete(key));
     bytes += key.length();
@@ -109,6 +117,7 @@ public final class WriteBatch {
     return this;
   }
 
+  /// The value set by [#mark(long)], or 0 if there is none.
   public long mark() {
     return mark;
   }
@@ -176,6 +185,7 @@ public final class WriteBatch {
     return bytes;
   }
 
+  /// Whether the batch has neither changes nor a mark.
   public boolean isEmpty() {
     return changes.isEmpty() && computed.isEmpty() && mark == 0;
   }
