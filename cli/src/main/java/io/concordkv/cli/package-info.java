@@ -1,4 +1,6 @@
 /// The `concord` command: servers, client commands and an interactive shell.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.cli;
 

@@ -5,6 +5,8 @@
 /// connection, the package `http` serves the HTTP paths, and the package `rpc` contains the gRPC
 /// services. This module does not interpret requests: it validates them, maps them to the records
 /// of the node (package `wire`), and passes them on.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.server;
 

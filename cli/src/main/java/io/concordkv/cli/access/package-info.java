@@ -1,4 +1,6 @@
 /// Commands for users, roles and authentication.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.cli.access;
 

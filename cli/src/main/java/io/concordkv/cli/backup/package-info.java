@@ -1,4 +1,6 @@
 /// The command `concord backup`.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.cli.backup;
 

@@ -1,4 +1,6 @@
 /// The commands that list and end the watches and connections of clients.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.cli.clients;
 

@@ -1,4 +1,6 @@
 /// The connection of a copy job to a cluster in other processes.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.cli.copy;
 

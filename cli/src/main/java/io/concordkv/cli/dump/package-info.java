@@ -3,6 +3,8 @@
 ///
 /// The code that writes a format also reads it here. The result of a command is found by applying
 /// it to a copy-on-write view of the files ([OverlayFiles]).
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.cli.dump;
 

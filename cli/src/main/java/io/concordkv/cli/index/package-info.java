@@ -1,4 +1,6 @@
 /// The command `concord index`: declarations, searches and aggregations.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.cli.index;
 

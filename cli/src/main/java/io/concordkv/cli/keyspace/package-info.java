@@ -1,4 +1,6 @@
 /// The command `concord keyspace`.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.cli.keyspace;
 

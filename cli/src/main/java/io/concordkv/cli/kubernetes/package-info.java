@@ -1,5 +1,7 @@
 /// The command `concord issue-secrets`, with which the Helm chart keeps its certificates outside of
 /// the release.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.cli.kubernetes;
 

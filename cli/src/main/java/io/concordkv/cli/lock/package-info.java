@@ -1,4 +1,6 @@
 /// Commands that hold a lock or take part in an election.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.cli.lock;
 

@@ -1,4 +1,6 @@
 /// Commands for single members: health, status, hashes, alarms, defragmentation and snapshots.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.cli.maintenance;
 

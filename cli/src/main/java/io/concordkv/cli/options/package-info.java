@@ -1,4 +1,6 @@
 /// Reads the settings of each subject into the record of the code that uses them.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.cli.options;
 

@@ -1,4 +1,6 @@
 /// The end of a command: exit codes, failures and the program version.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.cli.outcome;
 

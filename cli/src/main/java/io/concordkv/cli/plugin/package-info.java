@@ -1,4 +1,6 @@
 /// The commands for plugins and validators.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.cli.plugin;
 

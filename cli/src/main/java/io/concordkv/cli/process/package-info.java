@@ -1,4 +1,6 @@
 /// Runs a node as a process, from its settings to its shutdown.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.cli.process;
 

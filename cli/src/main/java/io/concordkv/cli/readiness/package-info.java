@@ -1,4 +1,6 @@
 /// The checklist of `concord doctor --production`.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.cli.readiness;
 

@@ -1,4 +1,6 @@
 /// The addresses of backup repositories, and the client for S3.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.cli.repository;
 

@@ -1,4 +1,6 @@
 /// The command `series`.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.cli.series;
 

@@ -2,6 +2,8 @@
 ///
 /// The follower is a client of both stores, so the members hold no secret of etcd and call nobody.
 /// All its state is in the keyspace ([io.concordkv.proto.v1.ShadowReport]).
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.cli.shadow;
 

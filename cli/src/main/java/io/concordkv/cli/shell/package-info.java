@@ -1,4 +1,6 @@
 /// The interactive shell.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.cli.shell;
 

@@ -1,4 +1,6 @@
 /// Reads a running etcd, for migrations and shadows: its members, changes, pages and users.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.cli.source;
 

@@ -1,4 +1,6 @@
 /// The command `concord standby`.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.cli.standby;
 

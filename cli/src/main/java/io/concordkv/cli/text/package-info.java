@@ -1,4 +1,6 @@
 /// Decodes external text: arguments and lines, with all their bytes.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.cli.text;
 

@@ -1,4 +1,6 @@
 /// The clients of the training run that makes the start-up caches of the JVM.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.cli.training;
 

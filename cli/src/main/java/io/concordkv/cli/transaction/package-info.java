@@ -1,4 +1,6 @@
 /// The command `transaction`: transactions over several keyspaces.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.cli.transaction;
 

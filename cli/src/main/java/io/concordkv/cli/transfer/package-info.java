@@ -1,4 +1,6 @@
 /// The commands `import` and `export`.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.cli.transfer;
 

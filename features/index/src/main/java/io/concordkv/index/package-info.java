@@ -1,5 +1,7 @@
 /// The index of one replica on Lucene, the queries of it, and the merging of answers from several
 /// shards. It knows neither the store nor the network.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.index;
 

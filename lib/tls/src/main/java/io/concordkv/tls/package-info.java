@@ -2,6 +2,8 @@
 ///
 /// [TlsContext] is the entry point. It reads the files of [TlsSettings] again for each connection,
 /// so a renewed certificate needs no restart.
+///
+/// This package is internal, except for `TlsException`, `TlsProtocols`, `TlsSettings`.
 @NullMarked
 package io.concordkv.tls;
 

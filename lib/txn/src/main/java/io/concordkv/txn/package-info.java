@@ -1,5 +1,7 @@
 /// Atomic commits over several keyspaces: identities, locks and the coordinator of the two-phase
 /// commit. All classes are pure: inputs in, outputs out.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.txn;
 

@@ -1,4 +1,6 @@
 /// The service for the schedules of backups.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.server.backup;
 

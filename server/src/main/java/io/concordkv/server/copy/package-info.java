@@ -1,4 +1,6 @@
 /// The service through which backups and standby clusters read and write journals.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.server.copy;
 

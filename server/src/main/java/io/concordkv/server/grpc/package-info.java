@@ -2,6 +2,8 @@
 ///
 /// Netty has the frames, HPACK, the states of streams, flow control, and limits against floods.
 /// `GrpcConnection` makes a `NetworkCall` of each stream. Services know it as `io.grpc.ServerCall`.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.server.grpc;
 

@@ -1,4 +1,6 @@
 /// The calls that plugins take part in: external logins, and the validation of values.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.server.plugin;
 

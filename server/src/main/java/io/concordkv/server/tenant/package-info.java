@@ -1,4 +1,6 @@
 /// Certificates for tenants: the service `Tenants`, and the bindings as a member knows them.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.server.tenant;
 

@@ -1,4 +1,6 @@
 /// The texts of failures that users see.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.client.failure;
 

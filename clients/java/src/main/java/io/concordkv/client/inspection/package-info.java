@@ -1,4 +1,4 @@
-/// The calls that show a running cluster.
+/// Cluster inspection, backup schedules, journals and the state of etcd shadows.
 @NullMarked
 package io.concordkv.client.inspection;
 

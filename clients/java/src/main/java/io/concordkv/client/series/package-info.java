@@ -1,4 +1,4 @@
-/// Time series: appends, ranges and measures for steps.
+/// Time series: appending points, range queries and aggregation by time step.
 @NullMarked
 package io.concordkv.client.series;
 

@@ -1,4 +1,6 @@
 /// The shards of a sharded keyspace as a client sees them.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.client.shard;
 

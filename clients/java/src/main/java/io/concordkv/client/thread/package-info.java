@@ -1,4 +1,6 @@
-/// The threads of a client on each version of Java. Programs do not need this package.
+/// The threads of a client on each version of Java.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.client.thread;
 

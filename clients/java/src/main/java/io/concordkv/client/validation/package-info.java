@@ -1,4 +1,4 @@
-/// The management of the rules for values.
+/// Manages the validators that check values before they are written.
 @NullMarked
 package io.concordkv.client.validation;
 

@@ -1,4 +1,6 @@
 /// The positions of watches, from which they continue on another connection.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.client.watch;
 

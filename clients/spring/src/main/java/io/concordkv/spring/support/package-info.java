@@ -1,4 +1,6 @@
-/// Parts that the features share. They are not for applications.
+/// Parts that the features share.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.spring.support;
 

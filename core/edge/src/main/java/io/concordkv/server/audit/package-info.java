@@ -2,6 +2,8 @@
 ///
 /// [AuditLog] takes entries from any thread and writes them in a thread of its own. [AuditFiles]
 /// rotates the files, [HashChain] links the lines, and [AuditVerifier] checks them.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.server.audit;
 

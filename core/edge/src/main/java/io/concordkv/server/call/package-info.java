@@ -3,6 +3,8 @@
 ///
 /// Calls arrive on the I/O threads and must not block them. Replies arrive on the loop of the node,
 /// which also writes them, so each call has one writer at a time.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.server.call;
 

@@ -1,4 +1,6 @@
 /// The open connections and watch streams of a member, which operators can list and end.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.server.clients;
 

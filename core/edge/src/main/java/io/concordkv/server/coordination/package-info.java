@@ -4,6 +4,8 @@
 /// A lock or election has a name. Each participant creates the key `NAME/LEASE`, with the id of its
 /// lease in hexadecimal. The participant with the oldest key holds the lock or leads; the others
 /// wait until all older keys are deleted.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.server.coordination;
 

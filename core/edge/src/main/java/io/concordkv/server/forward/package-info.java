@@ -1,7 +1,9 @@
-/// The choice of the member that gets a forwarded call. All classes are internal.
+/// The choice of the member that gets a forwarded call.
 ///
 /// `ReplicaChoice` and `MemberLiveness` have the rules, and use neither a clock nor the network.
 /// `ReplicaCalls` applies them to gRPC calls.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.server.forward;
 

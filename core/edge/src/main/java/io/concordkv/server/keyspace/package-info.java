@@ -1,4 +1,6 @@
 /// Selects the keyspace of a call, and passes calls on to nodes that have a replica of it.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.server.keyspace;
 

@@ -1,4 +1,6 @@
 /// TLS on the ports for clients, and the identity that a client proves with its certificate.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.server.secure;
 

@@ -3,6 +3,8 @@
 /// The description of a method of `concordkv.v1` stands beside its handler. Those of etcd's methods
 /// are in [io.concordkv.server.spec.EtcdMethods], because they have a handler for each kind of
 /// keyspace.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.server.spec;
 

@@ -1,5 +1,7 @@
 /// Reads and commits over several keyspaces: the parts of the service `Store`. Each keyspace checks
 /// the user of its part itself.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.server.store;
 

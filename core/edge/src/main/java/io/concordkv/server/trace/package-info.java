@@ -1,5 +1,7 @@
 /// The traces of calls, without a dependency on OpenTelemetry. `server.otlp` records and sends
 /// them.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.server.trace;
 

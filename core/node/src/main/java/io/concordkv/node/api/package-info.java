@@ -1,4 +1,6 @@
 /// Settings, replies, answers and headers: the values in the interface of a node.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.node.api;
 

@@ -3,6 +3,8 @@
 ///
 /// [AuthStore] holds the state. Each change of it is a log command ([AuthChange]). Sessions of
 /// logged-in users ([UserSessions]) are in memory only.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.node.auth;
 

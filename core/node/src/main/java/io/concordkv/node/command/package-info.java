@@ -2,6 +2,8 @@
 ///
 /// The format of the envelope is frozen (docs/formats/command.md). It has fields for sharded
 /// keyspaces, so that later releases can read the logs of this one.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.node.command;
 

@@ -6,6 +6,8 @@
 /// | a member and the leader of a shard | `ShardCalls` | `JournalKeeper` |
 ///
 /// The leader of the default shard runs `SinkDriver`, which replays and promotes a copy.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.node.copy;
 

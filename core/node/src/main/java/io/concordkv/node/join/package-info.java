@@ -10,6 +10,8 @@
 /// - Data is moved aside only if it records the removal of its member, or its own cluster reports
 ///   it.
 /// - A reported URL is only dialed. Each member stores its own URLs, and no other ones.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.node.join;
 

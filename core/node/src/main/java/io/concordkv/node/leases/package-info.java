@@ -1,4 +1,6 @@
 /// Leases: grants, questions that only the leader can answer, and expiry.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.node.leases;
 

@@ -1,4 +1,6 @@
 /// The members of the cluster: identity of this node, changes, publication and release.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.node.members;
 

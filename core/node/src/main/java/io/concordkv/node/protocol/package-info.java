@@ -1,5 +1,7 @@
 /// The numbers that members of different releases must agree on: the kinds of frames, and the
 /// levels of features.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.node.protocol;
 

@@ -1,4 +1,6 @@
 /// A keyspace as the shadow of an etcd: the requests of its follower, and their checks.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.node.shadow;
 

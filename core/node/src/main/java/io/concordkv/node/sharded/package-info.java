@@ -1,5 +1,7 @@
 /// The parts of sharded keyspaces that span their shards: splits, leases, and the permissions of
 /// commits.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.node.sharded;
 

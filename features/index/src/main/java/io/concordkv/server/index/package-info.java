@@ -1,5 +1,7 @@
 /// The service `Indexes`, and the followers that keep the indexes of this member up to date. They
 /// use the store as a client does, so no write waits for an index and no broken index harms it.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.server.index;
 

@@ -18,6 +18,8 @@
 ///    repeats.
 /// 5. Add an interface with its cases to `InspectionIT` (module `cli`), and the largest answer to
 ///    `WorstCalls`.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.server.inspection;
 

@@ -1,4 +1,6 @@
 /// Remote write 1.0 and remote read of Prometheus, as calls of the service `Series`.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.server.prometheus;
 

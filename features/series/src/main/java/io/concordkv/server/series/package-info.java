@@ -6,6 +6,8 @@
 ///   [BlockMerger].
 ///
 /// Keyspaces without partitions have [TailWriter], [ChunkPacker] and [ChunkReader] instead.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.server.series;
 

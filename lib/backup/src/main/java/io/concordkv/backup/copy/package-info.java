@@ -1,4 +1,6 @@
 /// Copies the journals of a cluster to a sink, and finds the cuts that divide no transaction.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.backup.copy;
 

@@ -10,6 +10,8 @@
 /// | survey | the catalog and then the positions, both read after an item. They cover its needs |
 ///
 /// All shard ids are those of the source. All calls and their completions run on one event loop.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.backup.journal;
 

@@ -6,6 +6,8 @@
 /// branches to find a fork.
 ///
 /// All methods block and fail with a `BackupException`. One thread at a time uses a repository.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.backup.repository;
 

@@ -1,4 +1,6 @@
 /// Periodic full backups with continuous uploads between them, and their retention.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.backup.schedule;
 

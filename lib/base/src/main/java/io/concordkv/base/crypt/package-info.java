@@ -3,6 +3,8 @@
 ///
 /// [EncryptedFileSystem] maps names, [EncryptedFile] maps positions, [BlockCipher] encrypts blocks,
 /// and [FileHeader] holds the wrapped data key of a file.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.base.crypt;
 

@@ -7,6 +7,9 @@
 ///
 /// Code with an `Env` runs on its event loop and never blocks. Blocking work runs on [Workers]: a
 /// worker gets immutable input, and its result is posted to the loop.
+///
+/// This package is internal, except for `Clock`, `Env`, `FileException`, `FileSystem`, `Measure`,
+/// `Scheduler`, `StoredFile`, `Timer`, `Workers`.
 @NullMarked
 package io.concordkv.base.env;
 

@@ -1,4 +1,6 @@
 /// The parts of JSON that writers with a fixed output share.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.base.json;
 

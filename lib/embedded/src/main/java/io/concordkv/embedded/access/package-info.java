@@ -5,7 +5,7 @@
 /// These are the only classes of the store, beside those of the API, with state that several
 /// threads share.
 ///
-/// This package is internal: its public classes are no API.
+/// This package is internal.
 @NullMarked
 package io.concordkv.embedded.access;
 

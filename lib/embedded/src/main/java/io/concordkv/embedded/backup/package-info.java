@@ -3,7 +3,7 @@
 /// A backup is a directory with copied files and a manifest ([BackupManifest]), which is written
 /// last and completes it. [BackupJob] makes a backup, [RestoreJob] makes a store from it.
 ///
-/// This package is internal: its public classes are no API.
+/// This package is internal.
 @NullMarked
 package io.concordkv.embedded.backup;
 

@@ -1,6 +1,6 @@
 /// The files that identify and lock the directory of a store, and the small files with a checksum.
 ///
-/// This package is internal: its public classes are no API.
+/// This package is internal.
 @NullMarked
 package io.concordkv.embedded.files;
 

@@ -4,7 +4,7 @@
 /// [LockTable] decides which requests are granted and which wait, without time or threads.
 /// [StoreLocks] adds timeouts and replies. [RecentWrites] finds the conflicts of a commit.
 ///
-/// This package is internal: its public classes are no API.
+/// This package is internal.
 @NullMarked
 package io.concordkv.embedded.lock;
 

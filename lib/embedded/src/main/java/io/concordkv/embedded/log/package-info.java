@@ -3,7 +3,7 @@
 /// [CommitRecord] is the format of a log record. [LogArchiver] copies closed segments of the log to
 /// a [LogArchive], as one [ArchivedSegment] each.
 ///
-/// This package is internal: its public classes are no API.
+/// This package is internal.
 @NullMarked
 package io.concordkv.embedded.log;
 

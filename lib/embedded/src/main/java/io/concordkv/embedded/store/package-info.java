@@ -4,7 +4,7 @@
 /// and the clock through an `Env`, so a simulator can run them as they are. [StoreRemoval],
 /// [SalvageJob] and [OfflineStore] work on a closed store.
 ///
-/// This package is internal: its public classes are no API.
+/// This package is internal.
 @NullMarked
 package io.concordkv.embedded.store;
 

@@ -1,4 +1,6 @@
 /// Leases: keys that exist as long as their lease is kept alive.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.mvcc.lease;
 

@@ -1,4 +1,6 @@
 /// Watches: the changes of a range as a stream, from any revision that is not compacted.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.mvcc.watch;
 

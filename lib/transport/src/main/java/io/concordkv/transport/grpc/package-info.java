@@ -1,5 +1,7 @@
 /// A transport over gRPC streams, for networks that allow no other protocol: docs/formats/frame.md.
 /// There is no generated code, because the messages are plain bytes.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.transport.grpc;
 

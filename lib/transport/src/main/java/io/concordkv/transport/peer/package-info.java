@@ -6,6 +6,8 @@
 /// [PeerTransport] is the entry point. A [Link] is one lane to one peer, and its [LinkDialer] tries
 /// the addresses. A [Handshake] opens a connection and [Incoming] reads one. A [Wire] carries the
 /// bytes. One thread, that of the [PeerHost], does all the work.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.transport.peer;
 

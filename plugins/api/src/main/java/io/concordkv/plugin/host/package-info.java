@@ -1,4 +1,6 @@
 /// Loads and calls plugins. Plugins do not see this package.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.plugin.host;
 

@@ -1,4 +1,6 @@
 /// The plugin `webhook`: sends changes as HTTP requests with the signature of Standard Webhooks.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.plugins.webhook;
 

@@ -1,4 +1,6 @@
 /// The calls of `Inspection` that browse a keyspace: its folders and keys, and their versions.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.server.inspection.keys;
 

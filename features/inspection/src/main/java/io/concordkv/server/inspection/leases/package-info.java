@@ -1,4 +1,6 @@
 /// The leases of a keyspace, with their keys and remaining times.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.server.inspection.leases;
 

@@ -1,4 +1,6 @@
 /// The permissions of users, and the audit logs of the members.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.server.inspection.security;
 

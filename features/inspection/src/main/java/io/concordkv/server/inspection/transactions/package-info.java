@@ -1,4 +1,6 @@
 /// The open transactions of all members.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.server.inspection.transactions;
 

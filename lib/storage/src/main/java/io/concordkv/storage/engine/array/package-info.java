@@ -1,4 +1,6 @@
 /// A sorted array: the simplest structure, and the fastest for ascending keys.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.storage.engine.array;
 

@@ -1,5 +1,7 @@
 /// An engine with a human-readable file: one JSON document, which each save replaces atomically.
 /// For tests and teaching; the size of the file is limited.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.storage.engine.jsonfile;
 

@@ -3,6 +3,8 @@
 ///
 /// Creating a view copies nothing. Later writes copy the pages, nodes or versions that a view may
 /// still read, each once. [Epochs] tells whether such views exist.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.storage.engine.memory;
 

@@ -1,4 +1,6 @@
 /// The write buffer of engines on disk: a [Memtable] over a [VersionedMap].
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.storage.engine.memtable;
 

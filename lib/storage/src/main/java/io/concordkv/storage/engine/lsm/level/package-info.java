@@ -1,4 +1,6 @@
 /// The levels of the tree: which tables belong to the content, and the files behind them.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.storage.engine.lsm.level;
 

@@ -3,6 +3,8 @@
 ///
 /// A table exists from the moment an [ManifestEdit] that adds it is durable. The format is
 /// `docs/formats/manifest.md`.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.storage.engine.lsm.manifest;
 
