@@ -52,6 +52,18 @@
           </archive>
         </configuration>
       </plugin>
+      <plugin>
+        <!-- packaging/javadoc.sh needs the Spring and JUnit libraries, which the server lacks. -->
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>javadoc-classpath</id>
+            <phase>package</phase>
+            <goals><goal>build-classpath</goal></goals>
+            <configuration><outputFile>${project.build.directory}/javadoc-classpath</outputFile></configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 </project>
