@@ -140,6 +140,10 @@ dist: stamp $(starter) ## pack two archives into target, with and without a Java
 	@$(maven) -q -Pbom -pl $(shipped) -am cyclonedx:makeAggregateBom
 	@packaging/dist.sh
 
+javadoc: $(starter) ## write the Javadoc of the supported API to target/javadoc
+	@rm -rf target/javadoc && mkdir -p target
+	@packaging/javadoc.sh target/javadoc
+
 deb: stamp $(starter) ## make a Debian package with a systemd service; RUNTIME=own includes Java
 	@packaging/deb.sh '$(RUNTIME)'
 

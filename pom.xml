@@ -448,6 +448,55 @@
               <quiet>true</quiet>
               <detectJavaApiLink>false</detectJavaApiLink>
               <notimestamp>true</notimestamp>
+              <!-- packaging/java-api.txt and the generated messages; SupportedApiTest compares the lists. -->
+              <sourceFileIncludes>
+                <sourceFileInclude>io/concordkv/client/*.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/client/connect/ProxyRule.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/client/coordination/*.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/client/history/*.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/client/index/*.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/client/inspection/*.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/client/kv/IsolationLevel.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/client/kv/KeyScan.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/client/kv/KvBatch.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/client/kv/OptimisticTransaction.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/client/kv/PrefixRange.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/client/series/*.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/client/site/StandbyClient.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/client/transaction/ClientTransaction.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/client/transaction/StoreCalls.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/client/transaction/TransactionConflictException.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/client/transaction/TransactionIsolation.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/client/transaction/TransactionPriority.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/client/validation/*.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/tls/TlsException.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/tls/TlsProtocols.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/tls/TlsSettings.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/junit/*.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/spring/*.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/spring/cache/*.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/spring/config/*.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/spring/coordination/*.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/spring/discovery/*.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/embedded/*.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/embedded/map/*.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/storage/engine/*.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/storage/engine/lsm/TableBuilder.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/base/*.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/base/env/Clock.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/base/env/Env.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/base/env/FileException.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/base/env/FileSystem.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/base/env/Measure.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/base/env/Scheduler.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/base/env/StoredFile.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/base/env/Timer.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/base/env/Workers.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/plugin/*.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/proto/*/*.java</sourceFileInclude>
+              </sourceFileIncludes>
+              <!-- Resolves the internal classes that the included sources use. -->
+              <additionalOptions><option>--source-path "${project.build.sourceDirectory}"</option></additionalOptions>
             </configuration>
             <executions>
               <execution>

@@ -153,6 +153,7 @@ with_records() {
   home=$(echo "$PWD"/concordkv-*)
   "$home/bin/concord" version | grep -q "^Git commit: $(git -C "$root" rev-parse --short=12 HEAD)" || fail "the archive names another commit"
   python3 "$root/packaging/check_bom.py" "$home" || fail "the bill of materials differs from the jars"
+  [ -s "$home/javadoc/io/concordkv/client/KvClient.html" ] || fail "the archive has no Javadoc"
 
   echo changed >>"$(echo "$home"/lib/guava-*.jar)"
   rm "$home"/lib/gson-*.jar

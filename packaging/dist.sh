@@ -3,7 +3,7 @@
 # target/concordkv-VERSION-SYSTEM-PROCESSOR.tar.gz, and the Helm chart into target/concordkv-chart-VERSION.tgz.
 # target/concordkv-VERSION.sha256 has the checksums of these files and of the bill of materials.
 # With the argument `tree DIR` it only makes the new directory DIR
-# with the content of the first one, except for the Maven repository and the bill of materials, which are built after the programs.
+# with the content of the first one, except for the Maven repository, the Javadoc and the bill of materials, which are built after the programs.
 set -eu
 root=$(CDPATH='' cd -- "$(dirname -- "$0")/.." && pwd -P)
 cd "$root"
@@ -100,6 +100,7 @@ if [ "${1:-}" = tree ]; then
 fi
 
 packaging/maven.sh "$tree/maven"
+packaging/javadoc.sh "$tree/javadoc"
 install -m 644 target/bom.json "$tree/bom.cdx.json"
 cp target/bom.json "target/$name.cdx.json"
 
