@@ -18,8 +18,7 @@ import javax.tools.ToolProvider;
 /// Finds the public and protected types, methods and constructors that have no doc comment. It only
 /// parses the sources, so it needs no class path.
 ///
-/// Tags alone do not count as a comment. A method with `@Override` inherits its comment. A
-/// declaration with the tag `@hidden` is internal, and so are its members.
+/// Tags alone do not count as a comment. A method with `@Override` inherits its comment.
 final class DocComments {
   private final Trees trees;
   private final List<String> missing = new ArrayList<>();
@@ -45,9 +44,6 @@ final class DocComments {
 
   private void check(TreePath path) {
     var comment = trees.getDocComment(path);
-    if (comment != null && comment.lines().anyMatch(line -> line.strip().startsWith("@hidden"))) {
-      return;
-    }
     boolean undocumented = comment == null || comment.isBlank() || comment.strip().startsWith("@");
     if (path.getLeaf() instanceof ClassTree type && visible(path, type.getModifiers())) {
       if (undocumented) {
@@ -65,7 +61,7 @@ final class DocComments {
   private static boolean visible(TreePath path, ModifiersTree modifiers) {
     var owner = path.getParentPath().getLeaf().getKind();
     var flags = modifiers.getFlags();
-    return owner == Tree.Kind.INTERFACE || owner == Tree.Kind.ANNOTATION_TYPE
+    return (owner == Tree.Kind.INTERFACE || owner == Tree.Kind.ANNOTATION_TYPE)
         ? !flags.contains(Modifier.PRIVATE)
         : flags.contains(Modifier.PUBLIC) || flags.contains(Modifier.PROTECTED);
   }

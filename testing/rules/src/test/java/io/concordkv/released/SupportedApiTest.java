@@ -77,8 +77,6 @@ class SupportedApiTest {
           @Override public String toString() { return ""; }
           /// A part.
           public interface Part { void implicit(); private void own() {} record Nested() {} }
-          /// @hidden
-          public interface Internal { void call(); }
           class Local { public void unreachable() {} }
         }
         """;

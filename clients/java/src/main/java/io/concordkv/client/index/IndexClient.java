@@ -34,10 +34,10 @@ public final class IndexClient {
   private final Calls calls;
   private final String name;
 
-  /// Sends calls and waits for their answers. `ConcordClient` provides it.
-  ///
-  /// @hidden
+  /// Internal: the connection that `ConcordClient` provides.
   public interface Calls {
+    /// Sends a request and waits for its response.
+    ///
     /// @param repeatable whether several members may execute the call
     /// @param local whether a member without a leader can answer
     <Q, A> A call(MethodDescriptor<Q, A> method, Q request, boolean repeatable, boolean local);

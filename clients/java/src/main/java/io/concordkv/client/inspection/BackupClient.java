@@ -16,10 +16,11 @@ import io.grpc.MethodDescriptor;
 public final class BackupClient {
   private final Calls calls;
 
-  /// Sends a call and waits for its answer. `ConcordClient` provides it.
-  ///
-  /// @hidden
+  /// Internal: the connection that `ConcordClient` provides.
   public interface Calls {
+    /// Sends a request and waits for its response.
+    ///
+    /// @param repeatable whether several members may execute the call
     <Q, A> A call(MethodDescriptor<Q, A> method, Q request, boolean repeatable);
   }
 

@@ -51,9 +51,7 @@ import io.grpc.MethodDescriptor;
 public final class InspectionClient {
   private final LeaderlessCalls calls;
 
-  /// Sends calls to any member, also to one without a leader. `ConcordClient` provides it.
-  ///
-  /// @hidden
+  /// Internal: sends calls to any member, even one without a leader.
   public interface LeaderlessCalls {
     /// Waits for the answer.
     ///

@@ -18,10 +18,11 @@ import java.util.List;
 /// [io.concordkv.client.ClientException.OutcomeUnknown], a change may have been applied: check the
 /// current state before you retry.
 public final class ValidatorClient {
-  /// Sends a call, and waits for its answer.
-  ///
-  /// @hidden
+  /// Internal: the connection that `ConcordClient` provides.
   public interface Calls {
+    /// Sends a request and waits for its response.
+    ///
+    /// @param repeatable whether several members may execute the call
     <Q, A> A call(MethodDescriptor<Q, A> method, Q request, boolean repeatable);
   }
 
