@@ -72,6 +72,9 @@ public final class TrainingCertificates {
   }
 
   /// The flags of a command.
+  ///
+  /// @deprecated [TrainingLoad] reads the files itself
+  @Deprecated
   public List<String> clientFlags() {
     return List.of(
         "--cert=" + directory.resolve("ec.pem"),

@@ -48,11 +48,15 @@ public final class TrainingLoad {
   }
 
   /// Sends the load to the servers at `endpoints`.
+  ///
+  /// @deprecated use the overload with certificates
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public static int run(List<String> endpoints) {
     return run(endpoints, "");
   }
 
-  /// As [#run(List)]. Internal.
+  /// Sends the load to the servers at `endpoints`.
   ///
   /// @param certificates the directory of the [TrainingCertificates], for `https` endpoints
   public static int run(List<String> endpoints, String certificates) {
