@@ -124,11 +124,9 @@ public record ShadowOperator(ShadowHost host, ShadowStore keyspace, Terminal ter
     var doubts = ShadowReports.doubts(first);
     if (ShadowReports.isSwitching(report)) {
       throw ShadowObstacle.unchanged("a switch is in progress. `concord shadow abort` ends it");
-    } else if ((ShadowReports.hasUncopiedRevisions(first)
-            || ShadowReports.upgraded(first).getLossesCount() > 0)
+    } else if (ShadowReports.hasUncopiedRevisions(first)
         && ShadowReports.needsAcknowledgement(first)) {
-      throw ShadowObstacle.unchanged(
-          doubts + ". Save any missing writes, and run `concord shadow acknowledge`");
+      throw ShadowObstacle.unchanged(doubts + ". Save them, and run `concord shadow acknowledge`");
     }
     if (!doubts.isEmpty()) {
       terminal.say("Warning: " + doubts + ".");

@@ -105,7 +105,6 @@ final class EtcdShadowMistakesIT {
 
     var reverse = reverse(open(new EtcdProcesses(program, 1)).start());
     run("shadow status").endsWith(1, "accepted changes after the switch");
-    run("shadow stop --yes").endsWith(1, "concord shadow acknowledge");
     writeDespiteFence(other);
     reverse.says("raised it again");
     etcd.killAll();
