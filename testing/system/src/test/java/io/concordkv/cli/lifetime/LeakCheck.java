@@ -37,7 +37,7 @@ final class LeakCheck {
 
   /// Members connect to each other's client ports on demand.
   private static final Pattern CONNECTIONS =
-      Pattern.compile("Connection(Pings)?$|ArrivingRequest$|ManagedChannelImpl$");
+      Pattern.compile("Connection(Pings)?$|FrameBatches$|ArrivingRequest$|ManagedChannelImpl$");
 
   /// The pools that the JDK and libraries keep for the whole process.
   private static final Pattern SHARED_THREADS =

@@ -85,8 +85,14 @@ final class ShadowIT {
       assertThat(target.refused("shadow abort")).contains("the switch is complete");
       assertThat(target.refused("shadow reload")).contains("nothing was changed");
 
-      etcd.ok("alarm disarm");
-      etcd.ok("put late 1");
+      // The follower may restore the fence before the put.
+      var _ =
+          Eventually.until(
+              () -> {
+                etcd.ok("alarm disarm");
+                return etcd.run("put late 1").exit();
+              },
+              exit -> exit == 0);
       follower.says("etcd has accepted changes after the switch");
       etcd.close();
       follower.endsWith(0, "etcd no longer responds");
