@@ -1,7 +1,7 @@
 /// `concord shadow`: the commands, the connections and the copy of data for [io.concordkv.shadow].
 ///
-/// The follower is a client of both stores, so the members hold no secret of etcd and call nobody.
-/// All its state is in the keyspace ([io.concordkv.proto.v1.ShadowReport]).
+/// The follower is a client of both stores, so the members hold no secret of etcd and never call
+/// it. All its state is in the keyspace ([io.concordkv.proto.v1.ShadowReport]).
 ///
 /// This package is internal.
 @NullMarked

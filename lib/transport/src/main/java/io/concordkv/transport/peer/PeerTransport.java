@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /// The transport over a network.
 ///
 /// Thread safety: any thread may call [#send]. Received frames are handled on the loop, all frames
-/// of one read in one task. The transport's own thread owns the connections.
+/// of one read in one task. The thread of the [PeerHost] owns the connections.
 public final class PeerTransport implements Transport {
   private static final List<Lane> LANES = List.of(Lane.values());
   private static final int MAX_PEERS = 256;
