@@ -11,6 +11,7 @@ import io.concordkv.testkit.Repetitions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -106,8 +107,10 @@ final class LeaderKillIT {
   private static void report(List<Duration> outages, int acknowledged) {
     var millis = outages.stream().map(Duration::toMillis).sorted().toList();
     System.out.printf(
-        "leader killed %d times: no writes for %d ms (median), %d ms (p99), %d ms (max); %d writes"
-            + " acknowledged%n",
+        Locale.ROOT,
+        "| leader kills | median, ms | p99, ms | longest, ms | acknowledged writes |%n"
+            + "|---:|---:|---:|---:|---:|%n"
+            + "| %d | %,d | %,d | %,d | %,d |%n",
         millis.size(),
         millis.get(millis.size() / 2),
         millis.get(Math.ceilDiv(millis.size() * 99, 100) - 1),
