@@ -2,6 +2,7 @@
 # Measures the parts of the benchmark pages that the arguments name, or all, and writes the results into their pages.
 # The results of a part stand between the lines `<!-- results: NAME -->` and `<!-- end -->`. They are the output of
 # the last block of shell commands before them, so the page shows exactly what has run.
+# The commands must print only Markdown tables to standard output; diagnostics belong on standard error.
 set -eu
 cd "$(dirname -- "$0")/.."
 pages=$(find docs -name '*benchmarks.md' | sort)
@@ -21,14 +22,22 @@ for page in $pages; do
     END { exit open }' "$page" || fail "a part of $page lacks its line <!-- end -->"
 done
 
-# Whether a column `errors` or a count of failures in a text is not 0. Failures of a flooded etcd are a result.
+# Whether a column `errors` or `failed` is not 0. The latter ignores etcd's rows: its failures in a flood are a result.
 has_failed_calls() {
   awk -F ' *[|] *' '
-    !/^\|/ { column = 0 }
-    column && !/^\|-/ && $column != "0" { failed = 1 }
-    /^\|/ { for (i = 2; i < NF; i++) if ($i == "errors") column = i }
-    !/^\|/ && !/ etcd / && /[1-9][0-9,]* failed|[Ff]ailed [a-z]+: [1-9]/ { failed = 1 }
-    END { exit !failed }' "$1"
+    !NF { errors = failed = 0 }
+    /^\|-/ { next }
+    errors && $errors != "0" || failed && $failed != "0" && !/\| etcd \|/ { found = 1 }
+    { for (i = 2; i < NF; i++) { if ($i == "errors") errors = i; if ($i == "failed") failed = i } }
+    END { exit !found }' "$1"
+}
+
+# Prints the first line that is not part of a table with a header and a constant number of columns.
+first_raw_line() {
+  awk -F '|' '
+    !NF { row = 0; next }
+    ++row == 1 { columns = NF }
+    !/^\|.*\|$/ || NF != columns || (row == 2) != ($0 ~ /^[-:|]+$/) { print; exit }' "$1"
 }
 
 commands() {
@@ -39,21 +48,11 @@ commands() {
     $0 == mark { printf "%s", block; exit }' "$page"
 }
 
-# Keeps the tables of an output, and puts its other lines into blocks of text.
-as_markdown() {
-  awk '
-    { kind = /^\|/ ? "table" : NF ? "text" : "" }
-    kind != last && last == "text" { print "```" }
-    kind != last && kind != "" { print (kind == "text" ? "\n```text" : "") }
-    NF { print }
-    { last = kind }
-    END { if (last == "text") print "```" }' "$1"
-}
-
 # The commands must not inherit the variables of `make bench-report` as overrides.
 unset MAKEFLAGS MAKELEVEL PARTS
 export ETCD JSON=/dev/null
 commit=$(bin/concord version | sed -n 's/^Git commit: //p')
+etcd_version=$("$ETCD" --version | sed -n 's/^etcd Version: //p')
 processor=$(sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -n 1)
 mkdir -p target/bench
 # shellcheck disable=SC2048 # the names of the parts are split into words
@@ -62,9 +61,17 @@ for part in ${*:-$known}; do
   out=target/bench/$part
   page=$(echo "$pages" | xargs grep -lx -- "<!-- results: $part -->")
   bash -eo pipefail -c "$(commands "$part")" >"$out" || fail "$part has failed, and its figures are unchanged: see $out"
-  [ -s "$out" ] || fail "$part has printed nothing"
+  # The progress lines of make, such as "building the simulator ...", are not results.
+  sed -i '/^[a-z].* [.][.][.]$/d' "$out"
+  grep -q . "$out" || fail "$part has printed nothing"
+  raw=$(first_raw_line "$out")
+  [ -z "$raw" ] || fail "$part has printed a line that fits no table, so its figures are unchanged: see '$raw' in $out"
   ! has_failed_calls "$out" || fail "calls of $part have failed, so its figures are unchanged: see $out"
-  { echo "Measured with commit $commit on $(nproc) cores of ${processor:-an unknown processor}:" && as_markdown "$out"; } >"$out.md"
+  versions="commit $commit"
+  # In the part `shards`, etcd names a client.
+  if [ "$part" != shards ] && grep -qw etcd "$out"; then versions="$versions and etcd ${etcd_version:-of an unknown version}"; fi
+  echo "Measured with $versions on $(nproc) cores of ${processor:-an unknown processor}:" >"$out.md"
+  awk -v RS= '{ print "\n" $0 }' "$out" >>"$out.md"
   awk -v mark="<!-- results: $part -->" -v file="$out.md" '
     $0 == "<!-- end -->" { old = 0 }
     !old { print }

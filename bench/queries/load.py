@@ -128,7 +128,8 @@ def run(size: int) -> bool:
             ours, theirs = ([promql(port, start, end, each, step=15) for each in QUERIES] for port in (reader, peer))
     equal = ours == theirs and all(theirs)
     verdict = "equal" if equal else "DIFFERENT"
-    print(f"\nFailed samples: {failed:.0f}; repeated: {retried:.0f}; {verdict}: {sum(map(len, theirs)):,} series")
+    print("\n| check | failed | retried | query results |\n|---|---:|---:|---|")
+    print(f"| all samples | {failed:.0f} | {retried:.0f} | {verdict}: {sum(map(len, theirs)):,} series |")
     return failed > 0 or not equal
 
 

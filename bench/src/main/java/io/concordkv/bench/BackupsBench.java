@@ -3,6 +3,7 @@ package io.concordkv.bench;
 import com.google.protobuf.ByteString;
 import io.concordkv.bench.process.ProcessMemory;
 import io.concordkv.bench.process.ServerCpu;
+import io.concordkv.bench.report.TablePrinter;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
@@ -26,6 +27,7 @@ import java.util.stream.Stream;
 /// with `etcdctl` and `etcdutl` beside it), SECONDS_PER (10 seconds for each rate), FLAGS (the
 /// target `bench`), BENCH_DIR.
 public final class BackupsBench {
+  private static final TablePrinter TABLE = new TablePrinter(System.out);
   private static final int CLIENTS = 100;
   private static final int ROUNDS = 3;
   private static final int KEYS = 10_000;
@@ -41,7 +43,7 @@ public final class BackupsBench {
     var only = System.getenv().getOrDefault("ONLY", "");
     if (!only.equals("cost")) {
       int keys = (int) (((long) BenchVariables.number("MIB", 200) << 20) / VALUE_BYTES);
-      print("%,d values of %,d bytes", keys, VALUE_BYTES);
+      System.err.printf(Locale.ROOT, "%,d values of %,d bytes%n", keys, VALUE_BYTES);
       saveAndRestore(false, BenchCluster.root().resolve("bin/etcd"), keys);
       var etcd = System.getenv().getOrDefault("ETCD", "");
       if (!etcd.isEmpty()) {
@@ -68,14 +70,14 @@ public final class BackupsBench {
     void printSince(String step, BenchCluster cluster, Path result) {
       BenchCluster.pause(SETTLE_MILLIS);
       var now = of(cluster.processIds());
-      print(
-          "%-9s %-7s CPU of command %5.1f s, of server %5.1f s; %,6d MiB written, %,6d MiB stored",
-          cluster.name,
-          step,
-          (now.commandMicros - commandMicros) / 1e6,
-          (now.serverMicros - serverMicros) / 1e6,
-          (now.writtenBytes - writtenBytes) >> 20,
-          sizeBytes(result.toFile()) >> 20);
+      TABLE
+          .text("system", cluster.name)
+          .text("step", step)
+          .number("command's CPU, s", (now.commandMicros - commandMicros) / 1e6, 1)
+          .number("server's CPU, s", (now.serverMicros - serverMicros) / 1e6, 1)
+          .count("written, MiB", (now.writtenBytes - writtenBytes) >> 20)
+          .count("stored, MiB", sizeBytes(result.toFile()) >> 20)
+          .endRow();
     }
   }
 
@@ -173,9 +175,13 @@ public final class BackupsBench {
         double behind = concord(cluster, "backup", "status", "--wait=1m");
         var _ = concord(cluster, "backup", "unschedule", "bench");
         if (round > 0) {
-          print(
-              "puts of %d clients: %,.0f/s with a schedule, %,.0f/s without, ratio %.2f; all saved within %.0f s",
-              CLIENTS, with, without, with / without, behind);
+          TABLE
+              .count("clients", CLIENTS)
+              .number("puts/s with a schedule", with, 0)
+              .number("puts/s without", without, 0)
+              .number("ratio", with / without, 2)
+              .number("all saved within, s", behind, 0)
+              .endRow();
         }
       }
     }
@@ -225,9 +231,5 @@ public final class BackupsBench {
       throw new IllegalStateException("this command has failed: " + command);
     }
     return (System.nanoTime() - start) / 1e9;
-  }
-
-  private static void print(String format, Object... values) {
-    System.out.printf(Locale.ROOT, format + "%n", values);
   }
 }

@@ -1,6 +1,7 @@
 package io.concordkv.bench;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.bench.report.TablePrinter;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
 import io.concordkv.proto.etcdserverpb.PutRequest;
@@ -11,7 +12,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
-import java.util.Locale;
 import java.util.SplittableRandom;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -48,17 +48,15 @@ public final class CatchUp {
         BenchCluster.pause(20);
       }
       double took = seconds(begun);
-      System.out.printf(
-          Locale.ROOT,
-          "%d MB missed, written at %.0f MB/s: caught up %.1f s after its start, %.0f MB/s;"
-              + " resident: sender %d MB before, %d MB at most, receiver %d MB at most%n",
-          megabytes,
-          megabytes / wrote,
-          took,
-          megabytes / took,
-          idle,
-          resident(cluster, 0, "VmHWM"),
-          resident(cluster, AWAY, "VmHWM"));
+      new TablePrinter(System.out)
+          .count("missed, MB", megabytes)
+          .number("written at, MB/s", megabytes / wrote, 0)
+          .number("catch-up, s", took, 1)
+          .number("catch-up, MB/s", megabytes / took, 0)
+          .count("sender's memory before, MB", idle)
+          .count("sender's peak, MB", resident(cluster, 0, "VmHWM"))
+          .count("receiver's peak, MB", resident(cluster, AWAY, "VmHWM"))
+          .endRow();
     }
     System.exit(0);
   }

@@ -80,7 +80,7 @@ public final class ClusterBench {
       return;
     }
     for (var target : settings.targets()) {
-      System.out.println(target.name() + ": " + oneLine(BenchCluster.version(target.binary())));
+      System.err.println(target.name() + ": " + oneLine(BenchCluster.version(target.binary())));
     }
     if (!settings.steps().isEmpty()) {
       measureFirstMinute();
@@ -134,7 +134,7 @@ public final class ClusterBench {
       for (var address : settings.existing()) {
         var cluster = ExistingCluster.open(address, settings.prefix());
         clusters.add(cluster);
-        System.out.println(
+        System.err.println(
             cluster.name() + ": " + address.endpoints() + ", keys below " + cluster.prefix());
       }
       clusters.forEach(ClusterBench::writeKeys);
@@ -220,7 +220,7 @@ public final class ClusterBench {
   /// or users, the clients cannot move the leadership.
   private void keepLeader(BenchCluster cluster) {
     if (settings.at().isEmpty() && !settings.access().user() && cluster.lead(0)) {
-      System.out.println(cluster.name + ": the leader had changed; the first node leads again");
+      System.err.println(cluster.name + ": the leader had changed; the first node leads again");
     }
   }
 

@@ -161,7 +161,7 @@ final class ExistingCluster implements MeasuredCluster {
       var one = new Address(address.name, List.of(endpoint), address.tls, address.user);
       try (var channels = new ExistingCluster(one, prefix).connect(1)) {
         long deleted = kv(channels, 0).deleteRange(deletion()).getDeleted();
-        System.out.println(name() + ": deleted " + deleted + " keys below " + prefix);
+        System.err.println(name() + ": deleted " + deleted + " keys below " + prefix);
         return;
       } catch (StatusRuntimeException e) {
         failure = e.getMessage();

@@ -2,6 +2,7 @@ package io.concordkv.bench;
 
 import io.concordkv.bench.process.ProcessMemory;
 import io.concordkv.bench.process.ServerCpu;
+import io.concordkv.bench.report.TablePrinter;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Locale;
@@ -18,11 +19,15 @@ public final class KeyspacesBench {
   /// Their 300 processes need some gigabytes.
   private static final int MAX_ETCD_CLUSTERS = 100;
 
+  private final TablePrinter table = new TablePrinter(System.out);
   private final int count;
   private final int keys = BenchVariables.number("KEYS", 10);
   private final int clients = BenchVariables.number("CLIENTS", 16);
   private final long settleMillis = BenchVariables.number("SETTLE", 30) * 1000L;
   private final long idleMillis = BenchVariables.number("SECONDS_PER", 20) * 1000L;
+
+  /// The heading of the results that are being measured.
+  private String title = "";
 
   private KeyspacesBench(int count) {
     this.count = count;
@@ -48,7 +53,7 @@ public final class KeyspacesBench {
   }
 
   private void measureKeyspaces() {
-    print("%,d keyspaces in one cluster", count);
+    title = String.format(Locale.ROOT, "%,d keyspaces in one cluster", count);
     try (var stores = new SmallStores(count, clients, true)) {
       long from = System.nanoTime();
       stores.start(BenchCluster.root().resolve("bin/etcd"));
@@ -56,23 +61,23 @@ public final class KeyspacesBench {
       long empty = liveHeap(stores);
       from = System.nanoTime();
       stores.createKeyspaces();
-      print("  created: %,.0f a second", count / seconds(from));
+      print("keyspaces created per second", count / seconds(from), 0);
       stores.awaitAll(0);
-      print("  start until all serve: %.1f s", started + seconds(from));
+      print("start until all serve, s", started + seconds(from), 1);
       fillAndIdle(stores);
       long perReplica = (liveHeap(stores) - empty) / BenchCluster.NODES / count;
-      print("  live heap for each replica: %,d bytes", perReplica);
+      print("live heap per replica, bytes", (double) perReplica, 0);
       crashAndIdle(stores);
     }
   }
 
   private void measureClusters(Path etcd) {
-    print("%,d etcd clusters", count);
+    title = String.format(Locale.ROOT, "%,d etcd clusters", count);
     try (var stores = new SmallStores(count, clients, false)) {
       long from = System.nanoTime();
       stores.start(etcd);
       stores.awaitAll(0);
-      print("  start until all serve: %.1f s", seconds(from));
+      print("start until all serve, s", seconds(from), 1);
       fillAndIdle(stores);
       crashAndIdle(stores);
     }
@@ -81,36 +86,37 @@ public final class KeyspacesBench {
   private void fillAndIdle(SmallStores stores) {
     long from = System.nanoTime();
     stores.fill(keys);
-    print("  put %,d keys in each: %,.0f puts a second", keys, count * keys / seconds(from));
-    idle(stores);
+    print("writing " + keys + " keys to each, puts/s", count * keys / seconds(from), 0);
+    idle(stores, "idle");
   }
 
   private void crashAndIdle(SmallStores stores) {
     long from = System.nanoTime();
     stores.crash();
-    print("  SIGKILL of all processes, until they serve: %.1f s", seconds(from));
+    print("SIGKILL of all processes, until they serve, s", seconds(from), 1);
     stores.awaitAll(keys);
-    print("  until all stores respond: %.1f s", seconds(from));
-    idle(stores);
+    print("the same, until all stores respond, s", seconds(from), 1);
+    idle(stores, "idle after the restart");
   }
 
   /// Prints the use of each of three machines, if each had one replica of all stores.
-  private void idle(SmallStores stores) {
+  private void idle(SmallStores stores, String phase) {
     BenchCluster.pause(settleMillis);
     var processes = stores.processIds();
     long cpu = ServerCpu.micros(processes);
     long from = System.nanoTime();
     BenchCluster.pause(idleMillis);
     cpu = ServerCpu.micros(processes) - cpu;
+    print(phase + ": CPU, % of a core", cpu / 1e4 / seconds(from) / BenchCluster.NODES, 2);
+    print(phase + ": resident memory, MB", megabytesPerMachine(stores, ProcessMemory::resident), 0);
     print(
-        "  idle, for each of three machines: %.2f %% of a core, %,d MB resident, %,d MB proportional",
-        cpu / 1e4 / seconds(from) / BenchCluster.NODES,
-        megabytesPerMachine(stores, ProcessMemory::resident),
-        megabytesPerMachine(stores, ProcessMemory::proportional));
+        phase + ": proportional memory, MB",
+        megabytesPerMachine(stores, ProcessMemory::proportional),
+        0);
   }
 
-  private static long megabytesPerMachine(SmallStores stores, ToLongFunction<Long> bytes) {
-    return (stores.processIds().stream().mapToLong(bytes).sum() / BenchCluster.NODES) >> 20;
+  private static int megabytesPerMachine(SmallStores stores, ToLongFunction<Long> bytes) {
+    return (int) ((stores.processIds().stream().mapToLong(bytes).sum() / BenchCluster.NODES) >> 20);
   }
 
   private static long liveHeap(SmallStores stores) {
@@ -121,7 +127,7 @@ public final class KeyspacesBench {
     return (System.nanoTime() - sinceNanos) / 1e9;
   }
 
-  private static void print(String format, Object... values) {
-    System.out.printf(Locale.ROOT, format + "%n", values);
+  private void print(String figure, double value, int decimals) {
+    table.text(title, figure).number("result", value, decimals).endRow();
   }
 }

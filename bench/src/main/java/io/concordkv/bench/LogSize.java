@@ -2,6 +2,7 @@ package io.concordkv.bench;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.env.RealDirectories;
+import io.concordkv.bench.report.TablePrinter;
 import io.concordkv.embedded.BackupOptions;
 import io.concordkv.embedded.ConcordDb;
 import io.concordkv.embedded.Durability;
@@ -21,6 +22,7 @@ import java.util.concurrent.Future;
 /// consists of JSON values in batches of one, ten and a hundred, and of single writes by threads
 /// that wait for a sync.
 public final class LogSize {
+  private static final TablePrinter TABLE = new TablePrinter(System.out);
   private static final int VALUES = 50_000;
   private static final int SYNCED_VALUES = 5_000;
   private static final int[] BATCHES = {1, 10, 100};
@@ -31,13 +33,9 @@ public final class LogSize {
   private LogSize() {}
 
   public static void main(String[] arguments) throws IOException {
-    System.out.println(
-        "threads   puts in a batch   bytes put   bytes of log   smaller by   bytes of archive"
-            + "   smaller by");
     for (int batch : BATCHES) {
       measure(new Load(1, batch, VALUES, Durability.interval(SOON)));
     }
-    System.out.println("every write waits for a sync, shared by concurrent writers:");
     for (int threads : THREADS) {
       measure(new Load(threads, 1, SYNCED_VALUES, Durability.GROUPED));
     }
@@ -117,16 +115,16 @@ public final class LogSize {
         archived += Files.size(file);
       }
     }
-    System.out.printf(
-        Locale.ROOT,
-        "%7d %17d %11d %14d %10.0f %% %17d %10.0f %%%n",
-        load.threads,
-        load.puts,
-        put,
-        log,
-        100.0 * (put - log) / put,
-        archived,
-        100.0 * (put - archived) / put);
+    TABLE
+        .text("sync", load.durability.equals(Durability.GROUPED) ? "each write" : "periodic")
+        .count("threads", load.threads)
+        .count("puts per batch", load.puts)
+        .count("data, bytes", put)
+        .count("log, bytes", log)
+        .number("log saves, %", 100.0 * (put - log) / put, 0)
+        .count("archive, bytes", archived)
+        .number("archive saves, %", 100.0 * (put - archived) / put, 0)
+        .endRow();
   }
 
   private static String json(int number, SplittableRandom chance) {

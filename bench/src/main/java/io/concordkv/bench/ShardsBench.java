@@ -98,7 +98,7 @@ public final class ShardsBench {
     }
     print(rows);
     if (bank != null) {
-      System.out.printf("%n%d shards: %s%n", shards, bank.measure(prepare));
+      bank.measure(prepare, shards + " shards under transfers");
     }
   }
 

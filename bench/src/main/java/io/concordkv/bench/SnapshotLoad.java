@@ -1,11 +1,11 @@
 package io.concordkv.bench;
 
+import io.concordkv.bench.report.TablePrinter;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.kv.PrefixRange;
 import io.concordkv.client.transaction.TransactionIsolation;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +17,7 @@ final class SnapshotLoad {
   private static final int SNAPSHOTS = 100;
   private static final double TURN_SECONDS = 2;
 
+  private final TablePrinter table = new TablePrinter(System.out);
   private final ConcordClient client;
   private final String keyspace;
 
@@ -25,8 +26,9 @@ final class SnapshotLoad {
     this.keyspace = keyspace;
   }
 
-  /// Alternates between turns with and without snapshots. A failed or wrong snapshot ends the run.
-  String measure(double warmUpSeconds) {
+  /// Alternates between turns with and without snapshots, and prints the latencies under `title`. A
+  /// failed or wrong snapshot ends the run.
+  void measure(double warmUpSeconds, String title) {
     var _ = turn(warmUpSeconds, new ArrayList<>());
     var with = new ArrayList<ClosedLoop>();
     var without = new ArrayList<ClosedLoop>();
@@ -36,21 +38,18 @@ final class SnapshotLoad {
       with.add(turn(TURN_SECONDS, snapshots));
     }
     var all = ClosedLoop.joined(snapshots);
-    return "%d snapshots under transfers, all exact: %s%nputs meanwhile: %s%nputs under transfers alone: %s"
-        .formatted(
-            all.nanos().size(),
-            latencies(all),
-            latencies(ClosedLoop.joined(with)),
-            latencies(ClosedLoop.joined(without)));
+    print(title, all.nanos().size() + " snapshots, all exact", all);
+    print(title, "puts during snapshots", ClosedLoop.joined(with));
+    print(title, "puts without snapshots", ClosedLoop.joined(without));
   }
 
-  private static String latencies(ClosedLoop run) {
-    return String.format(
-        Locale.ROOT,
-        "p50 %.0f ms, p99 %.0f ms, slowest %.0f ms",
-        run.millis(0.5),
-        run.millis(0.99),
-        run.millis(1));
+  private void print(String title, String calls, ClosedLoop run) {
+    table
+        .text(title, calls)
+        .number("p50, ms", run.millis(0.5), 0)
+        .number("p99, ms", run.millis(0.99), 0)
+        .number("slowest, ms", run.millis(1), 0)
+        .endRow();
   }
 
   /// Returns the puts.

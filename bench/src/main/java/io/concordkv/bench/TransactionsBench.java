@@ -1,10 +1,10 @@
 package io.concordkv.bench;
 
+import io.concordkv.bench.report.TablePrinter;
 import io.concordkv.proto.v1.Priority;
 import io.grpc.StatusRuntimeException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
@@ -20,6 +20,7 @@ public final class TransactionsBench {
   /// A multiple of the number of members.
   private static final int IDLE_ROUNDS = 9;
 
+  private final TablePrinter table = new TablePrinter(System.out);
   private final TransactionCalls calls;
   private final double seconds;
 
@@ -72,27 +73,25 @@ public final class TransactionsBench {
     }
     var put = ClosedLoop.joined(puts);
     var commit = ClosedLoop.joined(commits);
-    print(
-        "two idle shards",
-        "%.2f times a put (p50 %.2f ms, a put %.2f ms)"
-            .formatted(commit.millis(0.5) / put.millis(0.5), commit.millis(0.5), put.millis(0.5)));
+    print("1 client", "p50 of a transaction, ms", commit.millis(0.5), 2);
+    print("", "p50 of a put, ms", put.millis(0.5), 2);
+    print("", "ratio", commit.millis(0.5) / put.millis(0.5), 2);
   }
 
   private void parallel() {
     var one = ClosedLoop.run(100, seconds, client -> calls.commit(client, Priority.NORMAL, ONE));
     var two = ClosedLoop.run(100, seconds, client -> calls.commit(client, Priority.NORMAL, TWO));
-    print(
-        "100 clients, no conflicts",
-        "%.0f %% of one shard (%,.0f/s, one shard %,.0f/s)"
-            .formatted(100 * two.rate() / one.rate(), two.rate(), one.rate()));
+    print("100 clients, no conflicts", "transactions/s", two.rate(), 0);
+    print("", "transactions/s within one shard", one.rate(), 0);
+    print("", "ratio, %", 100 * two.rate() / one.rate(), 0);
   }
 
   private void hot() {
     for (int clients : List.of(1, 8, 32)) {
       var hot = ClosedLoop.run(clients, seconds, calls::increment);
-      print(
-          "two hot keys, clients: " + clients,
-          "%,.0f/s, slowest %,.0f ms".formatted(hot.rate(), hot.millis(1)));
+      var load = clients + (clients == 1 ? " client" : " clients") + ", two hot keys";
+      print(load, "transactions/s", hot.rate(), 0);
+      print("", "slowest, ms", hot.millis(1), 0);
     }
   }
 
@@ -120,8 +119,8 @@ public final class TransactionsBench {
       reason = String.valueOf(failures.element().getStatus().getDescription());
       calls.release(0, first, second);
     }
-    print("deadlock a, b and b, a", "slowest of %d %.0f ms".formatted(DEADLOCKS, slowest));
-    IO.println("  " + reason);
+    print(DEADLOCKS + " deadlocks of two clients", "slowest abort, ms", slowest, 0);
+    System.err.println(reason);
   }
 
   private static void lock(
@@ -144,15 +143,11 @@ public final class TransactionsBench {
     var all = overload(high, low);
     var highs = new ClosedLoop(high.stream().sorted().toList(), all.seconds());
     var lows = new ClosedLoop(low.stream().sorted().toList(), all.seconds());
-    print(
-        "600 clients, p99 of HIGH and LOW",
-        "%.2f (%,.0f and %,.0f ms; LOW: %,.0f/s of %,.0f/s)"
-            .formatted(
-                highs.millis(0.99) / lows.millis(0.99),
-                highs.millis(0.99),
-                lows.millis(0.99),
-                lows.rate(),
-                all.rate()));
+    print("600 clients, two priorities", "p99 of `HIGH`, ms", highs.millis(0.99), 0);
+    print("", "p99 of `LOW`, ms", lows.millis(0.99), 0);
+    print("", "ratio", highs.millis(0.99) / lows.millis(0.99), 2);
+    print("", "transactions/s", all.rate(), 0);
+    print("", "transactions/s of `LOW`", lows.rate(), 0);
   }
 
   /// Half of the clients have a high priority.
@@ -168,7 +163,8 @@ public final class TransactionsBench {
         });
   }
 
-  private static void print(String what, String text) {
-    System.out.printf(Locale.ROOT, "%-34s %s%n", what, text);
+  /// Prints a row. An empty `load` continues the previous one.
+  private void print(String load, String figure, double value, int decimals) {
+    table.text("load", load).text("figure", figure).number("result", value, decimals).endRow();
   }
 }

@@ -8,6 +8,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Runs `bench/report.sh` in a checkout whose page has commands that only print a table.
 final class ReportScriptIT {
@@ -17,6 +20,7 @@ final class ReportScriptIT {
   private static final String PAGE =
       """
       ```sh
+      echo 'building the simulator ...'
       echo '| load | errors |'
       echo '|---|---:|'
       echo '| put | 0 |'
@@ -41,7 +45,9 @@ final class ReportScriptIT {
     Files.createSymbolicLink(
         Files.createDirectory(root.resolve("bin")).resolve("concord"), Path.of("/bin/echo"));
     var command = new ProcessBuilder("sh", script.toString()).redirectErrorStream(true);
-    command.environment().put("ETCD", "/bin/echo");
+    var etcd = Files.writeString(root.resolve("etcd"), "#!/bin/sh\necho 'etcd Version: 3.7.1'\n");
+    assertThat(etcd.toFile().setExecutable(true)).isTrue();
+    command.environment().put("ETCD", etcd.toString());
     var process = command.start();
     var output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     return new Run(process.waitFor(), output, Files.readString(page));
@@ -54,13 +60,34 @@ final class ReportScriptIT {
     assertThat(run.exit()).as(run.output()).isZero();
     assertThat(run.page())
         .startsWith(PAGE.substring(0, PAGE.indexOf("earlier")))
-        .doesNotContain("earlier figures")
+        .doesNotContain("earlier figures", "etcd")
         .endsWith("|---|---:|\n| put | 0 |\n\n<!-- end -->\nThe method.\n");
   }
 
   @Test
-  void a_run_with_failed_calls_changes_nothing() throws Exception {
-    var page = PAGE.replace("| 0 |", "| 10 |");
+  void a_flooded_etcd_is_recorded_with_its_failures_and_version() throws Exception {
+    var run = report(PAGE.replace("errors", "failed").replace("put | 0", "etcd | 7"));
+
+    assertThat(run.exit()).as(run.output()).isZero();
+    assertThat(run.page()).containsSubsequence(" and etcd 3.7.1 on ", "| etcd | 7 |");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"\nput: 5 ms", "| put | 0 | 5 |", "\n| put | 0 |\n| get | 0 |"})
+  void raw_output_or_a_malformed_table_changes_nothing(String lines) throws Exception {
+    var page = PAGE.replace("| put | 0 |", lines);
+
+    var run = report(page);
+
+    assertThat(run.exit()).isOne();
+    assertThat(run.output()).contains("fits no table");
+    assertThat(run.page()).isEqualTo(page);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"errors, concordkv", "errors, etcd", "failed, concordkv"})
+  void a_run_with_failed_calls_changes_nothing(String column, String system) throws Exception {
+    var page = PAGE.replace("errors", column).replace("put | 0", system + " | 10");
 
     var run = report(page);
 

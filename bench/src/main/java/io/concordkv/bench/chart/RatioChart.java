@@ -43,7 +43,7 @@ public final class RatioChart {
     boolean besideEtcd = false;
     for (var line : output) {
       var cells = line.strip().replaceAll("^\\|\\s*|\\s*\\|$", "").split("\\s*\\|\\s*", -1);
-      besideEtcd |= line.startsWith("etcd: ");
+      besideEtcd |= line.contains("| etcd |");
       if (cells.length == WORKLOAD_COLUMNS && cells[2].equals("etcd")) {
         var clients = cells[1] + (cells[1].equals("1") ? " client" : " clients");
         bars.add(new Bar(cells[0] + ", " + clients, Double.parseDouble(cells[7])));

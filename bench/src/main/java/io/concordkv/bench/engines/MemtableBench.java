@@ -1,5 +1,6 @@
 package io.concordkv.bench.engines;
 
+import io.concordkv.bench.report.TablePrinter;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.storage.engine.memtable.Memtable;
 import io.concordkv.storage.engine.memtable.MemtableKind;
@@ -11,6 +12,7 @@ import java.util.Locale;
 /// Measures memtables alone, by one thread: each kind, with a thousand and with a million entries
 /// in a pseudo-random order. Figures are medians of five rounds, after one that warms up.
 public final class MemtableBench {
+  private static final TablePrinter RESULTS = new TablePrinter(System.out);
   private static final int[] ENTRIES = {1_000, 1_000_000};
   private static final int LEAST_OPERATIONS = 1_000_000;
   private static final int ROUNDS = 5;
@@ -19,7 +21,6 @@ public final class MemtableBench {
   private MemtableBench() {}
 
   public static void main(String[] arguments) {
-    System.out.println("memtable    entries      inserts/s   lookups/s   bytes an entry");
     for (int entries : ENTRIES) {
       var pairs = new GeneratedPairs(entries, GeneratedPairs.VALUE_BYTES);
       for (var kind : MemtableKind.values()) {
@@ -50,14 +51,13 @@ public final class MemtableBench {
         lookups[round] = (double) tables * pairs.count * 1e9 / reading;
       }
     }
-    System.out.printf(
-        Locale.ROOT,
-        "%-9s %,9d %,14.0f %,11.0f %16.0f%n",
-        kind.name().toLowerCase(Locale.ROOT),
-        pairs.count,
-        median(inserts),
-        median(lookups),
-        bytes);
+    RESULTS
+        .text("memtable", kind.name().toLowerCase(Locale.ROOT))
+        .count("entries", pairs.count)
+        .number("inserts/s", median(inserts), 0)
+        .number("lookups/s", median(lookups), 0)
+        .number("bytes per entry", bytes, 0)
+        .endRow();
   }
 
   private static Memtable filled(MemtableKind kind, GeneratedPairs pairs) {

@@ -3,6 +3,7 @@ package io.concordkv.bench.groups;
 import com.sun.management.OperatingSystemMXBean;
 import io.concordkv.base.env.RealDirectories;
 import io.concordkv.bench.BenchCluster;
+import io.concordkv.bench.report.TablePrinter;
 import io.concordkv.raft.Configuration;
 import io.concordkv.transport.memory.MemoryNetwork;
 import java.io.IOException;
@@ -11,7 +12,6 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 
 /// Measures three nodes with many groups in one process: CPU time and heap of idle groups, with and
 /// without quiescence, and the throughput for different numbers of active groups.
@@ -27,6 +27,7 @@ public final class GroupsBench {
   private static final OperatingSystemMXBean PROCESS =
       (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
 
+  private final TablePrinter table = new TablePrinter(System.out);
   private final Path directory;
   private final long measureMillis;
 
@@ -68,14 +69,12 @@ public final class GroupsBench {
       long from = System.nanoTime();
       BenchCluster.pause(measureMillis);
       double cores = (double) (PROCESS.getProcessCpuTime() - cpu) / (System.nanoTime() - from);
-      System.out.printf(
-          Locale.ROOT,
-          "idle    %,d groups, quiescence %s: %.2f %% of a core per node, %,d bytes of heap per"
-              + " replica%n",
-          groups,
-          quiesceTicks > 0 ? "on" : "off",
-          100 * cores / NODES,
-          heap);
+      table
+          .count("idle groups", groups)
+          .text("quiescence", quiesceTicks > 0 ? "on" : "off")
+          .number("CPU per node, % of a core", 100 * cores / NODES, 2)
+          .count("heap per replica, bytes", heap)
+          .endRow();
     } finally {
       nodes.forEach(GroupsNode::close);
     }
@@ -86,16 +85,16 @@ public final class GroupsBench {
     try {
       measure(nodes, groups, 1); // warms up
       for (int active = 1; active <= groups; active *= 10) {
-        System.out.printf(
-            Locale.ROOT,
-            "active  %,5d of %,d groups: %,.0f commands/s with %,d in flight; %,.0f with %d"
-                + " per group%n",
-            active,
-            groups,
-            measure(nodes, active, Math.max(1, UNDER_WAY / active)),
-            Math.max(UNDER_WAY, active),
-            measure(nodes, active, UNDER_WAY_EACH),
-            UNDER_WAY_EACH);
+        table
+            .count("groups", groups)
+            .count("active groups", active)
+            .count("commands in flight", Math.max(UNDER_WAY, active))
+            .number("commands/s", measure(nodes, active, Math.max(1, UNDER_WAY / active)), 0)
+            .number(
+                "commands/s with " + UNDER_WAY_EACH + " in flight per group",
+                measure(nodes, active, UNDER_WAY_EACH),
+                0)
+            .endRow();
       }
     } finally {
       nodes.forEach(GroupsNode::close);

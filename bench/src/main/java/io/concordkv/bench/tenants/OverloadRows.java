@@ -2,6 +2,7 @@ package io.concordkv.bench.tenants;
 
 import io.concordkv.bench.BenchCluster;
 import io.concordkv.bench.ClientChannels;
+import io.concordkv.bench.report.TablePrinter;
 import io.concordkv.bench.tenants.TimedCalls.Outcome;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.v1.AlterKeyspaceRequest;
@@ -9,16 +10,16 @@ import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.KeyspacesGrpc;
 import io.grpc.Status;
 import java.util.List;
-import java.util.Locale;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Measures a tenant that sends more than its rate limit or the member allows. Each method returns
-/// the text of its row.
+/// Measures a tenant that sends more than its rate limit or the member allows. Each measurement
+/// completes the current row of `table`.
 ///
 /// @param prepare the seconds of load before the measurement
 /// @param measured the seconds of the measurement
-record OverloadRows(BenchCluster cluster, double prepare, double measured) {
+record OverloadRows(BenchCluster cluster, double prepare, double measured, TablePrinter table) {
+  private static final String CAPACITY_AFTERWARDS = "capacity afterwards, writes/s";
   private static final int LIMIT = 100;
   private static final int PROBES_PER_SECOND = 20;
   private static final int RECOVERY_SECONDS = 8;
@@ -26,19 +27,20 @@ record OverloadRows(BenchCluster cluster, double prepare, double measured) {
   /// The latency up to which a call after the flood counts as normal.
   private static final int NORMAL_MILLIS = 100;
 
-  String aboveLimit(int factor, int connections) {
+  void aboveLimit(int factor, int connections) {
     try (var channels = cluster.connect(connections)) {
-      return flood(channels, limited(channels), 1, LIMIT, factor);
+      flood(channels, limited(channels), 1, LIMIT, factor)
+          .number(CAPACITY_AFTERWARDS, Double.NaN, 0)
+          .endRow();
     }
   }
 
-  String aboveCapacity() {
+  void aboveCapacity() {
     try (var channels = cluster.connect(10)) {
       var tenant = BenchTenant.create(channels, "busy");
       var row = flood(channels, tenant, 64, capacity(channels, tenant), 2);
       // The flood adds millions of versions, which may lower the capacity.
-      return String.format(
-          Locale.ROOT, "%s; capacity afterwards %,.0f/s", row, capacity(channels, tenant));
+      row.number(CAPACITY_AFTERWARDS, capacity(channels, tenant), 0).endRow();
     }
   }
 
@@ -47,7 +49,7 @@ record OverloadRows(BenchCluster cluster, double prepare, double measured) {
     return acknowledged(closed).count() / measured;
   }
 
-  String shares() {
+  void shares() {
     try (var channels = cluster.connect(50);
         var other = cluster.connect(1)) {
       var tenant = limited(channels);
@@ -55,13 +57,14 @@ record OverloadRows(BenchCluster cluster, double prepare, double measured) {
       BenchCluster.pause((long) (1000 * prepare));
       var quiet = new TimedCalls(other, tenant, 1).openLoop(1, measured).await();
       var all = load.await();
-      return String.format(
-          Locale.ROOT,
-          "%s; %d failed; slowest call %.0f ms, of a quiet client %.0f ms",
-          shares(all, channels),
-          Stream.concat(all.stream(), quiet.stream()).filter(call -> !call.isOk()).count(),
-          all.stream().mapToDouble(Outcome::millis).max().orElse(0),
-          quiet.stream().mapToDouble(Outcome::millis).max().orElse(0));
+      table
+          .text("calls per connection", shares(all, channels))
+          .count(
+              "failed",
+              Stream.concat(all.stream(), quiet.stream()).filter(call -> !call.isOk()).count())
+          .number("slowest call, ms", slowestMillis(all), 0)
+          .number("slowest call of the quiet client, ms", slowestMillis(quiet), 0)
+          .endRow();
     }
   }
 
@@ -70,7 +73,11 @@ record OverloadRows(BenchCluster cluster, double prepare, double measured) {
         IntStream.range(0, channels.count())
             .mapToLong(id -> acknowledged(all).filter(call -> call.connection() == id).count())
             .summaryStatistics();
-    return shares.getMin() + " to " + shares.getMax() + " calls a connection";
+    return shares.getMin() + " to " + shares.getMax();
+  }
+
+  private static double slowestMillis(List<Outcome> calls) {
+    return calls.stream().mapToDouble(Outcome::millis).max().orElse(0);
   }
 
   private static BenchTenant limited(ClientChannels channels) {
@@ -93,7 +100,7 @@ record OverloadRows(BenchCluster cluster, double prepare, double measured) {
             call -> call.isOk() && call.ended() >= prepare && call.ended() < prepare + measured);
   }
 
-  private String flood(
+  private TablePrinter flood(
       ClientChannels channels, BenchTenant tenant, int puts, double possible, int factor) {
     long before = revision(channels, tenant);
     double end = prepare + measured;
@@ -109,15 +116,16 @@ record OverloadRows(BenchCluster cluster, double prepare, double measured) {
             .mapToDouble(Outcome::sent)
             .max()
             .orElse(0);
-    return String.format(
-        Locale.ROOT,
-        "acknowledged %.0f %% of %,.0f/s; %.1f %% of applied writes unacknowledged; %d timed out; %s; normal after %.1f s",
-        100 * acknowledged(all).count() / measured / possible,
-        possible,
-        100.0 * (applied - all.stream().filter(Outcome::isOk).count()) / applied,
-        all.stream().filter(call -> call.code() == Status.Code.DEADLINE_EXCEEDED).count(),
-        shares(all, channels),
-        Math.max(0, lastSlow - end));
+    long unacknowledged = applied - all.stream().filter(Outcome::isOk).count();
+    return table
+        .number("limit or capacity, writes/s", possible, 0)
+        .number("acknowledged, % of that", 100 * acknowledged(all).count() / measured / possible, 0)
+        .number("applied but unacknowledged, %", 100.0 * unacknowledged / applied, 1)
+        .count(
+            "timed out",
+            all.stream().filter(call -> call.code() == Status.Code.DEADLINE_EXCEEDED).count())
+        .text("calls per connection", shares(all, channels))
+        .number("normal after, s", Math.max(0, lastSlow - end), 1);
   }
 
   /// Each applied transaction adds one.

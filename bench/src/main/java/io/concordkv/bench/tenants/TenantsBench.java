@@ -6,13 +6,14 @@ import io.concordkv.bench.ClusterAccess;
 import io.concordkv.bench.ClusterBench;
 import io.concordkv.bench.process.ProcessMemory;
 import io.concordkv.bench.process.ServerCpu;
+import io.concordkv.bench.report.TablePrinter;
 import io.concordkv.bench.stalls.SteadyClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.function.Function;
+import java.util.function.Consumer;
 
 /// Measures a quiet tenant beside a flood of another one, the flooding tenant itself, the cost of
 /// admission, and the memory and CPU time of small control planes.
@@ -35,6 +36,7 @@ public final class TenantsBench {
           "capacity-2x",
           "shares");
 
+  private static final TablePrinter TABLE = new TablePrinter(System.out);
   private static final int QUIET_RATE = 200;
 
   private final long measuredMillis = BenchVariables.number("SECONDS_PER", 10) * 1000L;
@@ -98,12 +100,11 @@ public final class TenantsBench {
   }
 
   /// Limits and capacity are those of one member.
-  private void overload(String row, Function<OverloadRows, String> measure) {
+  private void overload(String row, Consumer<OverloadRows> measure) {
     try (var cluster = start(0, 1)) {
-      print(
-          row,
-          "%s",
-          measure.apply(new OverloadRows(cluster, prepareMillis / 1e3, measuredMillis / 1e3)));
+      measure.accept(
+          new OverloadRows(
+              cluster, prepareMillis / 1e3, measuredMillis / 1e3, TABLE.text("load", row)));
     }
   }
 
@@ -127,19 +128,19 @@ public final class TenantsBench {
           long calls = flood.calls();
           BenchCluster.pause(measuredMillis);
           var during = client.take();
-          print(
-              row,
-              "p50 %.1f -> %.1f ms, p99 %.1f -> %.1f ms (%.1f times), slowest at the onset %.0f ms,"
-                  + " %d failed, lease %s; flood %,.0f calls/s",
-              calm.p50Millis(),
-              during.p50Millis(),
-              calm.p99Millis(),
-              during.p99Millis(),
-              during.p99Millis() / calm.p99Millis(),
-              onset.maxMillis(),
-              failed + calm.errors() + onset.errors() + during.errors(),
-              lease.state(),
-              (flood.calls() - calls) * 1000.0 / measuredMillis);
+          TABLE
+              .text("flood", row)
+              .text("system", system)
+              .number("p50 before, ms", calm.p50Millis(), 1)
+              .number("p50 during, ms", during.p50Millis(), 1)
+              .number("p99 before, ms", calm.p99Millis(), 1)
+              .number("p99 during, ms", during.p99Millis(), 1)
+              .number("p99 ratio", during.p99Millis() / calm.p99Millis(), 1)
+              .number("slowest at the onset, ms", onset.maxMillis(), 0)
+              .count("failed", failed + calm.errors() + onset.errors() + during.errors())
+              .text("lease", lease.state())
+              .number("flood, calls/s", (flood.calls() - calls) * 1000.0 / measuredMillis, 0)
+              .endRow();
         }
       }
     }
@@ -166,12 +167,11 @@ public final class TenantsBench {
       }
     }
     double nanos = AdmissionCost.nanosPerCall();
-    print(
-        "cost",
-        "admission takes %.0f ns of the %,.0f ns of CPU time for a call: %.2f %%",
-        nanos,
-        serverNanos,
-        100 * nanos / serverNanos);
+    TABLE
+        .number("admission, ns per call", nanos, 0)
+        .number("server CPU, ns per call", serverNanos, 0)
+        .number("share of admission, %", 100 * nanos / serverNanos, 2)
+        .endRow();
   }
 
   private void controlPlanes(int clusterCount, int tenantsEach) {
@@ -187,20 +187,16 @@ public final class TenantsBench {
       BenchCluster.pause(measuredMillis);
       micros = ServerCpu.micros(processes) - micros;
       int tenants = clusterCount * tenantsEach;
-      print(
-          "control-planes",
-          "%d tenants, each with %.1f MiB and %.2f %% of a core; %d failed",
-          tenants,
-          processes.stream().mapToLong(ProcessMemory::proportional).sum() / 1048576.0 / tenants,
-          micros / 10.0 / measuredMillis / tenants,
-          planes.failures());
+      long bytes = processes.stream().mapToLong(ProcessMemory::proportional).sum();
+      TABLE
+          .text("system", system)
+          .count("control planes", tenants)
+          .number("memory of each, MiB", bytes / 1048576.0 / tenants, 1)
+          .number("CPU of each, % of a core", micros / 10.0 / measuredMillis / tenants, 2)
+          .count("failed", planes.failures())
+          .endRow();
     } finally {
       clusters.forEach(BenchCluster::close);
     }
-  }
-
-  private void print(String row, String format, Object... values) {
-    System.out.printf(Locale.ROOT, "%-15s %-10s ", row, system);
-    System.out.printf(Locale.ROOT, format + "%n", values);
   }
 }

@@ -10,7 +10,6 @@ import org.junit.jupiter.api.Test;
 class RatioChartTest {
   private static final String RUN =
       """
-      etcd: etcd Version: 3.7.1
       | | unit | concordkv | etcd | ratio |
       | the same, seconds 10 to 20 | puts/s | 1,000 | 2,000 | 0.50 |
       | an idle node, resident memory | MB | 120 | 30.0 | 4.00 |
