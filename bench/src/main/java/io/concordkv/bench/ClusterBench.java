@@ -66,7 +66,7 @@ public final class ClusterBench {
       throw new IllegalArgumentException("ETCD=" + etcd + " is not a program");
     }
     var real = etcd.toRealPath();
-    boolean here = real.startsWith(root.toRealPath());
+    boolean here = real.startsWith(root.toRealPath().resolve("bin"));
     var version = BenchCluster.version(etcd);
     if (here || version.toLowerCase(Locale.ROOT).contains("concord")) {
       throw new IllegalArgumentException(

@@ -159,6 +159,9 @@ class ClusterBenchTest {
     Files.createSymbolicLink(directory.resolve("link"), root.resolve("bin/etcd"));
 
     ClusterBench.refuseOurselves(settings(root, directory.resolve("etcd")), root);
+    var built = Files.createDirectories(root.resolve("testing/etcd/target")).resolve("etcd");
+    program(built, "etcd Version: 3.7.1");
+    ClusterBench.refuseOurselves(settings(root, built), root);
     for (var own : List.of("copy", "link", "checkout/bin/etcd")) {
       assertThatThrownBy(
               () -> ClusterBench.refuseOurselves(settings(root, directory.resolve(own)), root))
