@@ -15,7 +15,14 @@ import java.util.Optional;
 import java.util.StringJoiner;
 
 /// The failure of a call. The types differ in the state of a write: after [Rejected] and
-/// [Unreachable] it was not executed, after [OutcomeUnknown] it may have been.
+/// [Unreachable] it was not executed, after [OutcomeUnknown] it may have been. There are two
+/// exceptions:
+///
+/// - A range delete, lease revocation or series append across shards can be partly applied before
+///   it is rejected.
+/// - Some changes are safe to repeat, so they are retried like reads: opening or closing a [Lease],
+///   creating an index, scheduling or recording a backup, and finalizing an upgrade. They never
+///   throw [OutcomeUnknown], and may have been applied after [Overdue] or a temporary [Rejected].
 public abstract sealed class ClientException extends RuntimeException {
   private ClientException(String message, Throwable cause) {
     super(message, cause);
@@ -48,7 +55,7 @@ public abstract sealed class ClientException extends RuntimeException {
     }
 
     /// Whether no member answered: the connection failed, and the message is that of the network.
-    /// The call has changed nothing.
+    /// The call is safe to retry.
     public boolean isConnectionLost() {
       return connectionLost;
     }
@@ -115,7 +122,8 @@ public abstract sealed class ClientException extends RuntimeException {
     }
   }
 
-  /// The requested revision is older than the oldest readable one, or belongs to another history.
+  /// A watch needs a revision that is compacted, or belongs to another history. A read of a
+  /// compacted revision throws [Rejected] with `COMPACTED` instead.
   public static final class Compacted extends ClientException {
     private static final String TEXT = "etcdserver: mvcc: required revision has been compacted";
 
@@ -235,7 +243,7 @@ public abstract sealed class ClientException extends RuntimeException {
     }
   }
 
-  /// A read received no response within the call timeout. It is safe to retry.
+  /// A read, or a change that is safe to repeat, received no response within the call timeout.
   public static final class Overdue extends ClientException {
     Overdue(String call, Endpoint endpoint, Duration timeout, String reason, Throwable cause) {
       super(

@@ -228,8 +228,9 @@ public final class ConcordClient implements AutoCloseable {
 
   /// Runs `block` in a transaction across keyspaces or shards. Each keyspace needs the setting
   /// `transactions`. If another client has changed a key that the block has read, the block is
-  /// retried, for at most 100 attempts, so it must have no side effects. An exception from the
-  /// block ends the transaction without a write.
+  /// retried, for at most 100 attempts, so it must have no side effects.
+  /// [TransactionIsolation#READ_COMMITTED] omits this check. An exception from the block ends the
+  /// transaction without a write.
   ///
   /// If the commit gets no response, the client resends it for up to 2 minutes. It takes effect at
   /// most once.

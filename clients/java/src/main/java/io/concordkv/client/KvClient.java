@@ -41,7 +41,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A failed call throws a [ClientException]. Reads are retried on other members within the call
 /// timeout. A write is retried only if no member can have applied it. After
-/// [ClientException.OutcomeUnknown], it may have been applied, so read before you retry.
+/// [ClientException.OutcomeUnknown], it may have been applied, or may still be applied after a
+/// later read. For a safe retry, make each attempt conditional with [KvBatch#ifRevision].
 ///
 /// An interrupt ends a blocking call with a [java.util.concurrent.CancellationException]. The
 /// outcome of a write is then unknown, too.
@@ -111,7 +112,8 @@ public final class KvClient {
     return pairs;
   }
 
-  /// Reads all pairs from `key` to before `end`, in pages. The read is linearizable.
+  /// Reads all pairs from `key` to before `end`, in pages. The read is linearizable within each
+  /// shard; [#scanSnapshot] reads all shards at one point in time.
   ///
   /// @param end a zero byte: the range has no end
   public KeyScan scan(ByteString key, ByteString end) {

@@ -112,7 +112,8 @@ public final class LeaseClient {
             LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).setID(id).build()));
   }
 
-  /// Ends a lease and deletes its keys.
+  /// Ends a lease and deletes its keys. In a sharded keyspace, a failed call may have deleted some
+  /// of them; repeat it to delete the rest.
   ///
   /// @throws ClientException.Rejected with `LEASE_NOT_FOUND` if it has already ended
   /// @throws ClientException.OutcomeUnknown if the write was sent, but may or may not have been

@@ -11,7 +11,7 @@
 /// | [ClientException.Rejected] | The call was rejected. Names such as `USER_EXISTS` are values of its `errorName()` |
 /// | [ClientException.Unreachable] | No member was reachable, so the request was not sent |
 /// | [ClientException.OutcomeUnknown] | A write was sent, and may or may not have been applied |
-/// | [ClientException.Overdue] | A read timed out |
+/// | [ClientException.Overdue] | A read, or a change that is safe to repeat, timed out |
 /// | [java.util.concurrent.CancellationException] | The waiting thread was interrupted. A write may still be applied |
 @NullMarked
 package io.concordkv.client;

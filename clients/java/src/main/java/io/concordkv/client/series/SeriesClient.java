@@ -95,8 +95,8 @@ public final class SeriesClient {
                 .build()));
   }
 
-  /// Stores up to 100,000 points of up to 10,000 series. The call is sent once. Repeat it if its
-  /// outcome is unknown: the last value for a time wins.
+  /// Stores up to 100,000 points of up to 10,000 series. The call is sent once. A failed call may
+  /// have stored some points. It is safe to repeat: the last value for a time wins.
   public AppendSeriesResponse append(List<SeriesPoints> series) {
     return calls.call(
         SeriesGrpc.getAppendMethod(),

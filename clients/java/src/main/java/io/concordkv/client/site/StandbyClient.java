@@ -69,7 +69,8 @@ public final class StandbyClient {
 
   /// As [#detach()].
   ///
-  /// @param standbyIsStopped lets a primary with a fence detach without an answer of its standby
+  /// @param standbyIsStopped lets a primary with a fence detach without a response from its
+  ///   standby. Never fail over to that standby afterwards: both clusters would serve
   public PairStatus detach(boolean standbyIsStopped) {
     return detach(DetachRequest.newBuilder().setStandbyIsStopped(standbyIsStopped).build());
   }
