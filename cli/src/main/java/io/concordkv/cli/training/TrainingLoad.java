@@ -2,7 +2,6 @@ package io.concordkv.cli.training;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.etcdserverpb.Compare;
@@ -15,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 
 /// The clients of a training run, in a process of their own. In the process of the servers, the
@@ -59,9 +59,12 @@ public final class TrainingLoad {
   /// Sends the load to the servers at `endpoints`.
   ///
   /// @param certificates the directory of the [TrainingCertificates], for `https` endpoints
+  /// @return an error code if an endpoint has served no client
   public static int run(List<String> endpoints, String certificates) {
     var tls = TrainingCertificates.clientSettings(Path.of(certificates));
     long deadline = System.nanoTime() + LIMIT_NANOS;
+    var unserved = new ConcurrentHashMap<String, String>();
+    endpoints.forEach(endpoint -> unserved.put(endpoint, "no client has finished"));
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (int i = 0; i < CLIENTS; i++) {
         int number = i;
@@ -73,13 +76,18 @@ public final class TrainingLoad {
                   ConcordClient.open(
                       endpoint.startsWith("https") ? options.withTls(tls) : options)) {
                 new TrainingLoad(client, number).run(deadline);
-              } catch (ClientException busy) {
-                // A partial record is still useful for the cache.
+                unserved.remove(endpoint);
+              } catch (RuntimeException failure) {
+                // On a busy machine, single clients may time out.
+                unserved.replace(endpoint, failure.toString());
               }
             });
       }
     }
-    return ExitCode.OK.number();
+    // bin/start-up-cache shows lines with this prefix. It keeps the cache, which is still useful.
+    unserved.forEach(
+        (endpoint, cause) -> System.err.println("incomplete training: " + endpoint + ": " + cause));
+    return (unserved.isEmpty() ? ExitCode.OK : ExitCode.BAD_CONNECTION).number();
   }
 
   private void run(long deadline) {
