@@ -118,11 +118,16 @@ final class ProductionRun {
   }
 
   private void measurePacedPuts() {
+    measurePacedPuts("200 puts per second, from 12 s");
+    measurePacedPuts("200 puts per second, from 36 s");
+  }
+
+  private void measurePacedPuts(String row) {
     var tally = new AnswerCounter();
     double micros = cpuMicrosEach(pacedPuts(tally), tally, 12_000);
-    report.accept("200 puts per second: CPU us per put", micros);
-    report.accept("the same: median latency, ms", millisAt(tally, 50));
-    report.accept("the same: p99, ms", millisAt(tally, 99));
+    report.accept(row + ": CPU us per put", micros);
+    report.accept(row + ": median latency, ms", millisAt(tally, 50));
+    report.accept(row + ": p99, ms", millisAt(tally, 99));
   }
 
   private void measureLists() {
