@@ -151,7 +151,7 @@ Error rejected(const std::string& call, const Member& member, const Status& stat
 
 Error outcome_unknown(const std::string& call, const Member& member, const Status& status) {
   Error error = describe(ErrorKind::outcome_unknown, call, member, status);
-  error.next_step = "the change may have been applied: read before you repeat it";
+  error.next_step = "the change may have been applied: retry with a condition";
   return error;
 }
 

@@ -421,7 +421,7 @@ func (c *Client) failure(ctx context.Context, r request, m *member, cause error,
 		e.Endpoint = m.endpoint
 	}
 	if unclear {
-		e.Next = "read the keys before you repeat it"
+		e.Next = "retry with a condition"
 	}
 	return e
 }

@@ -18,7 +18,7 @@ var (
 	ErrKeyNotFound = errors.New("the key does not exist")
 
 	// ErrOutcomeUnknown says that a change was sent, but no clear answer came: it may have been
-	// applied, and may still be. Read the keys before you repeat the change.
+	// applied, and may still be. Retry only an idempotent or conditional change.
 	ErrOutcomeUnknown = errors.New("the change may have been applied")
 
 	// ErrUnavailable says that no member could serve the request.

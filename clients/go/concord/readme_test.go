@@ -91,7 +91,7 @@ func TestErrorsOfTheReadme(t *testing.T) {
 	client, ctx, value := open(t), limited(t), []byte("1")
 	_, err := client.Put(ctx, "stock", value)
 	switch {
-	case errors.Is(err, concord.ErrOutcomeUnknown): // the write may have been applied: read before you retry
+	case errors.Is(err, concord.ErrOutcomeUnknown): // the write may have been applied: retry only with a condition
 	case errors.Is(err, concord.ErrUnavailable): // no member could be asked: nothing has changed
 	case errors.Is(err, rpctypes.ErrPermissionDenied): // the errors of etcd's client match, too
 	}

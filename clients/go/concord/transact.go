@@ -224,7 +224,7 @@ func (tx *Tx) commit() (bool, error) {
 	if err == nil && !result.Succeeded && doubt {
 		// Either an earlier copy has changed the keys, or another client.
 		cause := errors.New("the connection was lost before the response, and the keys have changed since")
-		err = &Error{Op: r.op, MayHaveApplied: true, Err: cause, Next: "read the keys before you repeat it"}
+		err = &Error{Op: r.op, MayHaveApplied: true, Err: cause, Next: "retry with a condition"}
 	}
 	return result.Succeeded, err
 }

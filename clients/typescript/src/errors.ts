@@ -39,7 +39,7 @@ export class UnreachableError extends ConcordError {
   override readonly temporary = true;
 }
 
-/** A write was sent, and no clear answer came. It may have been executed: read before you repeat it. */
+/** A write was sent, and no clear answer came. It may have been executed: retry with a condition. */
 export class OutcomeUnknownError extends ConcordError {
   override readonly temporary = true;
 }

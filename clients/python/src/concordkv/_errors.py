@@ -88,7 +88,7 @@ class UnreachableError(ConcordError):
 
 
 class OutcomeUnknownError(ConcordError):
-    """A write was sent, and no clear answer came. It may have been executed: read before you repeat it."""
+    """A write was sent, and no clear answer came. It may have been executed: retry with a condition."""
 
     temporary = True
 

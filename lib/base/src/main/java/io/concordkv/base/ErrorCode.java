@@ -89,16 +89,16 @@ public enum ErrorCode {
   NO_LEADER(Kind.UNAVAILABLE, "etcdserver: no leader"),
   /// Only the leader serves this call. `concord status --cluster` shows its address.
   NOT_LEADER(Kind.FAILED_PRECONDITION, "etcdserver: not leader"),
-  /// The leader changed during the request. Retry a read. A write may have been executed, so read
-  /// before you retry.
+  /// The leader changed during the request. Retry a read. A write may have been executed, so retry
+  /// it only if it is idempotent or conditional.
   LEADER_CHANGED(Kind.UNAVAILABLE, "etcdserver: leader changed"),
   /// Only etcd sends this error.
   NOT_CAPABLE(Kind.FAILED_PRECONDITION, "etcdserver: not capable"),
-  /// The member is shutting down. Try another one. A write may have been executed, so read before
-  /// you retry.
+  /// The member is shutting down. Try another one. A write may have been executed, so retry it only
+  /// if it is idempotent or conditional.
   STOPPED(Kind.UNAVAILABLE, "etcdserver: server stopped"),
-  /// A quorum did not respond in time. A write may have been executed, so read before you retry. If
-  /// the error persists, run `concord doctor`.
+  /// A quorum did not respond in time. A write may have been executed, so retry it only if it is
+  /// idempotent or conditional. If the error persists, run `concord doctor`.
   TIMEOUT(Kind.UNAVAILABLE, "etcdserver: request timed out"),
   /// As `TIMEOUT`; the leader probably failed.
   TIMEOUT_LEADER_FAILED(
@@ -208,7 +208,8 @@ public enum ErrorCode {
   BAD_LEADER_TRANSFEREE(Kind.FAILED_PRECONDITION, "etcdserver: bad leader transferee"),
   /// The client canceled the request. A write may have been executed.
   CANCELED(Kind.CANCELED, "etcdserver: request canceled"),
-  /// The client's deadline has passed. A write may have been executed, so read before you retry.
+  /// The client's deadline has passed. A write may have been executed, so retry it only if it is
+  /// idempotent or conditional.
   DEADLINE_EXCEEDED(Kind.DEADLINE_EXCEEDED, "etcdserver: context deadline exceeded"),
   /// This release does not send this error.
   NOT_MY_SHARD(Kind.UNAVAILABLE, "concordkv: the key belongs to another shard"),
