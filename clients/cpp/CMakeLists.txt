@@ -84,7 +84,7 @@ if(CONCORDKV_INSTALL)
   install(DIRECTORY include/concordkv DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}")
   install(EXPORT concordkv NAMESPACE concordkv:: DESTINATION "${package_dir}" FILE concordkvTargets.cmake)
   write_basic_package_version_file("${CMAKE_CURRENT_BINARY_DIR}/concordkvConfigVersion.cmake"
-                                   COMPATIBILITY SameMinorVersion)
+                                   COMPATIBILITY AnyNewerVersion)
   install(FILES cmake/concordkvConfig.cmake "${CMAKE_CURRENT_BINARY_DIR}/concordkvConfigVersion.cmake"
           DESTINATION "${package_dir}")
 endif()
