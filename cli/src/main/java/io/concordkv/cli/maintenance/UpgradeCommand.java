@@ -10,6 +10,7 @@ import io.concordkv.cli.print.ShownText;
 import io.concordkv.cli.print.TextTable;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.inspection.InspectionClient;
+import io.concordkv.node.protocol.FormatReleases;
 import io.concordkv.proto.v1.DescribeUpgradeResponse;
 import io.concordkv.proto.v1.DescribeUpgradeResponse.State;
 import io.concordkv.proto.v1.MemberFormat;
@@ -35,7 +36,7 @@ public final class UpgradeCommand {
           throw new CommandFailure(
               ExitCode.ERROR,
               refused.endpoint()
-                  + " runs etcd or a release before format 8, which has no `concord upgrade`: upgrade this member, or name an upgraded one with --endpoints");
+                  + " runs etcd or a build before format 8, which has no `concord upgrade`: upgrade this member to release 1.0.0 or later, or name an upgraded one with --endpoints");
         }
         throw refused;
       }
@@ -79,10 +80,12 @@ public final class UpgradeCommand {
         return "The cluster is new, and needs no finalization.";
       }
       return allowsRollback(upgrade)
-          ? "The upgrade to format %d is not finalized. A rollback to format %d is possible."
-              .formatted(upgrade.getNewestFormat(), upgrade.getFormat())
-          : "The cluster is finalized at format %d. No rollback is possible to older formats."
-              .formatted(upgrade.getFormat());
+          ? "The upgrade to %s is not finalized. A rollback to %s is possible."
+              .formatted(
+                  FormatReleases.describe(upgrade.getNewestFormat()),
+                  FormatReleases.describe(upgrade.getFormat()))
+          : "The cluster is finalized at %s. No rollback is possible to older formats."
+              .formatted(FormatReleases.describe(upgrade.getFormat()));
     }
 
     private static String nextStep(DescribeUpgradeResponse upgrade) {
@@ -137,10 +140,13 @@ public final class UpgradeCommand {
       } else if (result.getChanged()) {
         out()
             .line(
-                "Finalized the upgrade to format %d. This cannot be undone: older releases cannot open the data."
-                    .formatted(result.getFormat()));
+                "Finalized the upgrade to %s. This cannot be undone: older releases cannot open the data."
+                    .formatted(FormatReleases.describe(result.getFormat())));
       } else {
-        out().line("The cluster is already finalized at format %d.".formatted(result.getFormat()));
+        out()
+            .line(
+                "The cluster is already finalized at %s."
+                    .formatted(FormatReleases.describe(result.getFormat())));
       }
     }
   }

@@ -18,6 +18,7 @@ import io.concordkv.node.journal.ClusterCopies;
 import io.concordkv.node.journal.CopyErrors;
 import io.concordkv.node.journal.SinkShard;
 import io.concordkv.node.protocol.ClusterFeature;
+import io.concordkv.node.protocol.FormatReleases;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -98,7 +99,9 @@ final class CopiedKeyspaces {
   /// @param gone shards that the source has dropped before they were in a cut
   void adopt(ShardMapDraft draft, ClusterCatalog catalog, List<Long> gone) {
     if (catalog.featureLevel() > ClusterFeature.NEWEST.level()) {
-      throw refusal("the data is from a newer release. Upgrade this cluster first");
+      throw refusal(
+          "the data is from a newer release. Upgrade this cluster first: it reads data up to "
+              + FormatReleases.newest());
     }
     // Replayed records pass no gate of features.
     if (catalog.featureLevel() > context.shards().cluster().tables().baseline().level()) {
@@ -109,7 +112,9 @@ final class CopiedKeyspaces {
             "the cluster is new, and waits for its initial members. Start all of them");
       }
       throw refusal(
-          "the data has a newer format than this cluster. Upgrade all members, and run `concord upgrade finalize`");
+          "the data has a newer format than this cluster. Upgrade all members to "
+              + FormatReleases.describe(ClusterFeature.upTo(catalog.featureLevel()).format())
+              + " or later, and run `concord upgrade finalize`");
     }
     if (draft.map().version() == 0 && copies.sink().plan() == null) {
       // The first change of the map needs all members. A failover must not depend on that.

@@ -6,6 +6,7 @@ import io.concordkv.base.env.Env;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.command.FinalizeUpgrade;
 import io.concordkv.node.protocol.ClusterFeature;
+import io.concordkv.node.protocol.FormatReleases;
 import io.concordkv.node.requests.PendingWrites;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.node.table.Member;
@@ -127,7 +128,10 @@ public final class ClusterUpgrade {
         ErrorCode.MEMBERS_TOO_OLD,
         behind.stream()
             .map(each ->
-                each.name + (each.level == 0 ? " does not respond" : " runs format " + each.format))
+                each.name
+                    + (each.level == 0
+                        ? " does not respond"
+                        : " runs " + FormatReleases.describe(each.format)))
             .collect(Collectors.joining(", ", reason, "")));
   }
 

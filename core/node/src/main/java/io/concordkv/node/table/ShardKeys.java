@@ -9,6 +9,7 @@ import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Alarm;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.protocol.ClusterFeature;
+import io.concordkv.node.protocol.FormatReleases;
 import io.concordkv.raft.Configuration;
 import io.concordkv.raft.LogPosition;
 import io.concordkv.raft.SnapshotMark;
@@ -144,6 +145,8 @@ public final class ShardKeys {
               + level
               + ", this release knows "
               + ClusterFeature.NEWEST.level()
+              + " and reads data up to "
+              + FormatReleases.newest()
               + ". Nothing is lost; start this node with the newer release");
     }
     var last = new LogPosition(in.u64(), in.u64());

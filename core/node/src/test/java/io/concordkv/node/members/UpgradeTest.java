@@ -210,7 +210,7 @@ final class UpgradeTest {
     assertThatThrownBy(() -> finalizeAt(nodes.one("n0")))
         .hasMessage(
             ErrorCode.MEMBERS_TOO_OLD.message()
-                + ": nothing was finalized, because n1 runs format 7, n2 does not respond");
+                + ": nothing was finalized, because n1 runs format 7 (before release 1.0.0), n2 does not respond");
     assertThat(storedLevels()).containsOnly(OF_FORMAT_7);
   }
 
@@ -222,7 +222,8 @@ final class UpgradeTest {
     nodes.simulation.runFor(Duration.ofMillis(100));
     speakFormat7("n1");
 
-    assertThatThrownBy(() -> finalizeAt(nodes.one("n0"))).hasMessageEndingWith("n1 runs format 7");
+    assertThatThrownBy(() -> finalizeAt(nodes.one("n0")))
+        .hasMessageEndingWith("n1 runs format 7 (before release 1.0.0)");
   }
 
   @Test

@@ -73,10 +73,12 @@ final class ReleasedFeaturesIT {
     try (var node = releasedNode(false)) {
       assertThat(answers(node)).isEqualTo(Files.readAllLines(directory.resolve("expected.txt")));
       assertThat(node.ok("upgrade status"))
-          .contains("A rollback to format 7 is possible", "Next: Run `concord upgrade finalize`");
+          .contains(
+              "A rollback to format 7 (before release 1.0.0) is possible",
+              "Next: Run `concord upgrade finalize`");
       assertThat(node.ok("upgrade status -w json"))
           .contains("\"state\":\"ready\",\"format\":7", "\"holds\":true");
-      assertThat(node.run("doctor").out()).contains("The upgrade is not finalized");
+      assertThat(node.run("doctor").out()).contains("The upgrade is not finalized", "1.0.0");
 
       assertThat(node.ok("upgrade finalize")).contains("cannot be undone");
 

@@ -10,7 +10,7 @@ import static io.concordkv.server.inspection.cluster.ClusterFacts.name;
 import static io.concordkv.server.inspection.cluster.ClusterFacts.size;
 
 import io.concordkv.node.api.MemberCondition;
-import io.concordkv.node.protocol.ClusterFeature;
+import io.concordkv.node.protocol.FormatReleases;
 import io.concordkv.proto.v1.CertificateExpiry;
 import io.concordkv.proto.v1.Finding;
 import io.concordkv.proto.v1.MemberDescription;
@@ -174,8 +174,8 @@ final class MemberChecks {
     return Stream.of(
         finding("upgrade-not-finalized", NOTICE, "The upgrade is not finalized")
             .setCause(
-                "The cluster still writes data format %d, so a rollback is possible. Features that need format %d are rejected."
-                    .formatted(format, ClusterFeature.FORMAT_VERSION))
+                "The cluster still writes data %s, so a rollback is possible. Features that need %s are rejected."
+                    .formatted(FormatReleases.describe(format), FormatReleases.newest()))
             .setRemedy(
                 "When all members run the new release and you want to keep it, run concord upgrade finalize. This cannot be undone.")
             .setCommand("concord upgrade status"));
