@@ -38,7 +38,8 @@ import org.junit.jupiter.api.Test;
 /// exceptions. Types in their signatures belong to it, too, such as those of `base.env`, which
 /// engines receive, and `TableBuilder`.
 ///
-/// Before a release, `-Dgolden=write` adds the new signatures to the file. It never removes one.
+/// With `-Dgolden=write`, `make release` adds the new signatures to the file, unless there is a
+/// break. It never removes one.
 class ReleasedApiTest {
   private static final Path FILE = Path.of("src", "test", "resources", "released", "api.txt");
 
@@ -88,14 +89,13 @@ class ReleasedApiTest {
 
   /// A record pattern names all components.
   @Test
-  void no_released_record_has_a_further_component() throws IOException {
-    var present = TYPES.signatures();
-    read(Files.readAllLines(FILE))
-        .forEach((type, lines) ->
-            assertThat(present.getOrDefault(type, Set.of()))
-                .as(type)
-                .filteredOn(line -> line.startsWith("component "))
-                .isSubsetOf(lines));
+  void a_further_record_component_is_a_break() {
+    assertThat(
+            breaks(
+                Map.of("Size", Set.of("record")),
+                Map.of("Size", Set.of("record", "component 0 int width"))))
+        .containsExactly(
+            "Size: component 0 int width is new, and existing record patterns lack it");
   }
 
   @Test
@@ -131,7 +131,7 @@ class ReleasedApiTest {
     return all;
   }
 
-  /// Returns the signatures of `released` that are missing in `now`.
+  /// Returns the signatures of `released` that are missing in `now`, and incompatible additions.
   private static List<String> breaks(
       Map<String, Set<String>> released, Map<String, Set<String>> now) {
     var found = new ArrayList<String>();
@@ -149,6 +149,10 @@ class ReleasedApiTest {
           .filter(line -> !lines.contains(line))
           .forEach(
               line -> found.add(type + ": " + line + " is new, and existing subclasses lack it"));
+      present.stream()
+          .filter(line -> line.startsWith("component ") && !lines.contains(line))
+          .forEach(line ->
+              found.add(type + ": " + line + " is new, and existing record patterns lack it"));
     });
     return found;
   }
