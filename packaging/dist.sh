@@ -58,7 +58,8 @@ cp -R docs "$tree/"
 } >"$tree/licences/README.md"
 for file in $(find "$tree/lib" "$tree/plugins" -name '*.jar' | sed 's#.*/##' | LC_ALL=C sort -u); do
   found=
-  case $file in *"-$version.jar") continue ;; esac # a module of this project
+  # Skips the modules of this project. The version alone does not tell, since a library may have the same one.
+  ! grep -qxF "  <artifactId>${file%"-$version.jar"}</artifactId>" ./*/pom.xml ./*/*/pom.xml || continue
   while read -r pattern licence texts; do
     # shellcheck disable=SC2254 # the first column is a pattern
     case $file in

@@ -66,7 +66,8 @@ with_image() {
 
 with_debian() {
   # The names of snapshots sort by time.
-  for package in "$root/target/concordkv_${version%-SNAPSHOT}"*_all.deb; do :; done
+  case $version in *-SNAPSHOT) prefix=${version%-SNAPSHOT}'~' ;; *) prefix=$version- ;; esac
+  for package in "$root/target/concordkv_$prefix"*_all.deb; do :; done
   echo "$trial: ${package##*/}"
   install -m 644 "$package" shared/current.deb
   install -m 644 "${PREVIOUS_DEB:-$package}" shared/previous.deb

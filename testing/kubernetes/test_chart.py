@@ -16,7 +16,7 @@ from release import NAME, Release
 from released import released_chart
 from standin.api import CORE, ApiError
 from standin.probes import http_get
-from standin.support import IS_SAMPLE, RELEASED, until
+from standin.support import IS_SAMPLE, RELEASED, VERSION, until
 from writes import Writer
 
 
@@ -85,10 +85,10 @@ def test_a_rolling_upgrade_from_the_last_release(release, event):
         assert state() == before
 
     before = state()
-    roll("upgrade from the last release", "0.1.0", lambda: release.apply_and_wait("upgrade"))
+    roll("upgrade from the last release", VERSION, lambda: release.apply_and_wait("upgrade"))
     if not IS_SAMPLE:
         roll("rollback to the last release", RELEASED, lambda: release.helm("rollback", NAME, "--wait"))
-        roll("second upgrade", "0.1.0", lambda: release.apply_and_wait("upgrade"))
+        roll("second upgrade", VERSION, lambda: release.apply_and_wait("upgrade"))
     release.concord("upgrade finalize")
 
 

@@ -14,7 +14,7 @@ from standin.container import Container
 from standin.control_plane import ControlPlane
 from standin.network import HOST
 from standin.probes import http_get
-from standin.support import ROOT, WORK, run, until
+from standin.support import ROOT, VERSION, WORK, run, until
 
 PKI = "/etc/kubernetes/pki/etcd"
 NAMESPACE = {"metadata": {"name": "stored"}}
@@ -44,7 +44,7 @@ def test_static_pods_pass_their_probes_and_kubeadm_joins_a_second_one(network):
         pod = first.manifest("etcd")
         (spec,) = pod["spec"]["containers"]
         assert (spec["image"], pod["spec"]["securityContext"]["runAsUser"]) == (
-            "registry.example.com/concordkv:0.1.0",
+            f"registry.example.com/concordkv:{VERSION}",
             0,
         )
         for probe in ("startupProbe", "livenessProbe", "readinessProbe"):

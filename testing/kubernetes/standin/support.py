@@ -1,6 +1,7 @@
 """Paths, commands and waits."""
 
 import os
+import re
 import subprocess
 import time
 from collections.abc import Callable
@@ -11,7 +12,10 @@ ROOT = Path(__file__).resolve().parents[3]
 WORK = ROOT / "target/kubernetes"
 
 # The last release. An image with this tag runs its build.
-RELEASED = "5f34d748"
+RELEASED = re.findall(r"(?m)^FROM \?= (\S+)", (ROOT / "Makefile").read_text("utf-8"))[0]
+
+# The image tag of this checkout.
+VERSION = re.findall(r"appVersion: (\S+)", (ROOT / "deploy/helm/concordkv/Chart.yaml").read_text("utf-8"))[0]
 
 IS_SAMPLE = os.environ.get("AMOUNT") == "sample"
 
