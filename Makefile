@@ -32,11 +32,13 @@ PROPERTY ?=
 AMOUNT ?= full
 $(if $(filter small sample full,$(AMOUNT)),,$(error AMOUNT must be sample or full))
 AREA ?=
+# The commit of the last release. testing/kubernetes reads this line, too.
 FROM ?= 5f34d748
 ROTATION ?= $(shell tr -cd 0-9 <.ci/rotation)
 RESULTS ?= $@
 BASE ?=
 RUNTIME ?=
+VERSION ?=
 jar := cli/target/concord.jar
 sim-jar := testing/sim/target/concord-sim.jar
 bench-jar := bench/target/concord-bench.jar
@@ -63,6 +65,9 @@ package-with = { $(maven) -T 2 -Dstyle.color=never $(1) package; printf '\nexit 
   esac; done
 # Packages the modules $(1) without tests.
 package = $(call package-with,-Dmaven.test.skip=true -pl $(1) -am)
+# Scripts put all of cli/target/lib on the class path, so it must not keep the modules of another version.
+project-version = $(shell sed -n 's|^  <version>\(.*\)</version>|\1|p' pom.xml)
+drop-stale-jars = $(if $(filter-out %/base-$(project-version).jar,$(wildcard cli/target/lib/base-*.jar)),rm -rf cli/target/lib $(jar))
 java = home=$$(bin/find-jdk) && "$$home/bin/java" --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
 bench = -Dconcord.root=. -cp $(bench-jar)
 sim = -cp $(sim-jar)
@@ -102,6 +107,7 @@ build-tools: $(sim-jar) $(bench-jar) ## compile the simulator and the load progr
 shipped := :cli,:json-schema,:kafka,:ldap,:oidc,:webhook
 $(jar): $(sources)
 	@echo "building ConcordKV ..."
+	@$(drop-stale-jars)
 	@$(call package,$(shipped))
 	@touch $@
 
@@ -140,6 +146,9 @@ stamp: $(jar)
 dist: stamp $(starter) ## pack two archives into target, with and without a Java runtime, and their checksums and bill of materials
 	@$(maven) -q -Pbom -pl $(shipped) -am cyclonedx:makeAggregateBom
 	@packaging/dist.sh
+
+release: ## set and commit VERSION=1.2.0, record its API and data, and pack the archives; it tags and publishes nothing
+	@packaging/release.sh '$(VERSION)'
 
 javadoc: $(starter) ## write the Javadoc of the supported API to target/javadoc
 	@rm -rf target/javadoc && mkdir -p target
@@ -197,6 +206,7 @@ clean-data: ## stop the cluster, and delete its data and that of the single node
 compiled := target/tests-compiled
 $(compiled): $(sources) $(shell find */pom.xml */*/pom.xml $(wildcard */src/main */src/test */*/src/main */*/src/test))
 	@echo "building ConcordKV and its tests ..."
+	@$(drop-stale-jars)
 	@$(call package-with,-Pfor-runner)
 	@touch $(jar) $(sim-jar) $(bench-jar)
 	@bin/start-up-cache outdated
@@ -225,7 +235,7 @@ test-long: $(compiled) ## run the long tests: more seeds, crashes at every disk 
 build-release: ## build the older commit FROM for test-upgrade
 	@testing/build-release.sh '$(FROM)'
 
-test-upgrade: $(compiled) ## build the older commit FROM=5f34d748, and upgrade, roll back and finalize its cluster under writes
+test-upgrade: $(compiled) ## build the older commit FROM, by default the last release, and upgrade, roll back and finalize its cluster under writes
 	@old=$$(testing/build-release.sh '$(FROM)') && $(call long-tests,upgrade,RollingUpgradeIT) -Dconcord.old="$$old"
 
 lint: $(compiled) $(checkers) ## check the code with Error Prone and NullAway, its format, and for unused dependencies
