@@ -5,7 +5,6 @@ import static java.util.Objects.requireNonNull;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.Env;
-import io.concordkv.embedded.access.CallMeter;
 import io.concordkv.embedded.access.CallMeters;
 import io.concordkv.embedded.access.ExclusiveCalls;
 import io.concordkv.embedded.access.LoopCalls;
@@ -20,9 +19,8 @@ import io.concordkv.embedded.backup.ReadThrottle;
 import io.concordkv.embedded.files.DirectoryLock;
 import io.concordkv.embedded.files.StoreLayout;
 import io.concordkv.embedded.lock.PendingCommit;
-import io.concordkv.embedded.lock.PendingCommit.Outcome;
-import io.concordkv.embedded.lock.PendingCommit.ValidationSet;
 import io.concordkv.embedded.log.LogArchiver;
+import io.concordkv.embedded.store.CodecCatalog;
 import io.concordkv.embedded.store.EngineMigration;
 import io.concordkv.embedded.store.Store;
 import io.concordkv.embedded.store.StoreRemoval;
@@ -84,6 +82,7 @@ public final class ConcordDb implements AutoCloseable {
   private final TransactionLocks locks;
   private final ExclusiveCalls exclusive;
   private final CallMeters meters;
+  private final CommitCalls commits;
   private final TransactionRunner transactions;
   private volatile boolean closing;
 
@@ -99,6 +98,7 @@ public final class ConcordDb implements AutoCloseable {
     latest = runtime.views().latest;
     exclusive = new ExclusiveCalls(runtime);
     meters = new CallMeters(env.clock());
+    commits = new CommitCalls(runtime, meters);
     transactions =
         new TransactionRunner(this, calls, runtime.views().openTransactions, options.attempts());
     locks = new TransactionLocks(env.loop(), store, calls, latest, TransactionRunner::check);
@@ -179,17 +179,17 @@ public final class ConcordDb implements AutoCloseable {
   /// @throws StoppedException if the store is closed or has failed; the write may or may not be
   ///   present after reopening
   public void put(Bytes key, Bytes value) {
-    writeOwn(new WriteBatch().put(Transaction.copyOf(key), value));
+    commits.write(new WriteBatch().put(Transaction.copyOf(key), value));
   }
 
   /// Deletes a key if it exists, with the durability and errors of [#put].
   public void delete(Bytes key) {
-    writeOwn(new WriteBatch().delete(Transaction.copyOf(key)));
+    commits.write(new WriteBatch().delete(Transaction.copyOf(key)));
   }
 
   /// Deletes all keys in `range`. [WriteBatch#deleteRange(KeyRange)] describes the cost.
   public void deleteRange(KeyRange range) {
-    writeOwn(new WriteBatch().deleteRange(range));
+    commits.write(new WriteBatch().deleteRange(range));
   }
 
   /// Atomically replaces the value of `key` with the result of `change`; null stands for no value.
@@ -206,35 +206,18 @@ public final class ConcordDb implements AutoCloseable {
     // The loop reads a batch even after the reply, when the caller may change it again.
     var copy = requireNonNull(batch, "batch").copy();
     try {
-      writeOwn(copy);
+      commits.write(copy);
     } finally {
       batch.mark(copy.mark());
     }
   }
 
-  private void writeOwn(WriteBatch batch) {
-    calls.ensureRunning();
-    if (!batch.changes().isEmpty()) {
-      commit(batch, ValidationSet.NONE, PendingCommit.NO_TRANSACTION, meters.write());
-    }
+  CommitCalls commits() {
+    return commits;
   }
 
-  /// Commits the writes of a transaction.
-  void commit(WriteBatch batch, ValidationSet validation, long transaction) {
-    commit(batch, validation, transaction, meters.commit());
-  }
-
-  private void commit(
-      WriteBatch batch, ValidationSet validation, long transaction, CallMeter meter) {
-    long began = meter.begin();
-    Outcome outcome =
-        calls.call(
-            env.loop(),
-            reply ->
-                store.submit(new PendingCommit(batch, validation, transaction, reply::complete)),
-            _ -> store.locks.interrupt(batch));
-    meter.end(began);
-    TransactionRunner.check(outcome);
+  CodecCatalog codecs() {
+    return store.codecs;
   }
 
   TransactionLocks locks() {

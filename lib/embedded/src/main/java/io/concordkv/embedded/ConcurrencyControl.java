@@ -1,10 +1,13 @@
 package io.concordkv.embedded;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.embedded.access.SharedView;
+import io.concordkv.embedded.files.MapCodecs;
 import io.concordkv.storage.engine.Cursor;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.WriteBatch;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// The reads and commits of a transaction, and its protection against others. It does not know the
@@ -15,6 +18,10 @@ sealed interface ConcurrencyControl permits OptimisticControl, PessimisticContro
 
   Cursor scan(KeyRange range, Order order, boolean forUpdate);
 
+  /// Returns the view that a read would see, without locking, tracking or starting a snapshot. The
+  /// caller must release it.
+  SharedView peek();
+
   /// Called before the first write to `key`.
   void beforeWrite(Bytes key);
 
@@ -22,7 +29,7 @@ sealed interface ConcurrencyControl permits OptimisticControl, PessimisticContro
   void beforeDelete(KeyRange range);
 
   /// Makes the writes visible and durable; `batch` has each key once.
-  void commit(WriteBatch batch);
+  void commit(WriteBatch batch, Map<Bytes, MapCodecs> codecs);
 
   /// Releases everything. The last call, also after a commit.
   void end();

@@ -5,6 +5,7 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.embedded.access.SharedView;
 import io.concordkv.embedded.access.ViewCursor;
+import io.concordkv.embedded.files.MapCodecs;
 import io.concordkv.embedded.lock.PendingCommit;
 import io.concordkv.embedded.lock.PendingCommit.ValidationSet;
 import io.concordkv.storage.engine.Cursor;
@@ -13,6 +14,7 @@ import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.WriteBatch;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -75,6 +77,11 @@ final class OptimisticControl implements ConcurrencyControl {
   }
 
   @Override
+  public SharedView peek() {
+    return snapshot == null ? db.acquireView() : snapshot.retain();
+  }
+
+  @Override
   public void beforeWrite(Bytes key) {
     // The commit validates its writes.
   }
@@ -85,8 +92,8 @@ final class OptimisticControl implements ConcurrencyControl {
   }
 
   @Override
-  public void commit(WriteBatch batch) {
-    db.commit(batch, tracks(batch), PendingCommit.NO_TRANSACTION);
+  public void commit(WriteBatch batch, Map<Bytes, MapCodecs> codecs) {
+    db.commits().commit(batch, tracks(batch), PendingCommit.NO_TRANSACTION, codecs);
   }
 
   private ValidationSet tracks(WriteBatch batch) {

@@ -3,6 +3,7 @@ package io.concordkv.embedded;
 import io.concordkv.base.Bytes;
 import io.concordkv.embedded.access.SharedView;
 import io.concordkv.embedded.access.ViewCursor;
+import io.concordkv.embedded.files.MapCodecs;
 import io.concordkv.embedded.lock.LockMode;
 import io.concordkv.embedded.lock.LockScope;
 import io.concordkv.embedded.lock.PendingCommit.ValidationSet;
@@ -10,6 +11,7 @@ import io.concordkv.storage.engine.Cursor;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.WriteBatch;
+import java.util.Map;
 import java.util.NavigableSet;
 import org.jspecify.annotations.Nullable;
 
@@ -69,6 +71,11 @@ final class PessimisticControl implements ConcurrencyControl {
   }
 
   @Override
+  public SharedView peek() {
+    return snapshot == null ? db.acquireView() : snapshot.retain();
+  }
+
+  @Override
   public void beforeWrite(Bytes key) {
     lock(LockScope.key(LockMode.EXCLUSIVE, key)).release();
   }
@@ -110,8 +117,8 @@ final class PessimisticControl implements ConcurrencyControl {
   }
 
   @Override
-  public void commit(WriteBatch batch) {
-    db.commit(batch, ValidationSet.NONE, number);
+  public void commit(WriteBatch batch, Map<Bytes, MapCodecs> codecs) {
+    db.commits().commit(batch, ValidationSet.NONE, number, codecs);
     locked = false;
   }
 

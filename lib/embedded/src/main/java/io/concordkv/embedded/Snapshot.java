@@ -92,6 +92,12 @@ public final class Snapshot implements AutoCloseable {
     }
   }
 
+  /// The snapshot's view. The caller must release it.
+  SharedView acquireView() {
+    retain();
+    return content;
+  }
+
   /// Each read holds a reference of its own, since another thread may close the snapshot.
   private void retain() {
     content.ensureRunning();

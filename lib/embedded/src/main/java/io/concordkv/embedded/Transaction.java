@@ -5,12 +5,15 @@ import static java.util.Objects.requireNonNull;
 import io.concordkv.base.Bytes;
 import io.concordkv.embedded.access.LoopCalls;
 import io.concordkv.embedded.access.OverlayCursor;
+import io.concordkv.embedded.access.SharedView;
 import io.concordkv.embedded.access.ViewCursor;
+import io.concordkv.embedded.files.MapCodecs;
 import io.concordkv.embedded.lock.KeyRangeSet;
 import io.concordkv.storage.engine.Cursor;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.WriteBatch;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Optional;
@@ -46,6 +49,9 @@ public final class Transaction implements AutoCloseable {
 
   /// A task for each open cursor, which closes it.
   private final Set<Runnable> cursors = ConcurrentHashMap.newKeySet();
+
+  /// The codecs of the named maps that this transaction has put entries into, by key prefix.
+  final Map<Bytes, MapCodecs> codecs = new TreeMap<>();
 
   private @Nullable WriteBatch committed;
   private boolean over;
@@ -184,7 +190,8 @@ public final class Transaction implements AutoCloseable {
       check();
       if (!writes.isEmpty() || deleted.size() > 0) {
         committed = batch();
-        control.commit(committed);
+        codecs.keySet().removeIf(prefix -> !hasPuts(prefix));
+        control.commit(committed, codecs);
       }
     } finally {
       close();
@@ -198,7 +205,24 @@ public final class Transaction implements AutoCloseable {
     return committed == null ? 0 : committed.mark();
   }
 
-  private WriteBatch batch() {
+  /// Whether this transaction buffers a value for a key with `prefix`.
+  boolean hasPuts(Bytes prefix) {
+    for (var value : within(KeyRange.prefix(prefix)).values()) {
+      if (value.isPresent()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /// As [ConcurrencyControl#peek()].
+  SharedView peek() {
+    check();
+    return control.peek();
+  }
+
+  /// The buffered writes.
+  WriteBatch batch() {
     var batch = new WriteBatch();
     deleted.ranges().forEach(batch::deleteRange);
     writes.forEach((key, value) ->
@@ -221,7 +245,7 @@ public final class Transaction implements AutoCloseable {
     }
   }
 
-  private void check() {
+  void check() {
     if (over) {
       throw new IllegalStateException("the transaction has ended");
     }

@@ -42,6 +42,7 @@ final class TransactionRunner {
       case Outcome.Aborted(var to, var reason) -> throw new DeadlockException(to, reason);
       case Outcome.TimedOut(var reason) -> throw new LockTimeoutException(reason);
       case Outcome.Rejected(var reason) -> throw reason;
+      case Outcome.WrongCodec(var reason) -> throw new IllegalArgumentException(reason);
       case Outcome.Damaged(var reason) -> throw reason;
       case Outcome.StoreClosed _ -> throw StoppedException.closed();
     }

@@ -4,7 +4,9 @@ import static java.util.Objects.requireNonNull;
 
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.FileSystem;
+import io.concordkv.embedded.files.CodecFile;
 import io.concordkv.embedded.files.DirectoryLock;
+import io.concordkv.embedded.files.FileSystemDirectory;
 import io.concordkv.embedded.store.OfflineStore;
 import io.concordkv.storage.engine.Findings;
 import io.concordkv.storage.engine.WriteBatch;
@@ -39,6 +41,11 @@ public record Verification(String engine, long mark, long commits, Findings find
     long mark = found.engine().check(files, found.directory(), findings);
     var log = new Log(mark, findings);
     found.readLog(findings, log);
+    try {
+      CodecFile.verify(new FileSystemDirectory(files, ""));
+    } catch (CorruptionError damage) {
+      findings.damaged(damage);
+    }
     return new Verification(found.engine().name(), mark, log.commits, findings);
   }
 

@@ -22,6 +22,7 @@
 /// |---|---|---|
 /// | the queue of the loop | a lock-free queue and a future per call | the engine has one owner; a caller that finds the loop idle runs its task itself |
 /// | the latest view | an `AtomicReference` to a view with a reference count | reads take no lock. With an engine in memory, a reader may have to wait for the writes in progress, so that these need not copy pages |
+/// | the codecs of named maps | a volatile reference to a map that the loop replaces | reads check their codecs without a lock |
 /// | the number of open transactions | an `AtomicInteger` | without transactions, the store does not remember written keys |
 /// | the number of the next transaction | an `AtomicLong` | a transaction begins without a call to the loop |
 /// | the exclusive tasks (checkpoint, backup, compaction, migration, ingestion) | a `ReentrantLock` in [ConcordDb] | one at a time |

@@ -117,7 +117,7 @@ record ProjectLayout(String root) {
   static {
     LAYERS.put("embedded.files", List.of());
     LAYERS.put("embedded.log", List.of("embedded.files"));
-    LAYERS.put("embedded.lock", List.of("embedded.log"));
+    LAYERS.put("embedded.lock", List.of("embedded.log", "embedded.files"));
     LAYERS.put("embedded.store", List.of("embedded.lock", "embedded.log", "embedded.files"));
     LAYERS.put("embedded.access", List.of("embedded.store", "embedded.lock", "embedded.files"));
     LAYERS.put(

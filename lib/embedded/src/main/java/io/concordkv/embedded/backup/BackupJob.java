@@ -6,6 +6,7 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.embedded.backup.BackupManifest.Base;
 import io.concordkv.embedded.backup.BackupManifest.Named;
+import io.concordkv.embedded.files.CodecFile;
 import io.concordkv.embedded.files.FileSystemDirectory;
 import io.concordkv.embedded.files.StoreIdentity;
 import io.concordkv.embedded.files.StoreLayout;
@@ -203,6 +204,7 @@ public final class BackupJob {
         manifest,
         check,
         new BackupOrigin(history.upTo(highestCommit), store.current().number()),
+        CodecFile.read(new FileSystemDirectory(env.files(), ""), store.id()),
         stored ->
             new BackupManifest(
                 env.random("backup").nextLong(),

@@ -1,13 +1,17 @@
 package io.concordkv.embedded.backup;
 
+import io.concordkv.base.Bytes;
 import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.FileSystem.Mode;
 import io.concordkv.embedded.backup.BackupManifest.FileEntry;
+import io.concordkv.embedded.files.CodecFile;
+import io.concordkv.embedded.files.CodecRecord;
 import io.concordkv.embedded.files.FileSystemDirectory;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +50,7 @@ final class BackupWriter {
       @Nullable BackupManifest base,
       FileCheck check,
       BackupOrigin origin,
+      NavigableMap<Bytes, CodecRecord> codecs,
       ManifestFactory factory) {
     var backup = parent.child(name);
     begin(backup);
@@ -64,6 +69,7 @@ final class BackupWriter {
     target.sync();
     var manifest = factory.create(stored);
     origin.write(backup, manifest.id());
+    CodecFile.write(backup, manifest.id(), codecs);
     manifest.write(backup);
     return manifest;
   }
@@ -82,7 +88,8 @@ final class BackupWriter {
     boolean free =
         !backup.exists()
             || backup.contains(UNFINISHED_MARK)
-            || backup.files().list(backup.path()).stream().allMatch(BackupOrigin.NAME::equals);
+            || List.of(BackupOrigin.NAME, CodecFile.NAME)
+                .containsAll(backup.files().list(backup.path()));
     if (backup.contains(BackupManifest.NAME) || !free) {
       throw new FileException(
           FileException.Kind.EXISTS, "make a backup in", backup.describe(), null);

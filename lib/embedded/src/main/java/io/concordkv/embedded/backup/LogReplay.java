@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class LogReplay {
 
   private final Engine engine;
+  private final RestoredCodecs codecs;
   private final long nowMillis;
   private final RestoreTarget target;
   private final long store;
@@ -32,12 +33,18 @@ final class LogReplay {
   /// @param store the id of the store that owns the log
   /// @param history that of the commits in the engine
   LogReplay(
-      Engine engine, RestoreTarget target, long store, CommitHistory history, long nowMillis) {
+      Engine engine,
+      RestoredCodecs codecs,
+      RestoreTarget target,
+      long store,
+      CommitHistory history,
+      long nowMillis) {
     this.nowMillis = nowMillis;
     this.store = store;
     this.history = history;
     overlap = new SegmentOverlap(store);
     this.engine = engine;
+    this.codecs = codecs;
     this.target = target;
   }
 
@@ -114,6 +121,7 @@ final class LogReplay {
       if (engine.stalled()) {
         engine.sync();
       }
+      codecs.beforeReplay(engine, batch);
       engine.write(batch);
       ended = target instanceof RestoreTarget.Commit(var number) && batch.mark() == number;
     });

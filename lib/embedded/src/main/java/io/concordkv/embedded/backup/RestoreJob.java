@@ -7,6 +7,7 @@ import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileException;
 import io.concordkv.embedded.backup.BackupManifest.FileEntry;
 import io.concordkv.embedded.backup.BackupManifest.Named;
+import io.concordkv.embedded.files.CodecFile;
 import io.concordkv.embedded.files.FileSystemDirectory;
 import io.concordkv.embedded.files.StoreIdentity;
 import io.concordkv.embedded.files.StoreIdentity.EngineDirectory;
@@ -36,6 +37,8 @@ public final class RestoreJob {
       Set.of(
           LOCK,
           StoreLayout.ENGINE,
+          CodecFile.NAME,
+          CodecFile.NAME + FileSystemDirectory.UNFINISHED,
           StoreIdentity.NAME,
           StoreIdentity.NAME + FileSystemDirectory.UNFINISHED);
 
@@ -110,6 +113,7 @@ public final class RestoreJob {
       directories.put(file.name(), holder);
     }
     verifyLogs(content + 1);
+    CodecFile.verify(parent.child(newest().name()));
     BackupVerifier.verifyEngine(chain.get(content).manifest().engine(), directories, meter::add);
     var overlap = new SegmentOverlap(newest().manifest().store());
     for (var each : chain.subList(content + 1, chain.size())) {
@@ -162,6 +166,7 @@ public final class RestoreJob {
     var manifest = chain.get(content).manifest();
     expect(content);
     verifyLogs(content + 1);
+    var codecs = new RestoredCodecs(parent, newest());
     var directory = new EngineDirectory(manifest.engine(), 0);
     var target = new FileSystemDirectory(env.files(), directory.path());
     target.create();
@@ -173,7 +178,7 @@ public final class RestoreJob {
     var current = OpenEngine.open(env, directory, manifest.settings());
     @Nullable RestoreResult restored = null;
     try {
-      restored = replay(current, content, env.clock().wall().toEpochMilli());
+      restored = replay(current, codecs, content, env.clock().wall().toEpochMilli());
     } finally {
       if (restored == null) {
         current.engine.close();
@@ -182,7 +187,8 @@ public final class RestoreJob {
     var result = restored;
     current.flushNow(() -> {
       current.engine.close();
-      StoreIdentity.openOrCreate(env, "", directory.engine());
+      var store = StoreIdentity.openOrCreate(env, "", directory.engine());
+      codecs.write(new FileSystemDirectory(env.files(), ""), store.id());
       done.accept(result);
     });
   }
@@ -203,10 +209,12 @@ public final class RestoreJob {
         .sum();
   }
 
-  private RestoreResult replay(OpenEngine current, int content, long nowMillis) {
+  private RestoreResult replay(
+      OpenEngine current, RestoredCodecs codecs, int content, long nowMillis) {
     var manifest = chain.get(content).manifest();
     var replay =
-        new LogReplay(current.engine, target, manifest.store(), histories.get(content), nowMillis);
+        new LogReplay(
+            current.engine, codecs, target, manifest.store(), histories.get(content), nowMillis);
     replay.begin(chain.get(content).name(), Instant.ofEpochMilli(manifest.time()));
     for (int i = content + 1; i < chain.size(); i++) {
       var files = parent.child(chain.get(i).name()).child(BackupManifest.FILES);

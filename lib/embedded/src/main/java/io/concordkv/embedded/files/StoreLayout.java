@@ -18,7 +18,7 @@ public final class StoreLayout {
   /// The names that a store uses in its directory.
   private static final Pattern OWN =
       Pattern.compile(
-          "log|engine(-\\d+)?|checkpoint\\.new|reserve|LOCK|(STORE|HISTORY|ARCHIVED)(\\.\\w+)?");
+          "log|engine(-\\d+)?|checkpoint\\.new|reserve|LOCK|(STORE|HISTORY|ARCHIVED|CODECS)(\\.\\w+)?");
 
   private StoreLayout() {}
 

@@ -4,10 +4,12 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.embedded.files.MapCodecs;
 import io.concordkv.embedded.log.CommitRecord;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.WriteBatch;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -15,10 +17,21 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param transaction the number of the transaction that holds locks on all its keys, or
 ///   [#NO_TRANSACTION]
+/// @param codecs the codecs of the named maps that get entries, by key prefix
 /// @param reply receives the outcome, once and on the loop
 public record PendingCommit(
-    WriteBatch batch, ValidationSet validation, long transaction, Consumer<Outcome> reply) {
+    WriteBatch batch,
+    ValidationSet validation,
+    long transaction,
+    Map<Bytes, MapCodecs> codecs,
+    Consumer<Outcome> reply) {
   public static final long NO_TRANSACTION = 0;
+
+  /// A commit without entries of named maps.
+  public PendingCommit(
+      WriteBatch batch, ValidationSet validation, long transaction, Consumer<Outcome> reply) {
+    this(batch, validation, transaction, Map.of(), reply);
+  }
 
   /// The rejection of a batch with more than `maxBytes` bytes; null if it is not larger.
   public @Nullable Outcome rejectionIfLarger(int maxBytes) {
@@ -66,6 +79,9 @@ public record PendingCommit(
 
     /// Nothing was written.
     record Rejected(ConcordException error) implements Outcome {}
+
+    /// Nothing was written: a named map has entries with other codecs.
+    record WrongCodec(String reason) implements Outcome {}
 
     /// Nothing was written: damage prevents the engine from flushing.
     record Damaged(CorruptionError error) implements Outcome {}

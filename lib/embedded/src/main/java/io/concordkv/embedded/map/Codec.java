@@ -3,6 +3,7 @@ package io.concordkv.embedded.map;
 import static java.util.Objects.requireNonNull;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.embedded.files.MapCodecs.CodecType;
 import java.util.function.Function;
 
 /// Converts the keys or values of a [StoredMap] to bytes and back. Any number of threads use a
@@ -13,27 +14,30 @@ public final class Codec<T> {
   /// UTF-8, ordered by code points. A string with an unpaired surrogate is an
   /// [IllegalArgumentException].
   public static final Codec<String> STRING =
-      new Codec<>(OrderedEncodings::text, OrderedEncodings::toText);
+      new Codec<>(CodecType.STRING, OrderedEncodings::text, OrderedEncodings::toText);
 
   /// 4 bytes, in numeric order.
   public static final Codec<Integer> INTEGER =
-      new Codec<>(OrderedEncodings::ofInt, OrderedEncodings::toInt);
+      new Codec<>(CodecType.INTEGER, OrderedEncodings::ofInt, OrderedEncodings::toInt);
 
   /// 8 bytes, in numeric order.
   public static final Codec<Long> LONG =
-      new Codec<>(OrderedEncodings::ofLong, OrderedEncodings::toLong);
+      new Codec<>(CodecType.LONG, OrderedEncodings::ofLong, OrderedEncodings::toLong);
 
   /// 8 bytes, in the order of [Double#compare].
   public static final Codec<Double> DOUBLE =
-      new Codec<>(OrderedEncodings::ofDouble, OrderedEncodings::toDouble);
+      new Codec<>(CodecType.DOUBLE, OrderedEncodings::ofDouble, OrderedEncodings::toDouble);
 
   /// The bytes themselves.
   public static final Codec<Bytes> BYTES = of(bytes -> bytes, Bytes::detached);
 
+  final CodecType type;
   private final Function<? super T, Bytes> encoder;
   private final Function<Bytes, ? extends T> decoder;
 
-  private Codec(Function<? super T, Bytes> encoder, Function<Bytes, ? extends T> decoder) {
+  private Codec(
+      CodecType type, Function<? super T, Bytes> encoder, Function<Bytes, ? extends T> decoder) {
+    this.type = type;
     this.encoder = requireNonNull(encoder, "encoder");
     this.decoder = requireNonNull(decoder, "decoder");
   }
@@ -44,6 +48,7 @@ public final class Codec<T> {
       Function<? super T, Bytes> encoder, Function<Bytes, ? extends T> decoder) {
     requireNonNull(encoder, "encoder");
     return new Codec<>(
+        CodecType.RAW,
         value ->
             Bytes.wrap(requireNonNull(encoder.apply(value), "the encoder returned null").toArray()),
         decoder);

@@ -3,9 +3,11 @@ package io.concordkv.embedded.map;
 import static java.util.Objects.requireNonNull;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.embedded.CodecGuard;
 import io.concordkv.embedded.ConcordDb;
 import io.concordkv.embedded.Snapshot;
 import io.concordkv.embedded.Transaction;
+import io.concordkv.embedded.files.MapCodecs;
 import io.concordkv.storage.engine.Cursor;
 import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.WriteBatch;
@@ -54,14 +56,21 @@ public final class StoredMap<K, V> extends AbstractMap<K, V>
     this.order = order;
   }
 
-  /// The map `name` of `db`, which is empty at first. The store does not record the codecs: always
-  /// pass the same ones.
+  /// The map `name` of `db`, which is empty at first. Pass the same codecs for as long as the map
+  /// has entries.
+  ///
+  /// The store records the text and number codecs of a map's first entry. With another one of them,
+  /// reads, writes and commits throw an [IllegalArgumentException]; only [#clear] of the whole map
+  /// works. [Codec#BYTES], custom codecs and maps without a record are not checked. See
+  /// docs/develop/embedded.md for the limits.
   ///
   /// @param name not empty, and without U+0000
   public static <K, V> StoredMap<K, V> of(
       ConcordDb db, String name, Codec<K> keys, Codec<V> values) {
-    var source = new MapSource.OfStore(requireNonNull(db, "db"));
+    requireNonNull(db, "db");
     var layout = MapLayout.of(name, keys, values);
+    var guard = new CodecGuard(db, layout.prefix(), new MapCodecs(keys.type, values.type));
+    var source = new MapSource.OfStore(db, guard);
     return new StoredMap<>(source, layout, MapBounds.of(layout.prefix()), Order.ASCENDING);
   }
 
@@ -77,7 +86,7 @@ public final class StoredMap<K, V> extends AbstractMap<K, V>
     if (!requireNonNull(transaction, "transaction").belongsTo(source.db())) {
       throw new IllegalArgumentException("the transaction belongs to another store than this map");
     }
-    var part = new MapSource.OfTransaction(source.db(), transaction);
+    var part = new MapSource.OfTransaction(source.db(), source.guard(), transaction);
     return new StoredMap<>(part, layout, bounds, order);
   }
 
@@ -86,7 +95,7 @@ public final class StoredMap<K, V> extends AbstractMap<K, V>
     if (!requireNonNull(snapshot, "snapshot").belongsTo(source.db())) {
       throw new IllegalArgumentException("the snapshot belongs to another store than this map");
     }
-    var moment = new MapSource.OfSnapshot(source.db(), snapshot);
+    var moment = new MapSource.OfSnapshot(source.db(), source.guard(), snapshot);
     return new StoredMap<>(moment, layout, bounds, order);
   }
 
@@ -144,7 +153,10 @@ public final class StoredMap<K, V> extends AbstractMap<K, V>
 
   @Override
   public void clear() {
-    source.write(new WriteBatch().deleteRange(bounds.range()));
+    if (!bounds.equals(MapBounds.of(layout.prefix()))) {
+      source.check();
+    }
+    source.writeUnchecked(new WriteBatch().deleteRange(bounds.range()));
   }
 
   @Override

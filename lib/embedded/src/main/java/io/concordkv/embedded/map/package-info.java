@@ -1,7 +1,7 @@
 /// Named maps with typed keys and values: [StoredMap] and [Codec].
 ///
-/// This package is part of the API. It is a layer above the public methods of
-/// [io.concordkv.embedded.ConcordDb], and has no state of its own. The layout of the keys is
+/// This package is part of the API. Entries are ordinary key-value pairs of a
+/// [io.concordkv.embedded.ConcordDb], which also records each map's codecs. Both formats are in
 /// docs/formats/maps.md.
 @NullMarked
 package io.concordkv.embedded.map;

@@ -15,7 +15,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /// Makes a copy of the open store in [#DIRECTORY]. The copy opens as a store once its file STORE is
-/// written, which comes last.
+/// written, which follows the data.
 public final class CheckpointJob {
   public static final String DIRECTORY = "checkpoint.new";
 
@@ -23,6 +23,7 @@ public final class CheckpointJob {
 
   private final Env env;
   private final OpenEngine current;
+  private final CodecCatalog codecs;
   private final BooleanSupplier closing;
   private final Runnable done;
   private final Consumer<Throwable> onFailure;
@@ -34,11 +35,13 @@ public final class CheckpointJob {
   CheckpointJob(
       Env env,
       OpenEngine current,
+      CodecCatalog codecs,
       BooleanSupplier closing,
       Runnable done,
       Consumer<Throwable> onFailure) {
     this.env = env;
     this.current = current;
+    this.codecs = codecs;
     this.closing = closing;
     this.done = done;
     this.onFailure = onFailure;
@@ -91,7 +94,11 @@ public final class CheckpointJob {
 
   private void writeIdentity() {
     runOnWorker(
-        () -> StoreIdentity.openOrCreate(env, DIRECTORY + "/", current.directory.engine()), done);
+        () -> {
+          var copy = StoreIdentity.openOrCreate(env, DIRECTORY + "/", current.directory.engine());
+          codecs.copyTo(new FileSystemDirectory(env.files(), DIRECTORY), copy.id());
+        },
+        done);
   }
 
   /// After a file error, the next checkpoint removes the incomplete copy.

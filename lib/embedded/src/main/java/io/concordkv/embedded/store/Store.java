@@ -64,6 +64,7 @@ public final class Store {
   private final RecentWrites recent;
   public final StoreLocks locks;
   public final WriteStalls stalls;
+  public final CodecCatalog codecs;
   private final ArrayDeque<PendingCommit> waiting = new ArrayDeque<>();
 
   /// Commits that waited for locks and now hold them.
@@ -115,6 +116,7 @@ public final class Store {
         new LogTrimmer(
             env, space, retention, config.logBytes(), current, this::syncLog, this::trimLog);
     sequence = current.engine.mark();
+    codecs = new CodecCatalog(env.files(), id, space);
     delayedSync = new DelayedSync(env, wal, log, this::trimLog);
     recent = new RecentWrites(config.recentKeys(), sequence);
     locks = new StoreLocks(env, config.locks(), recent, sequence, this::resume);
@@ -148,6 +150,7 @@ public final class Store {
                 + " is damaged although it was acknowledged: restore a checkpoint");
       }
       store.retention.start(store.id, store.sequence);
+      store.codecs.load(store.sequence);
       store.publish();
       store.views.start();
       opened = true;
@@ -240,7 +243,7 @@ public final class Store {
         if (participant == null && !locks.admit(commit)) {
           continue;
         }
-        outcome = apply(commit);
+        outcome = codecs.apply(commit, current.engine, sequence + 1, () -> apply(commit));
       }
       replies.add(new PendingReply(commit, outcome));
       if (outcome instanceof Outcome.Done) {
@@ -365,7 +368,7 @@ public final class Store {
   /// Copies all commits so far to [CheckpointJob#DIRECTORY] in the background, then runs `done`.
   /// Calls `refused` if the engine is damaged or the disk is full. One at a time.
   public void checkpoint(Runnable done, Consumer<Throwable> refused) {
-    new CheckpointJob(env, current, () -> closing, done, refused).begin();
+    new CheckpointJob(env, current, codecs, () -> closing, done, refused).begin();
   }
 
   public LogRetention retention() {

@@ -4,6 +4,7 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.FileSystem;
+import io.concordkv.embedded.files.CodecFile;
 import io.concordkv.embedded.files.DirectoryLock;
 import io.concordkv.embedded.files.FileSystemDirectory;
 import io.concordkv.embedded.files.StoreIdentity;
@@ -69,11 +70,15 @@ public final class StoreRemoval {
     removeAll(CheckpointJob.DIRECTORY + "/" + StoreLayout.ENGINE);
     removeAll(CheckpointJob.DIRECTORY);
     removeAll(StoreLayout.LOG);
-    for (var each : new String[] {ArchiveLocation.NAME, CommitHistory.NAME, StoreIdentity.NAME}) {
+    for (var each :
+        new String[] {
+          ArchiveLocation.NAME, CommitHistory.NAME, CodecFile.NAME, StoreIdentity.NAME
+        }) {
       root.deleteFile(each + FileSystemDirectory.UNFINISHED);
     }
     root.deleteFile(ArchiveLocation.NAME);
     root.deleteFile(CommitHistory.NAME);
+    root.deleteFile(CodecFile.NAME);
     root.deleteFile(DiskSpace.RESERVE);
     root.sync();
     root.deleteFile(REMOVED_NAME);

@@ -267,6 +267,7 @@ final class StoreLocksTest {
       case Outcome.TimedOut(var why) -> why;
       case Outcome.Rejected(var why) -> "" + why.getMessage();
       case Outcome.Damaged(var why) -> "" + why.getMessage();
+      case Outcome.WrongCodec _ -> "WrongCodec";
       case Outcome.StoreClosed _ -> "Late";
     };
   }

@@ -12,6 +12,7 @@ import io.concordkv.embedded.Durability;
 import io.concordkv.embedded.Isolation;
 import io.concordkv.embedded.Options;
 import io.concordkv.embedded.Transaction;
+import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.testkit.Repetitions;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -89,6 +90,9 @@ final class MapContractTest {
           cases.get(at).run(result);
           maps.open.forEach(Transaction::close);
           maps.open.clear();
+          // Reuse the names, because each new map syncs a file.
+          db.deleteRange(KeyRange.ALL);
+          maps.names = 0;
         }
       }
       System.out.println(result.runCount() + " cases");

@@ -107,8 +107,12 @@ final class StoredMapTest {
       map.set("k", 1L);
       assertThatThrownBy(() -> map.in(tx)).hasMessageContaining("another store");
       assertThatThrownBy(() -> map.in(snapshot)).hasMessageContaining("another store");
-      assertThatThrownBy(() -> StoredMap.of(db, "m", Codec.STRING, Codec.STRING).get("k"))
+      assertThatThrownBy(() -> Codec.STRING.decode(Codec.LONG.encode(1L)))
           .hasMessageContaining("check the codec");
+      assertThatThrownBy(() -> Codec.LONG.decode(Bytes.of("text")))
+          .hasMessageContaining("use the codec that wrote them");
+      assertThatThrownBy(() -> StoredMap.of(db, "m", Codec.STRING, Codec.STRING).get("k"))
+          .hasMessageContaining("has LONG values");
     }
   }
 
