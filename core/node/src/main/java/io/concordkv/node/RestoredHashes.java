@@ -6,8 +6,8 @@ import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
+import io.concordkv.node.api.FanOut;
 import io.concordkv.node.command.Alarm;
-import io.concordkv.node.copy.ParallelCalls;
 import io.concordkv.node.copy.ShardHashing;
 import io.concordkv.node.shard.ShardStateMachine;
 import java.util.Collections;
@@ -25,7 +25,7 @@ public final class RestoredHashes {
   ///
   /// @param point it was restored without a bump
   public static void compare(Env env, Node node, RestorePoint point, Completion<Integer> reply) {
-    ParallelCalls.<Long, Boolean>all(
+    FanOut.<Long, Boolean>all(
         point.catalog().shardIds(),
         (shard, each) -> compare(env, node, point, shard, each),
         reply.after(all -> reply.done(Collections.frequency(all.values(), true))));

@@ -4,9 +4,9 @@ import io.concordkv.backup.journal.Completion;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.Node;
+import io.concordkv.node.api.FanOut;
 import io.concordkv.node.cluster.Declaration;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
-import io.concordkv.node.copy.ParallelCalls;
 import io.concordkv.node.journal.CopyErrors;
 import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.wire.ErrorStatuses;
@@ -44,7 +44,7 @@ public record ProtectedTenants(Node node) {
 
   /// Fails if one of the chosen keyspaces has authentication, or may have it. On the loop.
   void check(Predicate<KeyspaceDescriptor> chosen, Completion<Boolean> reply) {
-    ParallelCalls.<KeyspaceDescriptor, Boolean>all(
+    FanOut.<KeyspaceDescriptor, Boolean>all(
         tenants().filter(chosen).toList(),
         (tenant, each) -> check(tenant, true, each),
         reply.after(_ -> reply.done(true)));

@@ -1,6 +1,7 @@
 package io.concordkv.node.copy;
 
 import io.concordkv.backup.journal.Completion;
+import io.concordkv.node.api.FanOut;
 import io.concordkv.node.command.JournalCommand;
 import io.concordkv.node.journal.SinkShard;
 import io.concordkv.node.protocol.ClusterFeature;
@@ -46,7 +47,7 @@ record IntentEnding(
   }
 
   private void end(List<Long> open, Completion<Boolean> reply) {
-    ParallelCalls.<Long, List<TransactionId>>all(
+    FanOut.<Long, List<TransactionId>>all(
         cut.keySet().stream().map(SinkShard::local).toList(),
         shards::decided,
         reply.after(records -> {
@@ -54,7 +55,7 @@ record IntentEnding(
               Stream.concat(elsewhere.stream(), records.values().stream().flatMap(List::stream))
                   .toList();
           context.env().reached("backup/settling");
-          ParallelCalls.<Long, JournalStatus>all(
+          FanOut.<Long, JournalStatus>all(
               open,
               (id, each) -> shards.settle(id, stamp, committed, each),
               reply.after(_ -> reply.done(true)));

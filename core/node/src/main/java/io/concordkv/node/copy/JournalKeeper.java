@@ -8,6 +8,7 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.node.api.FanOut;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.command.Command;
@@ -150,7 +151,7 @@ public final class JournalKeeper implements ShardComponent {
 
   private void settle(
       long stamp, Set<TransactionId> committed, Completion<Map<TransactionId, Boolean>> reply) {
-    ParallelCalls.all(
+    FanOut.all(
         state.transactions().intents().stream().limit(MAX_SETTLED).toList(),
         (id, each) ->
             submit(

@@ -5,6 +5,7 @@ import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.RestoreRequest;
 import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.node.api.FanOut;
 import io.concordkv.node.auth.AuthCopy;
 import io.concordkv.node.auth.AuthStore;
 import io.concordkv.node.auth.SavedRoles;
@@ -133,7 +134,7 @@ final class RestoreProtection {
 
   /// Fails with `RESTORE_REFUSED` if the present protection is unknown, or cannot be kept.
   void check(Completion<Boolean> reply) {
-    ParallelCalls.<ProtectionRules, Optional<ProtectionRules.Guard>>all(
+    FanOut.<ProtectionRules, Optional<ProtectionRules.Guard>>all(
         rules(context.map()), this::choose, refusing(reply).after(_ -> closeAll(reply)));
   }
 
@@ -266,7 +267,7 @@ final class RestoreProtection {
 
   /// Gives the hidden keyspaces their users, and replies with the notes for the operator.
   void protect(long stamp, Completion<List<String>> reply) {
-    ParallelCalls.<ProtectionRules, String>all(
+    FanOut.<ProtectionRules, String>all(
         rules(context.map()),
         (rules, each) -> protect(rules, stamp, true, each),
         reply.after(notes ->
@@ -316,7 +317,7 @@ final class RestoreProtection {
         due.add(new ProtectionRules(rules.name(), rules.target(), old, null, false));
       }
     }
-    ParallelCalls.all(due, (rules, each) -> protect(rules, stamp, false, each), reply);
+    FanOut.all(due, (rules, each) -> protect(rules, stamp, false, each), reply);
   }
 
   /// 0: the keyspace was dropped.
@@ -360,7 +361,7 @@ final class RestoreProtection {
       reply.done(Optional.empty());
       return;
     }
-    ParallelCalls.<KeyspaceDescriptor, AuthCopy>all(
+    FanOut.<KeyspaceDescriptor, AuthCopy>all(
         rules.models().filter(KeyspaceDescriptor::isTenant).toList(),
         (tenant, each) -> shards.users(shardOf(tenant), each),
         reply.after(tenants ->

@@ -4,6 +4,7 @@ import io.concordkv.backup.journal.Completion;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.mvcc.store.MvccStore;
+import io.concordkv.node.api.FanOut;
 import io.concordkv.node.auth.AuthCopy;
 import io.concordkv.node.command.JournalCommand;
 import io.concordkv.node.command.TransactionCodec;
@@ -49,7 +50,7 @@ public final class ShardCalls {
   /// Applies a command in each shard.
   public void submit(
       List<Long> shards, JournalCommand command, Completion<Map<Long, JournalStatus>> reply) {
-    ParallelCalls.all(shards, (shard, each) -> submit(shard, command, each), reply);
+    FanOut.all(shards, (shard, each) -> submit(shard, command, each), reply);
   }
 
   /// Lets a copy replay up to the cut. The reply comes then, or after a second.

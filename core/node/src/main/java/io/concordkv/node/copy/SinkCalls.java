@@ -10,6 +10,7 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Workers;
+import io.concordkv.node.api.FanOut;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardMapUpdate.Row;
 import io.concordkv.node.command.JournalCommand;
@@ -226,7 +227,7 @@ final class SinkCalls {
         return;
       }
       var triedItems = shortens ? items.stream().map(TrialItems::shorten).toList() : items;
-      ParallelCalls.<Long, JournalStatus>all(
+      FanOut.<Long, JournalStatus>all(
           Stream.of(shard.local(), tried).distinct().toList(),
           (id, each) ->
               shards.submit(

@@ -5,6 +5,7 @@ import io.concordkv.backup.journal.RestoreRequest;
 import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.node.api.FanOut;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardMapDraft;
@@ -218,7 +219,7 @@ public final class SinkDriver {
 
     /// Continues if all `parts` are at the cut.
     private void reach(List<SinkShard> parts, Consumer<Map<SinkShard, JournalStatus>> then) {
-      ParallelCalls.<SinkShard, JournalStatus>all(
+      FanOut.<SinkShard, JournalStatus>all(
           parts,
           (shard, each) -> shards.replay(shard, stamp, each),
           after(found -> {
@@ -374,7 +375,7 @@ public final class SinkDriver {
               .flatMap(each -> map.shardsOf(each.id()).stream())
               .map(ShardDescriptor::id)
               .toList();
-      ParallelCalls.<Long, JournalStatus>some(
+      FanOut.<Long, JournalStatus>some(
           old,
           (id, each) -> shards.submit(id, role(ShardRole.DRAINING), each),
           after(found -> {

@@ -8,6 +8,7 @@ import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.node.api.FanOut;
 import io.concordkv.node.cluster.PortableKeyspace;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.ShardRole;
@@ -235,7 +236,7 @@ public final class SourceCalls {
   private Runnable positions(ByteReader in, Completion<Bytes> reply) {
     var asked = new TreeSet<>(in.list(ByteReader::varint));
     return () ->
-        ParallelCalls.<Long, JournalStatus>some(
+        FanOut.<Long, JournalStatus>some(
             asked.stream().filter(id -> context.map().shard(id) != null).toList(),
             shards::status,
             CallPayloads.encoding(
@@ -252,7 +253,7 @@ public final class SourceCalls {
   }
 
   private void recentPositions(Completion<Bytes> reply) {
-    ParallelCalls.<Long, ShardPositions>some(
+    FanOut.<Long, ShardPositions>some(
         context.shards().cluster().members().stream()
             .filter(each -> !each.witness())
             .map(Member::id)

@@ -7,6 +7,7 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Clock;
 import io.concordkv.base.env.Env;
+import io.concordkv.node.api.FanOut;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.auth.Principal;
@@ -120,7 +121,7 @@ final class LeaseMessenger {
           request,
           reply);
     } else {
-      AllAnswers.<ShardDescriptor, Long>of(
+      FanOut.<ShardDescriptor, Long>failFast(
           shards, (shard, one) -> send(shard, request, one), () -> reply.done(0L), reply::failed);
     }
   }

@@ -7,6 +7,7 @@ import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Result;
 import io.concordkv.node.api.Answer;
+import io.concordkv.node.api.FanOut;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.api.RequestStep;
@@ -105,7 +106,7 @@ public final class ShardedLeases {
               && !ShardedLeaseIds.isCopy(lease, shard)) {
             revoke(local, shard, lease, reply);
           } else {
-            AllAnswers.<Long, Long>of(
+            FanOut.<Long, Long>failFast(
                 leases(change).distinct().toList(),
                 (lease, one) -> copy(local, shard, lease, one),
                 () -> local.keys().write(change, reply),
@@ -147,7 +148,7 @@ public final class ShardedLeases {
         }
       }
     }
-    AllAnswers.<Copy, Long>of(
+    FanOut.<Copy, Long>failFast(
         copies,
         (copy, one) ->
             messenger.send(copy.shard, new Request(Task.COPY, copy.lease, Principal.CLUSTER), one),

@@ -3,13 +3,13 @@ package io.concordkv.node.standby;
 import io.concordkv.backup.journal.Completion;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.node.api.FanOut;
 import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.copy.CallPayloads;
 import io.concordkv.node.copy.ClusterJournals;
 import io.concordkv.node.copy.ClusterLink;
 import io.concordkv.node.copy.CopyContext;
-import io.concordkv.node.copy.ParallelCalls;
 import io.concordkv.node.journal.CopyErrors;
 import io.concordkv.node.journal.PairRole;
 import io.concordkv.node.journal.PairState;
@@ -340,7 +340,7 @@ public final class ClusterPair implements Standby {
   }
 
   private void compareAll(Completion<List<Comparison>> reply) {
-    ParallelCalls.<SinkShard, Comparison>all(
+    FanOut.<SinkShard, Comparison>all(
         context.copies().liveShards(),
         (shard, each) -> compare(shard, HASH_ATTEMPTS, each),
         reply.after(found ->

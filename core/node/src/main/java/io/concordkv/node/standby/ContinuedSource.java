@@ -7,8 +7,8 @@ import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.node.api.FanOut;
 import io.concordkv.node.copy.CopyContext;
-import io.concordkv.node.copy.ParallelCalls;
 import io.concordkv.node.journal.ShardJournal;
 import io.concordkv.node.journal.SinkShard;
 import java.util.List;
@@ -117,7 +117,7 @@ final class ContinuedSource implements JournalSource {
   private void compareAll(List<SinkShard> shards, Completion<Boolean> reply) {
     var due = doubted || !diverged.isEmpty() ? shards : List.<SinkShard>of();
     doubted = false;
-    ParallelCalls.<SinkShard, Boolean>some(due, this::compare, reply.after(_ -> reply.done(true)));
+    FanOut.<SinkShard, Boolean>some(due, this::compare, reply.after(_ -> reply.done(true)));
   }
 
   private void compare(SinkShard shard, Completion<Boolean> reply) {

@@ -5,13 +5,13 @@ import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.Bytes;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
+import io.concordkv.node.api.FanOut;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.node.copy.ClusterJournals;
 import io.concordkv.node.copy.ClusterSource;
-import io.concordkv.node.copy.ParallelCalls;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -60,7 +60,7 @@ final class LostRecords {
   }
 
   private void readShards(long lostSettings, Completion<Standby.Loss> reply) {
-    ParallelCalls.<Long, Long>all(
+    FanOut.<Long, Long>all(
         map.shards().stream().map(ShardDescriptor::id).toList(),
         this::readIfContinued,
         reply.after(counts -> {

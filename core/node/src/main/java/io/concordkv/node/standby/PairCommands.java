@@ -3,6 +3,7 @@ package io.concordkv.node.standby;
 import io.concordkv.backup.journal.Completion;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.node.api.FanOut;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardMapUpdate.Row;
@@ -12,7 +13,6 @@ import io.concordkv.node.copy.ClusterJournals;
 import io.concordkv.node.copy.CopyContext;
 import io.concordkv.node.copy.JournalStatus;
 import io.concordkv.node.copy.MemberCall;
-import io.concordkv.node.copy.ParallelCalls;
 import io.concordkv.node.journal.ClusterCopies;
 import io.concordkv.node.journal.CopyErrors;
 import io.concordkv.node.journal.PairRole;
@@ -140,7 +140,7 @@ final class PairCommands {
   /// Only names the shadows. The [PairDriver] checks again when no shadow can begin any more.
   private void withoutShadows(Completion<Boolean> reply, Runnable next) {
     var map = context.map();
-    ParallelCalls.<Long, JournalStatus>some(
+    FanOut.<Long, JournalStatus>some(
         map.shards().stream().map(ShardDescriptor::id).toList(),
         journals.shards()::status,
         reply.after(shards -> {

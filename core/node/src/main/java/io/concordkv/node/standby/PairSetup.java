@@ -6,6 +6,7 @@ import io.concordkv.backup.journal.ClusterCatalog;
 import io.concordkv.backup.journal.Completion;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.Bytes;
+import io.concordkv.node.api.FanOut;
 import io.concordkv.node.cluster.PortableKeyspace;
 import io.concordkv.node.cluster.ShardMapUpdate.Row;
 import io.concordkv.node.command.HistoryChange;
@@ -15,7 +16,6 @@ import io.concordkv.node.copy.ClusterJournals;
 import io.concordkv.node.copy.ClusterSource;
 import io.concordkv.node.copy.CopyContext;
 import io.concordkv.node.copy.CopyFacts;
-import io.concordkv.node.copy.ParallelCalls;
 import io.concordkv.node.journal.ClusterCopies;
 import io.concordkv.node.journal.CopyErrors;
 import io.concordkv.node.journal.PairRole;
@@ -253,7 +253,7 @@ final class PairSetup {
       require(
           standby != context.clusterId(),
           "a cluster cannot follow itself. Two clusters need different values of --initial-cluster-token");
-      ParallelCalls.<String, PeerFacts>some(
+      FanOut.<String, PeerFacts>some(
           watch.names(),
           (name, each) -> PeerFacts.ask(watch.link(name), each),
           reply.after(found -> {
