@@ -28,7 +28,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- Only generated code lives here: no style checks. -->
+        <!-- The generated code has compiler warnings. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
