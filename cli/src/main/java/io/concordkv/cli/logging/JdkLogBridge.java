@@ -5,36 +5,34 @@ import java.util.logging.Handler;
 import java.util.logging.Level;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
-import java.util.logging.SimpleFormatter;
-import org.slf4j.LoggerFactory;
+import org.slf4j.bridge.SLF4JBridgeHandler;
 
-/// Passes the records of `java.util.logging`, which gRPC uses, to the log of the server.
-final class JdkLogBridge extends Handler {
+/// Passes the records of `java.util.logging`, which gRPC uses, to the server's log through
+/// jul-to-slf4j. It lowers harmless warnings to the debug level.
+final class JdkLogBridge {
   private JdkLogBridge() {}
 
   /// Replaces the handler of the JDK, which writes plain lines to standard error.
   static void install() {
-    var root = Logger.getLogger("");
-    for (var handler : root.getHandlers()) {
-      root.removeHandler(handler);
-    }
-    root.addHandler(new JdkLogBridge());
+    SLF4JBridgeHandler.removeHandlersForRootLogger();
+    Logger.getLogger("").addHandler(handler());
   }
 
-  @Override
-  public void publish(LogRecord record) {
-    var log = LoggerFactory.getLogger(Objects.requireNonNullElse(record.getLoggerName(), "jdk"));
-    var message = new SimpleFormatter().formatMessage(record);
-    int level = record.getLevel().intValue();
-    if (isCancellation(record) || isAboutVectors(record)) {
-      log.debug(message, record.getThrown());
-    } else if (level >= Level.SEVERE.intValue()) {
-      log.error(message, record.getThrown());
-    } else if (level >= Level.WARNING.intValue()) {
-      log.warn(message, record.getThrown());
-    } else {
-      log.info(message, record.getThrown());
-    }
+  static Handler handler() {
+    // This handler ignores a `java.util.logging.Filter`.
+    return new SLF4JBridgeHandler() {
+      @Override
+      public void publish(LogRecord record) {
+        record.setLoggerName(Objects.requireNonNullElse(record.getLoggerName(), "jdk"));
+        if (isCancellation(record) || isAboutVectors(record)) {
+          record.setLevel(Level.FINE);
+        } else if (record.getLevel().intValue() < Level.INFO.intValue()) {
+          // Such a record arrives only if the user has enabled it in the JDK's configuration.
+          record.setLevel(Level.INFO);
+        }
+        super.publish(record);
+      }
+    };
   }
 
   /// Lucene recommends a module of the JDK for vectors, which no index has.
@@ -50,10 +48,4 @@ final class JdkLogBridge extends Handler {
     return thrown != null
         && "Stream closed before write could take place".equals(thrown.getMessage());
   }
-
-  @Override
-  public void flush() {}
-
-  @Override
-  public void close() {}
 }
