@@ -216,12 +216,14 @@ final class CodecCheckTest {
 
   @Test
   void a_commit_that_the_engine_rejects_changes_no_record() {
-    try (var db = ConcordDb.open(at("db"), OPTIONS.withEngine("bplustree"))) {
+    try (var db =
+        ConcordDb.open(
+            at("db"), OPTIONS.withEngine("jsonfile").withSetting("max-bytes", "64 KiB"))) {
       longs(db, "m").set("k", 1L);
       try (var tx = db.begin(Isolation.SERIALIZABLE)) {
         doubles(db, "m").in(tx).clear();
-        doubles(db, "m").in(tx).set("k".repeat(9 << 20), 2.0);
-        assertThatThrownBy(tx::commit).hasMessageContaining("a key has at most");
+        doubles(db, "m").in(tx).set("k".repeat(100_000), 2.0);
+        assertThatThrownBy(tx::commit).hasMessageContaining("would have");
       }
       db.put(Bytes.of("next"), Bytes.EMPTY);
       assertOnlyLongs(db, "m");
