@@ -8,7 +8,7 @@ import io.concordkv.storage.engine.WriteBatch;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/// Internal: checks the codecs of one `StoredMap` against its store's [CodecCatalog]. This class is
+/// Internal: checks the codecs of one `StoredMap` against its store's `CodecCatalog`. This class is
 /// not part of the API, and is public only for the package `map`. Thread-safe.
 ///
 /// A check throws an [IllegalArgumentException] if the caller sees entries with other codecs. It
