@@ -5,6 +5,7 @@ import io.concordkv.cli.config.ServerSetting;
 import io.concordkv.cli.config.ServerSettings;
 import io.concordkv.cli.envfile.LocalSetting;
 import io.concordkv.cli.envfile.LocalSettings;
+import io.concordkv.cli.text.ShellWord;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
@@ -55,6 +56,15 @@ final class ClusterPlan {
         .path(LocalSetting.SERVER_DATA_BASE_PATH)
         .orElseGet(() -> Path.of(".cluster").toAbsolutePath())
         .resolve(folder);
+  }
+
+  /// The flag that selects this cluster in a suggested command, with a leading space. Empty for the
+  /// default directory.
+  String directoryFlag() {
+    return settings
+        .path(LocalSetting.SERVER_DATA_BASE_PATH)
+        .map(path -> " --dir=" + ShellWord.of(path.toString()))
+        .orElse("");
   }
 
   ClusterPlan in(String site) {
@@ -217,8 +227,8 @@ final class ClusterPlan {
     if (settings.given(setting) && !same) {
       throw settings.wrong(
           setting,
-          "does not fit the cluster in %s, which has %s since its first start. Remove the setting; or delete that cluster with its data: concord cluster delete"
-              .formatted(directory(), has));
+          "does not fit the cluster in %s, which has %s since its first start. Remove the setting; or delete that cluster with its data: concord cluster delete%s"
+              .formatted(directory(), has, directoryFlag()));
     }
   }
 

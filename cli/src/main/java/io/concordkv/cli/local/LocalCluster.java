@@ -262,7 +262,7 @@ public final class LocalCluster {
             Duration.ofSeconds(5)));
   }
 
-  private static void explain(List<LocalNode> nodes) {
+  private void explain(List<LocalNode> nodes) {
     var endpoints = nodes.stream().map(LocalNode::address).collect(Collectors.joining(","));
     var here = Path.of("bin", "concord");
     var launcher = Path.of(System.getProperty("concord.launcher", here.toString()));
@@ -283,15 +283,20 @@ public final class LocalCluster {
             .formatted(
                 endpoints,
                 concord,
-                Files.exists(Path.of("Makefile"))
+                launcher.equals(here.toAbsolutePath())
+                        && Files.exists(Path.of("Makefile"))
+                        && plan.directoryFlag().isEmpty()
                     ? "make stop-cluster"
-                    : concord + " cluster stop"));
+                    : concord + " cluster stop" + plan.directoryFlag()));
   }
 
   void stop() {
     if (!Files.exists(list)) {
       links.stop();
-      System.out.println("No cluster was started here.");
+      System.out.println(
+          "No cluster was started here. If its directory is not "
+              + directory
+              + ", name it with --dir.");
       return;
     }
     var running = known().stream().filter(node -> node.process().isPresent()).toList();

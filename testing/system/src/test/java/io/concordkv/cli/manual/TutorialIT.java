@@ -26,7 +26,11 @@ final class TutorialIT {
     try (var terminal = new ReaderTerminal(directory)) {
       terminal.expect("export PATH=\"$PWD/bin:$PATH\" CONCORD_ENDPOINTS=127.0.0.1:2379", "");
       terminal.expect("cd \"$(mktemp -d)\"", "");
-      terminal.expect("concord cluster start --dir=trial --node-count=1", "…");
+      terminal.expect(
+          "concord cluster start --dir=trial --node-count=1", "… cluster stop --dir=…/trial");
+      terminal.expect(
+          "concord cluster start --dir=trial --node-count=3",
+          "Error: … cluster delete --dir=…/trial…");
       terminal.follow("concepts/data-model.md");
       var _ = InstalledProgram.assume("curl", "curl");
       terminal.follow("develop/http.md");
