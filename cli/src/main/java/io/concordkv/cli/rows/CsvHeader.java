@@ -53,7 +53,7 @@ record CsvHeader(char separator, long line, List<String> names) {
     if (found == null) {
       var seen = best(file, options, List.of());
       throw RowFile.invalid(
-          "the file has no header with the columns %s; its first row is %.300s. Check the names, or add --separator, --header-line, or --columns for a file without a header"
+          "the file has no header with the columns %s; its first row is %.300s. Check the names and the flags that select columns (see --help), or add --separator, --header-line, or --columns for a file without a header"
               .formatted(needed, seen == null ? List.of() : seen.header.names));
     } else if (!found.certain) {
       throw RowFile.invalid(

@@ -105,7 +105,8 @@ final class SeriesImportCommand extends OfSeries {
       err.println(
           "warning: "
               + replaced
-              + " further points were replaced by others with their time. Does --labels lack a column?");
+              + " further points were replaced by others in the same series and millisecond."
+              + (batch.truncated.warning().isEmpty() ? " Does --labels lack a column?" : ""));
     }
     if (!batch.times.isComplete()) {
       err.println(
@@ -120,7 +121,7 @@ final class SeriesImportCommand extends OfSeries {
     var millis = SeriesTimes.absolute(text, rows, timeFormat);
     if (millis == null) {
       throw new RefusedRow(
-          "\"%.60s\" is not a time, or needs --date-order, --utc-offsets or --time-format=seconds|milliseconds|digits"
+          "\"%.60s\" is not a time, or needs --date-order, --utc-offsets or --time-format=seconds|milliseconds|digits. Convert Unix microseconds or nanoseconds to milliseconds first"
               .formatted(text));
     }
     var points = new LinkedHashMap<SeriesName, String>();
