@@ -47,7 +47,7 @@ final class LauncherIT {
   void a_server_prints_the_newest_format_version_of_the_manual() throws IOException {
     var newest =
         Files.readAllLines(BIN.resolveSibling("docs/formats/versions.md")).stream()
-            .filter(row -> row.matches("\\| \\d+ \\| \\p{XDigit}{7,} .*"))
+            .filter(row -> row.matches("\\| \\d+ \\|[^|]+\\| \\p{XDigit}{7,} .*"))
             .toList()
             .getLast();
     assertThat(run(Map.of(), "concord", "server", "--version").succeeded().lines())
