@@ -18,7 +18,6 @@ import io.concordkv.embedded.backup.OpenStoreSource;
 import io.concordkv.embedded.backup.ReadThrottle;
 import io.concordkv.embedded.files.DirectoryLock;
 import io.concordkv.embedded.files.StoreLayout;
-import io.concordkv.embedded.lock.PendingCommit;
 import io.concordkv.embedded.log.LogArchiver;
 import io.concordkv.embedded.store.CodecCatalog;
 import io.concordkv.embedded.store.EngineMigration;
