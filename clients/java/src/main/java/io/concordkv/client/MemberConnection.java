@@ -3,8 +3,10 @@ package io.concordkv.client;
 import io.concordkv.client.connect.CallTrace;
 import io.concordkv.client.connect.ProxyRule;
 import io.concordkv.client.failure.CallFailure;
+import io.concordkv.client.failure.RetryBackoff;
 import io.concordkv.client.site.NearestSite;
 import io.concordkv.client.site.PrimaryGenerations;
+import io.concordkv.client.thread.ClientThreads;
 import io.concordkv.proto.health.HealthCheckRequest;
 import io.concordkv.proto.health.HealthCheckResponse;
 import io.concordkv.proto.health.HealthGrpc;
@@ -21,6 +23,7 @@ import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
+import java.net.ConnectException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -31,6 +34,10 @@ import org.jspecify.annotations.Nullable;
 final class MemberConnection {
   /// Time after an answer in which a member gets requests without a check.
   private static final long FRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+  /// A member changes its TLS provider when it reads the end of a failed handshake. The next
+  /// connection can arrive before that, so retries continue for about a second.
+  private static final int HANDSHAKE_RETRIES = 5;
 
   /// The result of each check at a member without a leader.
   private static final Status NO_LEADER =
@@ -170,22 +177,22 @@ final class MemberConnection {
     if (current == null || current.isDone()) {
       current = new CompletableFuture<>();
       check = current;
-      start(current, false);
+      start(current, 0);
     }
     return current;
   }
 
-  private void start(CompletableFuture<Health> result, boolean repeated) {
+  private void start(CompletableFuture<Health> result, int retries) {
     try {
-      ask(result, repeated);
+      ask(result, retries);
     } catch (RuntimeException notStarted) {
       // An open check would be shared by all later callers.
       result.complete(new Health.Unreachable(Status.UNAVAILABLE.withCause(notStarted)));
     }
   }
 
-  private void ask(CompletableFuture<Health> result, boolean repeated) {
-    if (repeated || channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
+  private void ask(CompletableFuture<Health> result, int retries) {
+    if (retries > 0 || channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
       // Otherwise gRPC would repeat the last failure until its own backoff ends.
       channel.enterIdle();
     }
@@ -221,8 +228,12 @@ final class MemberConnection {
           @Override
           public void onError(Throwable failure) {
             var health = health(failure, trace, connected);
-            if (!repeated && health instanceof Health.Unreachable && maySucceedNextTime(failure)) {
-              start(result, true);
+            if (retries < HANDSHAKE_RETRIES
+                && health instanceof Health.Unreachable
+                && maySucceedNextTime(failure)) {
+              CompletableFuture.delayedExecutor(
+                      RetryBackoff.millis(retries), TimeUnit.MILLISECONDS, ClientThreads::execute)
+                  .execute(() -> start(result, retries + 1));
             } else {
               result.complete(health);
             }
@@ -230,10 +241,11 @@ final class MemberConnection {
         });
   }
 
-  /// A reset can hide the server's TLS alert, so every failure but a timeout counts.
+  /// A reset can hide the server's TLS alert, so each failure of an open connection counts.
   private boolean maySucceedNextTime(Throwable failure) {
     return tls != null
         && Status.fromThrowable(failure).getCode() != Status.Code.DEADLINE_EXCEEDED
+        && !(failure.getCause() instanceof ConnectException)
         && tls.mayNeedSecondAttempt();
   }
 

@@ -3,6 +3,7 @@ package io.concordkv.cli.secure;
 import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
+import io.concordkv.client.Endpoint;
 import io.concordkv.transport.LoopbackPorts;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,8 +26,12 @@ final class SecureCluster extends TestCluster {
 
   /// Returns a new client of one server, which the caller closes.
   ConcordClient clientAt(int index) {
+    return clientAt(endpoint(index));
+  }
+
+  ConcordClient clientAt(Endpoint endpoint) {
     return ConcordClient.open(
-        new ClientOptions(List.of(endpoint(index)), Duration.ofSeconds(10), Duration.ofSeconds(30))
+        new ClientOptions(List.of(endpoint), Duration.ofSeconds(10), Duration.ofSeconds(30))
             .withTls(certificates().clientSettings()));
   }
 }

@@ -7,6 +7,8 @@ import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.cli.programs.Etcdctl;
 import io.concordkv.cli.programs.Ran;
+import io.concordkv.client.Endpoint;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.security.KeyPairGenerator;
 import java.security.NoSuchAlgorithmException;
@@ -54,11 +56,13 @@ final class SecureClusterIT {
   }
 
   @Test
-  void the_first_call_succeeds_with_a_key_that_boringssl_lacks() throws NoSuchAlgorithmException {
+  void the_first_call_succeeds_with_a_key_that_boringssl_lacks()
+      throws IOException, NoSuchAlgorithmException {
     try (var cluster = new SecureCluster(directory, 1)) {
       cluster.found();
       cluster.certificates().rekeyClient(KeyPairGenerator.getInstance("Ed448").generateKeyPair());
-      try (var client = cluster.clientAt(0)) {
+      try (var proxy = new LateAlertProxy(cluster.endpoint(0).port());
+          var client = cluster.clientAt(Endpoint.parse("https://127.0.0.1:" + proxy.port()))) {
         assertThat(client.kv().get("a")).isEmpty();
       }
     }
