@@ -52,7 +52,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Many threads call the store, but its engine has one owner: the loop of a [Store].
 ///
-/// 1. A write posts a [PendingCommit] to the loop and waits. The caller runs an idle loop itself.
+/// 1. A write posts its commit to the loop and waits. The caller runs an idle loop itself.
 /// 2. The loop writes the commit to the engine and to the log. It replies when the commit is as
 ///    durable as [Durability] demands.
 /// 3. Before the reply, the loop publishes a new view of the content. Reads use the latest view and
