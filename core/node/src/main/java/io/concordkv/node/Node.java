@@ -79,6 +79,7 @@ public final class Node {
   private final Env env;
   private final DataDirectoryLock lock;
   private final MemberIdentity identity;
+  private final boolean isNewSoleFounder;
   private final HistoryRetention retention;
   private final Transport transport;
   final ReplicaHost host;
@@ -118,6 +119,7 @@ public final class Node {
     retention = config.background().retention();
     boolean isNew = !isSettled(env.files());
     identity = MemberIdentity.settle(env, bootstrap);
+    isNewSoleFounder = isNew && identity.founder() && identity.first().size() == 1;
     transport = dialer.dial(identity.member(), identity.cluster(), identity.directoryId());
     host =
         ReplicaHost.open(
@@ -359,6 +361,11 @@ public final class Node {
     env.loop()
         .post(() -> {
           clocks.start(warnings);
+          if (isNewSoleFounder) {
+            // Its empty state is current. Later, a client's new series would look like old data.
+            clocks.ready();
+            return;
+          }
           hosted.whenReady(() -> {
             clocks.continueFrom(backups.table().uploadedMillis());
             clocks.ready();

@@ -7,7 +7,10 @@ import io.concordkv.node.api.NodeConfig;
 import io.concordkv.sim.standby.SimSite;
 import io.concordkv.testkit.Simulation;
 import java.time.Duration;
+import java.util.ArrayList;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// The time for retention and the reported condition, on whole members.
 class ClockWatchTest {
@@ -86,6 +89,26 @@ class ClockWatchTest {
     step("n0", MONTH);
     assertThat(lag(node)).isZero();
     assertThat(node.conditions()).isEmpty();
+  }
+
+  /// A client can create series before the member is ready.
+  @ParameterizedTest
+  @CsvSource({"1, true", "3, false"})
+  void only_a_new_sole_founder_trusts_its_clock_before_it_is_ready(int size, boolean trusts) {
+    var site =
+        new SimSite(simulation, "n", size, NodeConfig.builder().wal(SimSite.SMALL_LOG).build());
+    var trusting = new ArrayList<Boolean>();
+    site.onOpened((env, node) -> {
+      node.watchClocks(_ -> {});
+      env.loop().post(() -> trusting.add(node.clocks().retentionMillis() > 0));
+    });
+    site.start();
+    settle();
+    assertThat(trusting).hasSize(size).containsOnly(trusts);
+    trusting.clear();
+    site.crash("n0");
+    settle();
+    assertThat(trusting).as("after a restart").containsExactly(false);
   }
 
   @Test
