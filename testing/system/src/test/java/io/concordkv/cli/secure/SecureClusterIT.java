@@ -1,12 +1,14 @@
 package io.concordkv.cli.secure;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.cli.LocalCommand;
 import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.cli.programs.Etcdctl;
 import io.concordkv.cli.programs.Ran;
+import io.concordkv.client.ClientException;
 import io.concordkv.client.Endpoint;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -69,6 +71,19 @@ final class SecureClusterIT {
   }
 
   @Test
+  void handshake_retries_end_with_the_cause() throws NoSuchAlgorithmException {
+    try (var cluster = new SecureCluster(directory, 1, "--listen-client-urls=http://{address}")) {
+      cluster.startInProcess(0).awaitReady(TestCluster.READY);
+      cluster.certificates().rekeyClient(KeyPairGenerator.getInstance("Ed448").generateKeyPair());
+      try (var client = cluster.clientAt(0)) {
+        assertThatThrownBy(() -> client.kv().get("a"))
+            .isInstanceOf(ClientException.Unreachable.class)
+            .hasMessageNotContaining("no response");
+      }
+    }
+  }
+
+  @Test
   void a_member_joins_over_tls() {
     join("tcp");
   }
@@ -95,6 +110,9 @@ final class SecureClusterIT {
           .awaitReady(TestCluster.READY);
       try (var client = cluster.clientAt(1)) {
         client.kv().put("a", "1");
+      }
+      try (var client = cluster.clientAt(0)) {
+        assertThat(client.kv().get("a")).isPresent();
       }
     }
   }
