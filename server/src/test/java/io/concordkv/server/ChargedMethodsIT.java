@@ -2,6 +2,7 @@ package io.concordkv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.node.admission.KeyspaceCounts.Count;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.server.local.NodeAnswers;
@@ -209,7 +210,13 @@ final class ChargedMethodsIT {
   void releases_get_memory_although_the_keyspace_has_none_for_other_calls() throws Exception {
     create("{'name':'full'}");
     ok("full", "/v3/lease/grant", "{'ID':7,'TTL':600}");
-    try (var held = new KeyspaceMemory(server.node().memory(), "full").requests().open()) {
+    var memory = server.node().memory();
+    // A call releases its memory after its response, which would make room for the put.
+    for (int poll = 0; poll < 6000 && memory.usedBytes(MemoryUse.REQUESTS) > 0; poll++) {
+      Thread.sleep(10);
+    }
+    assertThat(memory.usedBytes(MemoryUse.REQUESTS)).isZero();
+    try (var held = new KeyspaceMemory(memory, "full").requests().open()) {
       for (long bytes = 1L << 40; bytes >= 1024; bytes /= 2) {
         boolean _ = held.tryAdd(bytes);
       }
