@@ -397,6 +397,7 @@ public final class AdmissionQueue {
       return;
     }
     endedRows += rows;
+    node.window.ended(rows);
     // After calls that end at once, the next ones wait for a tick, so the loop reads its sockets.
     if (!resumeDue && !node.dispatching) {
       resumeDue = true;

@@ -8,6 +8,9 @@ package io.concordkv.node.admission;
 ///
 /// A small window costs throughput, since batches become smaller. So the window stays at
 /// [#LARGE_ROWS] or more unless another keyspace or a light client gains from it.
+///
+/// The loop is also on time while its calls queue up at a saturated leader. So under contention,
+/// responses pace the growth of a large window, as acknowledgements do in TCP.
 final class AdmissionWindow {
   /// The least window. Below it, a shard is not busy and its calls start at once.
   static final long SMALL_ROWS = 64;
@@ -36,7 +39,17 @@ final class AdmissionWindow {
   private static final long STARVED_ROWS = 512;
   private static final long RATE_NANOS = 100_000_000;
 
+  /// A paced window gains one row for this many rows of ended calls.
+  private static final long ENDED_ROWS_PER_ROW = 4;
+
+  /// It also gains this fraction in each tick, since all its calls may wait for a lock.
+  private static final long SLOW_GROWTH_DIVISOR = 256;
+
   private long rows = LARGE_ROWS;
+
+  /// The rows of ended calls that have not yet let the window grow. At most one window counts.
+  private long endedRows;
+
   private long contendedNanos;
   private long tickNanos;
 
@@ -64,12 +77,21 @@ final class AdmissionWindow {
 
   /// The least window at the latest tick.
   long leastRows() {
-    return tickNanos - contendedNanos < MEMORY_NANOS ? SMALL_ROWS : LARGE_ROWS;
+    return isContended() ? SMALL_ROWS : LARGE_ROWS;
+  }
+
+  private boolean isContended() {
+    return tickNanos - contendedNanos < MEMORY_NANOS;
   }
 
   /// A queued call with `callRows` starts.
   void started(long callRows) {
     startedRows += callRows;
+  }
+
+  /// A call of a busy shard has released `callRows`.
+  void ended(long callRows) {
+    endedRows += callRows;
   }
 
   /// Calls of several keyspaces, or of a heavy and a light client, have arrived.
@@ -101,6 +123,13 @@ final class AdmissionWindow {
     if (late && !(starved && rows < STARVED_ROWS)) {
       factor = StrictMath.pow(DECAY_PER_MILLI, Math.min(MAX_LATE_MILLIS, lateNanos / 1e6));
     }
-    rows = Math.clamp((long) (rows * factor), leastRows(), MAX_ROWS);
+    long change = (long) (rows * factor) - rows;
+    if (change > 0 && rows >= STARVED_ROWS && isContended()) {
+      endedRows = Math.min(rows, endedRows);
+      long earned = Math.min(change, endedRows / ENDED_ROWS_PER_ROW);
+      endedRows -= earned * ENDED_ROWS_PER_ROW;
+      change = earned + rows / SLOW_GROWTH_DIVISOR;
+    }
+    rows = Math.clamp(rows + change, leastRows(), MAX_ROWS);
   }
 }

@@ -132,12 +132,16 @@ final class FairAdmissionTest {
   /// Ends the running calls again and again. The loop is late for 5 ms each time.
   private void overload(int millis) {
     for (int time = 0; time < millis; time += 5) {
-      var ended = List.copyOf(running);
-      running.clear();
-      ended.forEach(TestCall::end);
+      endRunning();
       env.pause(Duration.ofMillis(5));
       runFor(5);
     }
+  }
+
+  private void endRunning() {
+    var ended = List.copyOf(running);
+    running.clear();
+    ended.forEach(TestCall::end);
   }
 
   private void runFor(long millis) {
@@ -233,6 +237,45 @@ final class FairAdmissionTest {
     assertThat(started).isEqualTo(calls);
   }
 
+  /// The loop of a follower is idle while its calls wait for a saturated leader.
+  @Test
+  void beside_another_keyspace_the_window_grows_slowly_while_no_call_ends() {
+    send(quiet, 2, CallCost.GET).end();
+    send(1000, 1, LARGE);
+    runFor(100);
+
+    assertThat(running.size()).isBetween(LARGE_CALLS + 4, 2 * LARGE_CALLS);
+
+    runFor(1000);
+
+    assertThat(startsOf(1)).isEqualTo(1000);
+  }
+
+  @Test
+  void beside_another_keyspace_the_window_grows_with_each_round_trip() {
+    send(quiet, -1, CallCost.GET).end();
+    IntStream.range(0, 1000).forEach(client -> repeat(client % 10, LARGE));
+
+    for (int round = 0; round < 10; round++) {
+      endRunning();
+      runFor(10);
+    }
+
+    assertThat(running.size()).isBetween(8 * LARGE_CALLS, 16 * LARGE_CALLS);
+  }
+
+  @Test
+  void a_small_window_recovers_at_once() {
+    IntStream.range(0, 200).forEach(client -> repeat(client % 10, LARGE));
+    send(quiet, 20, CallCost.GET);
+    overload(1000);
+    assertThat(running).hasSize(1);
+
+    runFor(30);
+
+    assertThat(running.size()).isBetween(8, 14);
+  }
+
   @Test
   void the_window_does_not_grow_for_a_shard_with_a_backlog() {
     backlog = true;
@@ -320,7 +363,7 @@ final class FairAdmissionTest {
       overload(5);
     }
     overload(500);
-    runFor(200);
+    runFor(2000);
 
     var byConnection = Comparator.comparingLong(TestCall::connection);
     assertThat(count(Count.DELAYED)).isGreaterThan(1000);
