@@ -121,7 +121,7 @@ $(bench-jar): $(sources) $(call sources-of,bench/src bench/pom.xml)
 	@$(call package,:bench)
 	@touch $@
 
-# The JVM uses the start-up cache only with the jars and the JDK of its creation. Creating it takes longer
+# The start-up cache is used only with the jars and the JDK of its creation. Creating it takes longer
 # than compiling one file. So a build renews it once for each commit. After edits, the JVM starts without
 # it until a target that runs or measures servers renews it.
 cache := cli/target/concord.aot

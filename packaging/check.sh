@@ -104,7 +104,7 @@ with_runtime() {
   cd "$work/runtime"
   tar xzf "$root/target/concordkv-$version"-*-"$(uname -m)".tar.gz
   home=$(echo "$(pwd -P)"/concordkv-*)
-  for program in cat cksum cut dirname env find getconf mv nproc readlink rm sed sort sync tail; do
+  for program in cat cksum cut dirname env find getconf mv nproc readlink rm sed sort stat sync tail; do
     ! command -v $program >/dev/null || ln -s "$(command -v $program)" path/
   done
   mv "$home/runtime" hidden

@@ -33,8 +33,9 @@ mv "$tree/bin" "$tree/lib" "$tree/plugins" "$tree/concord.jar" "$tree/clients" "
 packaging/maven.sh "$program/maven"
 ln -s ../share/concordkv/bin/concord "$package/usr/bin/concord"
 ln -s /etc/concordkv "$program/conf"
-ln -s /var/cache/concordkv/concord.aot "$program/concord.aot"
-ln -s /var/cache/concordkv/concord-client.aot "$program/concord-client.aot"
+for file in concord.aot concord-client.aot concord.aot.jars; do
+  ln -s "/var/cache/concordkv/$file" "$program/$file"
+done
 cp "$tree/conf/config.yaml" packaging/debian/server.yaml "$package/etc/concordkv/"
 cp packaging/debian/default "$package/etc/default/concordkv"
 cp packaging/debian/concordkv.service "$package/usr/lib/systemd/system/"

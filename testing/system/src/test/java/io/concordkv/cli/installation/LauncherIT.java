@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -254,10 +255,45 @@ final class LauncherIT {
     checkCheckout("a  b it's \"$HOME\" `id` %20#?*&;+! gr\u00f6\u00dfe", directory);
   }
 
+  private static void recordJars(Path target) throws IOException {
+    var words = List.of(BIN.resolve("jar-stamps").toString(), target.toString());
+    Files.writeString(
+        target.resolve("concord.aot.jars"), Ran.program(Map.of(), "", words).succeeded());
+  }
+
+  private static boolean passesCache(Path concord) {
+    var variables =
+        Map.of("CONCORD_CACHE", "on", "CONCORD_JAVA_OPTS", "-XX:+PrintVMOptions -version");
+    return Ran.program(variables, "", List.of(concord.toString()))
+        .succeeded()
+        .contains("AOTCache=");
+  }
+
+  @Test
+  void the_start_up_cache_of_other_jars_is_not_used(@TempDir Path directory) throws IOException {
+    var concord = copy(directory);
+    var target = directory.resolve("cli/target");
+    Files.createFile(target.resolve("concord-client.aot"));
+    var library = Files.createFile(target.resolve("lib/library.jar"));
+    assertThat(passesCache(concord)).as("unknown jars").isFalse();
+    recordJars(target);
+    assertThat(passesCache(concord)).isTrue();
+
+    // An unpacked archive has old modification times.
+    Files.setLastModifiedTime(target.resolve("concord.jar"), FileTime.fromMillis(0));
+    assertThat(passesCache(concord)).as("another time").isFalse();
+
+    recordJars(target);
+    var time = Files.getLastModifiedTime(library);
+    Files.setLastModifiedTime(Files.writeString(library, "changed"), time);
+    assertThat(passesCache(concord)).as("another size").isFalse();
+  }
+
   @Tag("long")
   @Test
   void a_damaged_start_up_cache_is_ignored(@TempDir Path directory) throws IOException {
     var concord = copy(directory);
+    recordJars(directory.resolve("cli/target"));
     var caches = Map.of("concord.aot", "server", "concord-client.aot", "--help");
     for (var cache : caches.entrySet()) {
       for (var size : List.of(0, 10, 100_000)) {
