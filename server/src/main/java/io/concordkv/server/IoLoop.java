@@ -155,11 +155,6 @@ public final class IoLoop implements Scheduler, AutoCloseable {
     return thread;
   }
 
-  /// The thread of the posted tasks, for the sockets of a node that runs on it. Internal.
-  public SingleThreadIoEventLoop nodeThread() {
-    return (SingleThreadIoEventLoop) thread;
-  }
-
   EventLoopGroup group() {
     return group;
   }

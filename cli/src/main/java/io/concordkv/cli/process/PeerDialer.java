@@ -7,7 +7,6 @@ import io.concordkv.cli.options.ServerOptions;
 import io.concordkv.node.MemberDialer;
 import io.concordkv.node.join.ReturningMember;
 import io.concordkv.node.table.Member;
-import io.concordkv.server.IoLoop;
 import io.concordkv.server.wire.ApiLevel;
 import io.concordkv.transport.Transport;
 import io.concordkv.transport.grpc.GrpcWire;
@@ -15,7 +14,6 @@ import io.concordkv.transport.peer.PeerConfig;
 import io.concordkv.transport.peer.PeerTransport;
 import io.concordkv.transport.peer.PeerTransport.Expulsion;
 import io.concordkv.transport.peer.Roster;
-import io.concordkv.transport.peer.Sockets;
 import io.concordkv.transport.peer.Wire;
 import io.concordkv.transport.tcp.TcpWire;
 import java.net.InetSocketAddress;
@@ -36,7 +34,6 @@ final class PeerDialer implements MemberDialer {
   private static final Logger LOG = LoggerFactory.getLogger(PeerDialer.class);
 
   private final RealEnv env;
-  private final @Nullable IoLoop nodeLoop;
   private final ServerOptions options;
   private final Consumer<Expulsion> expelled;
   private final PeerCertificates tls;
@@ -48,17 +45,11 @@ final class PeerDialer implements MemberDialer {
   private List<Long> lastRemoved = List.of();
   private List<Member> found = List.of();
 
-  /// @param nodeLoop the loop of the node if it can also serve sockets, or null
   /// @param expelled called on the loop when the other members have removed this node
   PeerDialer(
-      RealEnv env,
-      @Nullable IoLoop nodeLoop,
-      ServerOptions options,
-      PeerCertificates tls,
-      Consumer<Expulsion> expelled) {
+      RealEnv env, ServerOptions options, PeerCertificates tls, Consumer<Expulsion> expelled) {
     this.tls = tls;
     this.env = env;
-    this.nodeLoop = nodeLoop;
     this.options = options;
     this.expelled = expelled;
   }
@@ -96,26 +87,22 @@ final class PeerDialer implements MemberDialer {
     this.self = self;
     this.cluster = cluster;
     var advertised = address(options.advertisePeer().getFirst());
-    var config =
-        PeerConfig.of(
-                self,
-                cluster,
-                directoryId,
-                advertised == null
-                    ? ""
-                    : "%s:%d".formatted(advertised.getHostString(), advertised.getPort()),
-                ListenAddresses.of(options.listenPeer()),
-                env.random("dial"),
-                PeerDialer::report)
-            .withQueuesUpTo(env.memory().limitBytes(MemoryUse.LOG));
-    var sockets =
-        switch (options.peerWire()) {
-          case TCP -> nodeLoop == null ? new Sockets() : new Sockets(nodeLoop.nodeThread());
-          case GRPC -> new Sockets();
-        };
     var opened =
         PeerTransport.open(
-            env.loop(), config, sockets, wire().on(sockets, config), env.fileBudget());
+            env.loop(),
+            PeerConfig.of(
+                    self,
+                    cluster,
+                    directoryId,
+                    advertised == null
+                        ? ""
+                        : "%s:%d".formatted(advertised.getHostString(), advertised.getPort()),
+                    ListenAddresses.of(options.listenPeer()),
+                    env.random("dial"),
+                    PeerDialer::report)
+                .withQueuesUpTo(env.memory().limitBytes(MemoryUse.LOG)),
+            wire(),
+            env.fileBudget());
     opened.onExpelled(expelled);
     transport = opened;
     return new MeasuredTransport(opened, env.clock(), options.server().httpRules().metrics());

@@ -192,9 +192,8 @@ public final class RunningServer implements AutoCloseable {
         .forEach((name, peer) -> peerClusters.put(name, ConcordClient.open(peer)));
     audit = options.audit() == null ? null : AuditLog.open(options.audit());
     var directory = Path.of(options.dataDir());
-    boolean oneThread = Runtime.getRuntime().availableProcessors() < CORES_FOR_TWO_LOOPS;
     var env =
-        oneThread
+        Runtime.getRuntime().availableProcessors() < CORES_FOR_TWO_LOOPS
             ? RealEnv.on(loop, directory, options.name(), fatal)
             : RealEnv.open(directory, options.name(), fatal);
     this.env = env;
@@ -211,7 +210,7 @@ public final class RunningServer implements AutoCloseable {
                     .withMaxAnswerBytes(env.memory().limitBytes(MemoryUse.ANSWERS)))
             .acceptRequests(limits.requestBytes(), limits.txnOperations())
             .build();
-    var dialer = new PeerDialer(env, oneThread ? loop : null, options, peerTls, expelled);
+    var dialer = new PeerDialer(env, options, peerTls, expelled);
     var joins = options.start().discovery() instanceof JoinOptions it ? new JoinPort(it) : null;
     if (joins != null) {
       dialer.serve(joins::page);

@@ -161,8 +161,6 @@ public final class PeerTransport implements Transport {
       closed = true;
       inbox.close();
       host.await(() -> {
-        // On a shared thread, this task overtakes a posted drain.
-        drain();
         links.values().forEach(lanes -> lanes.forEach(link -> link.close(false)));
         links = new TreeMap<>();
         accepted.close();

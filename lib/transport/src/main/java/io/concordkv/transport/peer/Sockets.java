@@ -7,7 +7,6 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.ServerChannel;
-import io.netty.channel.SingleThreadEventLoop;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.epoll.EpollIoHandler;
@@ -34,7 +33,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import jdk.net.ExtendedSocketOptions;
-import org.jspecify.annotations.Nullable;
 
 /// The sockets of a transport and its threads: one for all network traffic, and one for each name
 /// lookup in progress, since lookups block. Uses epoll where available, otherwise NIO.
@@ -49,29 +47,13 @@ public final class Sockets implements PeerHost {
   private static final int PROBES = 3;
 
   private final boolean epoll = Epoll.isAvailable();
-  private final EventLoopGroup network;
-
-  /// The thread that the sockets share with other work, or null if they own their thread.
-  private final @Nullable SingleThreadEventLoop shared;
-
+  private final EventLoopGroup network =
+      new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("concord-net", true), handler());
   private final ThreadPerTaskExecutor names =
       new ThreadPerTaskExecutor(new DefaultThreadFactory("concord-names", true));
 
   /// The lookups in progress, which all lanes share. Owned by the network thread.
   private final Map<String, Future<InetAddress[]>> lookups = new HashMap<>();
-
-  public Sockets() {
-    network =
-        new MultiThreadIoEventLoopGroup(
-            1, new DefaultThreadFactory("concord-net", true), handler());
-    shared = null;
-  }
-
-  /// Uses a thread that the caller closes later. Only the TCP wire supports this. Internal.
-  public Sockets(SingleThreadEventLoop shared) {
-    network = shared;
-    this.shared = shared;
-  }
 
   private IoHandlerFactory handler() {
     return epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
@@ -103,12 +85,7 @@ public final class Sockets implements PeerHost {
 
   @Override
   public void post(Runnable task) {
-    if (shared == null) {
-      thread().execute(task);
-    } else {
-      // Frames must not wait behind a backlog of client requests.
-      shared.executeAfterEventLoopIteration(task);
-    }
+    thread().execute(task);
   }
 
   @Override
@@ -119,11 +96,7 @@ public final class Sockets implements PeerHost {
 
   @Override
   public void await(Runnable task) {
-    if (thread().inEventLoop()) {
-      task.run();
-    } else {
-      thread().submit(task).awaitUninterruptibly();
-    }
+    thread().submit(task).awaitUninterruptibly();
   }
 
   /// Sets the options of an outgoing connection.
@@ -209,11 +182,9 @@ public final class Sockets implements PeerHost {
     return message.contains("Connection reset") || message.contains("Broken pipe");
   }
 
-  /// Ends an owned thread with all its sockets, and waits for that, at most 2 seconds.
+  /// Closes all sockets and waits for that, at most 2 seconds.
   @Override
   public void close() {
-    if (shared == null) {
-      network.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
-    }
+    network.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
   }
 }

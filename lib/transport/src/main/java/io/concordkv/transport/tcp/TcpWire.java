@@ -10,8 +10,6 @@ import io.concordkv.transport.peer.Wire;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelFuture;
-import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.WriteBufferWaterMark;
@@ -63,7 +61,7 @@ public final class TcpWire implements Wire {
                 });
     sockets.listenOptions(bootstrap::option);
     sockets.acceptOptions(config.timeout(), bootstrap::childOption);
-    var bind = bind(bootstrap, address);
+    var bind = bootstrap.bind(address).awaitUninterruptibly();
     if (!bind.isSuccess()) {
       throw new UncheckedIOException(
           "cannot listen for peers on " + address + ": " + bind.cause().getMessage(),
@@ -71,22 +69,6 @@ public final class TcpWire implements Wire {
     }
     listeners.add(bind.channel());
     return (InetSocketAddress) bind.channel().localAddress();
-  }
-
-  /// Unlike [ServerBootstrap#bind], it also completes when called on the thread of the sockets.
-  private static ChannelFuture bind(ServerBootstrap bootstrap, InetSocketAddress address) {
-    var registered =
-        bootstrap.option(ChannelOption.AUTO_READ, false).register().awaitUninterruptibly();
-    if (!registered.isSuccess()) {
-      return registered;
-    }
-    var listener = registered.channel();
-    var bound = listener.bind(address).addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
-    if (bound.awaitUninterruptibly().isSuccess()) {
-      // The bootstrap adds its acceptor in an earlier task.
-      listener.eventLoop().execute(() -> listener.config().setAutoRead(true));
-    }
-    return bound;
   }
 
   @Override
