@@ -122,7 +122,8 @@ public final class DifferentialRun {
   /// - A range whose end is not above its key has no keys. Whether etcd permits it depends on the
   ///   order in which permissions were granted.
   /// - Some seconds after the announcement of a downgrade, etcd lowers its version, so that an
-  ///   older release can open its data. No release of etcd can open the data of this build.
+  ///   older release can open its data. No release of etcd can open the data of this build. From
+  ///   then on, etcd rejects 3.6 as a target.
   private static boolean isIntended(
       GeneratedRequest request, ComparedAnswer etcd, ComparedAnswer ours) {
     if (etcd.kind().equals(DENIED) != ours.kind().equals(DENIED)
@@ -130,7 +131,10 @@ public final class DifferentialRun {
       return true;
     }
     return switch (request.method().name()) {
-      case "Downgrade", "Status" -> LOWERED.matcher(etcd.text()).find();
+      case "Downgrade", "Status" ->
+          LOWERED.matcher(etcd.text()).find()
+              || (request.toString().contains("version: \"3.6")
+                  && etcd.text().contains("invalid downgrade target version"));
       case "Authenticate" ->
           ours.kind().equals("INVALID_ARGUMENT")
               && !request.toString().contains("password: \"secret\"");
