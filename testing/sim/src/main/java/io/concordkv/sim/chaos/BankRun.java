@@ -130,7 +130,7 @@ public final class BankRun {
       }
       long begun = System.nanoTime();
       try {
-        while (System.nanoTime() - begun < duration.toNanos()) {
+        while (System.nanoTime() - begun < duration.toNanos() || faults.isEmpty()) {
           disturb(cluster, client);
           RealCluster.pause(chance.nextInt(MAX_PAUSE_MILLIS / 4, MAX_PAUSE_MILLIS));
           cluster.heal();

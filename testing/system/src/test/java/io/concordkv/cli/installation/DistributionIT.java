@@ -2,6 +2,7 @@ package io.concordkv.cli.installation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.contentOf;
 
 import io.concordkv.cli.LocalCommand;
 import io.concordkv.cli.cluster.Eventually;
@@ -102,8 +103,13 @@ final class DistributionIT {
   }
 
   private static void awaitPut(String endpoint) {
-    Eventually.until(
-        () -> LocalCommand.run("--endpoints=" + endpoint, "put", "k", "v"), ran -> ran.exit() == 0);
+    try {
+      Eventually.until(
+          () -> LocalCommand.run("--endpoints=" + endpoint, "put", "k", "v"),
+          ran -> ran.exit() == 0);
+    } catch (AssertionError failure) {
+      throw new AssertionError(contentOf(directory.resolve("log").toFile()), failure);
+    }
   }
 
   @Tag("long")

@@ -121,8 +121,10 @@ final class BindingLifecycleIT {
         CertifiedClient.at(east, 0, "api").ok("put owner team");
         CertifiedClient.at(east, 0, "api-later").ok("put owner later");
         Eventually.until(() -> root.run("standby verify"), ran -> ran.exit() == 0);
-        assertThat(root.run("tenant unbind --certificate-name=api").err())
-            .contains("change keyspaces in the cluster east");
+        // The client retries until its deadline, which may interrupt the last attempt.
+        Eventually.until(
+            () -> root.run("tenant unbind --certificate-name=api --command-timeout=3s").err(),
+            error -> error.contains("change keyspaces in the cluster east"));
 
         east.member(0).stop();
         root.ok("standby failover --yes --primary-is-stopped");

@@ -42,8 +42,10 @@ record CertifiedClient(ClusterCertificates files, String name, int port) {
             "--cacert=" + files.file("authority.pem"),
             "--cert=" + files.file(name + ".pem"),
             "--key=" + files.file(name + ".key"),
-            "--command-timeout=60s",
             "--dial-timeout=60s"));
+    if (!line.contains("--command-timeout=")) {
+      words.add("--command-timeout=60s");
+    }
     return LocalCommand.run(words.toArray(String[]::new));
   }
 
