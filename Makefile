@@ -127,7 +127,7 @@ $(bench-jar): $(sources) $(call sources-of,bench/src bench/pom.xml)
 cache := cli/target/concord.aot
 cache: $(cache) ## renew the start-up cache of the JVM after edits
 
-$(cache): $(jar) $(cache).key
+$(cache): $(jar) $(cache).key $(wildcard cli/target/lib/*.jar)
 	@bin/start-up-cache
 
 # The cache that the tests make has no key.

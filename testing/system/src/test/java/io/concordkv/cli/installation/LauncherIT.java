@@ -256,7 +256,12 @@ final class LauncherIT {
   }
 
   private static void recordJars(Path target) throws IOException {
-    var words = List.of(BIN.resolve("jar-stamps").toString(), target.toString());
+    var words =
+        List.of(
+            BIN.resolve("jar-stamps").toString(),
+            target.toString(),
+            "concord.aot",
+            "concord-client.aot");
     Files.writeString(
         target.resolve("concord.aot.jars"), Ran.program(Map.of(), "", words).succeeded());
   }
@@ -273,7 +278,8 @@ final class LauncherIT {
   void the_start_up_cache_of_other_jars_is_not_used(@TempDir Path directory) throws IOException {
     var concord = copy(directory);
     var target = directory.resolve("cli/target");
-    Files.createFile(target.resolve("concord-client.aot"));
+    Files.createFile(target.resolve("concord.aot"));
+    var cache = Files.createFile(target.resolve("concord-client.aot"));
     var library = Files.createFile(target.resolve("lib/library.jar"));
     assertThat(passesCache(concord)).as("unknown jars").isFalse();
     recordJars(target);
@@ -287,17 +293,25 @@ final class LauncherIT {
     var time = Files.getLastModifiedTime(library);
     Files.setLastModifiedTime(Files.writeString(library, "changed"), time);
     assertThat(passesCache(concord)).as("another size").isFalse();
+
+    // An older build replaces the caches, but not their record.
+    recordJars(target);
+    Files.writeString(cache, "of an older build");
+    assertThat(passesCache(concord)).as("another cache").isFalse();
   }
 
   @Tag("long")
   @Test
   void a_damaged_start_up_cache_is_ignored(@TempDir Path directory) throws IOException {
     var concord = copy(directory);
-    recordJars(directory.resolve("cli/target"));
+    var target = directory.resolve("cli/target");
+    Files.createFile(target.resolve("concord.aot"));
+    Files.createFile(target.resolve("concord-client.aot"));
     var caches = Map.of("concord.aot", "server", "concord-client.aot", "--help");
     for (var cache : caches.entrySet()) {
       for (var size : List.of(0, 10, 100_000)) {
-        Files.write(directory.resolve("cli/target").resolve(cache.getKey()), new byte[size]);
+        Files.write(target.resolve(cache.getKey()), new byte[size]);
+        recordJars(target);
         var words = List.of(concord.toString(), cache.getValue(), "--version");
         var ran = Ran.program(Map.of(), "", words);
         assertThat(ran.succeeded()).containsIgnoringCase("version");
