@@ -239,8 +239,8 @@ public final class LocalCluster {
   private static void tryOut(List<LocalNode> nodes) {
     for (var i = 0; i < nodes.size(); i++) {
       var written = "by " + nodes.get(i).name();
-      try (var writer = client(List.of(nodes.get(i)));
-          var reader = client(List.of(nodes.get((i + 1) % nodes.size())))) {
+      try (var writer = client(List.of(nodes.get(i)), START, START);
+          var reader = client(List.of(nodes.get((i + 1) % nodes.size())), START, START)) {
         writer.kv().put("hello", written);
         var read = reader.kv().get("hello").map(pair -> pair.getValue().toStringUtf8()).orElse("");
         if (!read.equals(written)) {
@@ -254,12 +254,18 @@ public final class LocalCluster {
     System.out.println("Wrote and read a key through every node.");
   }
 
+  /// Returns a client with short timeouts, for calls that the caller repeats.
   static ConcordClient client(List<LocalNode> nodes) {
+    return client(nodes, Duration.ofSeconds(1), Duration.ofSeconds(5));
+  }
+
+  private static ConcordClient client(
+      List<LocalNode> nodes, Duration dialTimeout, Duration callTimeout) {
     return ConcordClient.open(
         new ClientOptions(
             nodes.stream().map(node -> Endpoint.parse(node.clientUrl())).toList(),
-            Duration.ofSeconds(1),
-            Duration.ofSeconds(5)));
+            dialTimeout,
+            callTimeout));
   }
 
   private void explain(List<LocalNode> nodes) {

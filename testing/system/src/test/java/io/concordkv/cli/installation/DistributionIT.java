@@ -14,6 +14,7 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -90,6 +91,33 @@ final class DistributionIT {
       run(Map.of(), "concord", "cluster", "delete");
       Files.delete(home.resolve("config.env"));
     }
+  }
+
+  @Tag("long")
+  @Test
+  void the_start_of_a_local_cluster_waits_for_a_stalled_node() throws Exception {
+    configureOneNode();
+    var log = Files.writeString(directory.resolve("log"), "").toFile();
+    try {
+      run(Map.of(), "concord", "cluster", "start").succeeded();
+      signalNode("STOP");
+      var again = start("cluster", "start");
+      try {
+        Eventually.until(() -> contentOf(log), text -> text.contains("already running"));
+        assertThat(again.waitFor(Duration.ofSeconds(15))).as(contentOf(log)).isFalse();
+      } finally {
+        signalNode("CONT");
+      }
+      assertThat(again.waitFor()).as(contentOf(log)).isZero();
+    } finally {
+      run(Map.of(), "concord", "cluster", "delete");
+      Files.delete(home.resolve("config.env"));
+    }
+  }
+
+  private static void signalNode(String signal) throws IOException {
+    var pid = Files.readString(home.resolve(".cluster/nodes")).split(" ")[2];
+    Ran.program(Map.of(), "", List.of("sh", "-c", "kill -" + signal + " " + pid)).succeeded();
   }
 
   private static Process start(String... arguments) throws IOException {
