@@ -125,13 +125,13 @@ $(bench-jar): $(sources) $(call sources-of,bench/src bench/pom.xml)
 # than compiling one file. So a build renews it once for each commit. After edits, the JVM starts without
 # it until a target that runs or measures servers renews it.
 cache := cli/target/concord.aot
-cache: $(cache) ## renew the start-up cache of the JVM after edits
+cache: $(cache).jars ## renew the start-up cache of the JVM after edits
 
-$(cache): $(jar) $(cache).key $(wildcard cli/target/lib/*.jar)
+$(cache).jars: $(jar) $(cache) $(cache).key $(wildcard cli/target/lib/*.jar)
 	@bin/start-up-cache
 
-# The cache that the tests make has no key.
-$(cache).key:
+# A missing file renews the cache. The cache that the tests make has no key.
+$(cache) $(cache).key:
 
 # `make build` leaves the starter out. Its jar has the version in its name, so this file stands for it.
 starter := clients/spring/target/packaged

@@ -27,6 +27,12 @@ expect first
 runuser -u concordkv -- grep -q concord.aot "/proc/$server/maps" || fail "the server does not use its start-up cache"
 stop
 
+# dpkg calls these two scripts if a change of the version fails.
+/var/lib/dpkg/info/concordkv.prerm upgrade 0.1.0
+[ -z "$(ls /var/cache/concordkv)" ] || fail "another version would find the start-up cache of this one"
+/var/lib/dpkg/info/concordkv.postinst abort-upgrade 0.1.0 >$log 2>&1
+[ -s /var/cache/concordkv/concord.aot.jars ] || fail "an aborted upgrade leaves no start-up cache"
+
 change remove concordkv
 for path in /usr/bin/concord /usr/share/concordkv /var/cache/concordkv; do
   [ ! -e $path ] || fail "the removal has left $path"

@@ -45,7 +45,7 @@ command -v ip >/dev/null || { echo "install iproute2" >&2; exit 1; }
 [ -r "$root/cli/target/concord.jar" ] || { echo "ConcordKV is not built yet: run  make test-kubernetes" >&2; exit 1; }
 JAVA_HOME=$("$root/bin/find-jdk")
 export JAVA_HOME
-if [ ! "$work/image/concord.aot" -nt "$root/cli/target/concord.jar" ]; then
+if [ ! "$work/image/concord.aot.jars" -nt "$root/cli/target/concord.jar" ]; then
   rm -rf "$work/image"
   "$root/packaging/dist.sh" tree "$work/image"
   "$work/image/bin/start-up-cache"

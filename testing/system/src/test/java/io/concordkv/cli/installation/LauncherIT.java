@@ -300,6 +300,19 @@ final class LauncherIT {
     assertThat(passesCache(concord)).as("another cache").isFalse();
   }
 
+  @Test
+  void an_interrupted_training_leaves_no_files_and_runs_again(@TempDir Path directory)
+      throws IOException {
+    var concord = Files.writeString(copy(directory), "#!/bin/sh\nkill -TERM $PPID\n");
+    var words = List.of(concord.resolveSibling("start-up-cache").toString(), "once");
+    for (int attempt = 0; attempt < 2; attempt++) {
+      var ran = Ran.program(Map.of(), "", words);
+      assertThat(ran.out()).contains("making the start-up cache");
+      assertThat(ran.exit()).isOne();
+      assertThat(directory.resolve("cli/target")).isDirectoryNotContaining("glob:**/*.aot*");
+    }
+  }
+
   @Tag("long")
   @Test
   void a_damaged_start_up_cache_is_ignored(@TempDir Path directory) throws IOException {
