@@ -7,6 +7,7 @@ import io.concordkv.proto.v1.ShadowReport.Phase;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
 
 /// Begins the replication of a keyspace into an etcd. It changes no alarm: the follower lifts the
@@ -22,7 +23,8 @@ public record WayBack(ShadowOperator operator, EtcdAccess etcd, Checks checks) {
     void compare(long revision) throws InterruptedException;
   }
 
-  /// Returns the report for the follower. A repeated call continues a way back that works.
+  /// Returns the report for the follower. A repeated call continues a way back that works. It also
+  /// continues a broken one while the old etcd lacks its fence, which only a follower may raise.
   public ShadowReport begin() throws InterruptedException {
     var first = known();
     if (ShadowReports.hasReturned(first)) {
@@ -50,8 +52,20 @@ public record WayBack(ShadowOperator operator, EtcdAccess etcd, Checks checks) {
       throw ShadowObstacle.unchanged(
           "a rollback to this etcd was forced. Repeat `concord shadow rollback --force`, which closes the keyspace");
     }
-    var reuse = reuses ? reuse(known, header) : (Consumer<ShadowReport.Builder>) _ -> {};
-    compare(known, header.getRevision());
+    Consumer<ShadowReport.Builder> reuse;
+    try {
+      reuse = reuses ? reuse(known, header) : _ -> {};
+      compare(known, header.getRevision());
+    } catch (RuntimeException refusal) {
+      if (refusal instanceof CancellationException || !same || !isOldEtcdUnfenced(known)) {
+        throw refusal;
+      }
+      var host = operator.host();
+      host.log("warning: the way back stays stopped: " + host.describe(refusal));
+      host.log(
+          "the old etcd accepts writes, so this follower keeps running to fence it. Restart the command after the repair");
+      return known;
+    }
     var begun =
         operator
             .keyspace()
@@ -85,6 +99,16 @@ public record WayBack(ShadowOperator operator, EtcdAccess etcd, Checks checks) {
           "the keyspace still follows etcd: run `concord shadow switch` first");
     }
     return report;
+  }
+
+  private boolean isOldEtcdUnfenced(ShadowReport known) throws InterruptedException {
+    var host = operator.host();
+    var running =
+        host.map(known.getMemberAddressesList(), etcd::probe).stream()
+            .filter(each -> each.shows(known.getOldEtcd().getCluster()))
+            .map(EtcdAccess.Sighting::address)
+            .toList();
+    return EtcdFence.first(EtcdFence.probe(host, etcd, running), false).isPresent();
   }
 
   /// Checks an etcd with the id of the old one, and returns the change of the report. Without a

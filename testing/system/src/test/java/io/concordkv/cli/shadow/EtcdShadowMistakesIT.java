@@ -92,6 +92,28 @@ final class EtcdShadowMistakesIT {
   }
 
   @Test
+  void a_follower_that_cannot_resume_the_way_back_still_fences_the_old_etcd() {
+    var etcd = open(new EtcdProcesses(program, 1)).start();
+    var _ = switchFrom(etcd);
+    var back = open(new EtcdProcesses(program, 1)).start();
+    var copy = client(back, 0);
+    try (var _ = reverse(back)) {
+      var _ = Eventually.until(() -> Stores.revision(copy), now -> now == Stores.revision(into));
+      var _ = copy.kv().put("theirs", "1");
+      var _ = into.kv().put("ours", "1");
+      var _ = Stores.awaitShadow(into, now -> now.getReport().getOpenDifferences() > 0);
+    }
+    run("shadow reverse --yes --etcd=" + back.endpoints()).endsWith(1, "not a copy");
+
+    var old = client(etcd, 0);
+    writeDespiteFence(old);
+    reverse(back).says("not a copy").says("raised it again");
+    awaitFence(old);
+    run("shadow rollback --yes").endsWith(1, "differ");
+    target.ok("put still open");
+  }
+
+  @Test
   void a_write_at_another_member_is_found_and_fenced_and_outlasts_the_way_back() {
     var etcd = open(new EtcdProcesses(program, 3)).start();
     var follower = switchFrom(etcd);
