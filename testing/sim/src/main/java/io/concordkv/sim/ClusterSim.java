@@ -31,7 +31,7 @@ public final class ClusterSim {
   private static final String TRACES = "TRACES=1";
 
   private static final int MAX_SHRINKING_RUNS = 300;
-  private static final Path STORIES = Path.of("sim", "target", "stories");
+  private static final Path STORIES = Path.of("testing", "sim", "target", "stories");
 
   private final PrintStream out;
   private final List<String> words;

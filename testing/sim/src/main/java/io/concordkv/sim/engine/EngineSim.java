@@ -47,7 +47,7 @@ public final class EngineSim {
   private static final Swarm SWARM =
       new Swarm("engine", "make sim-engines", LANDMARKS, EngineRun::run, EngineRun::tell);
 
-  private static final Path STORIES = Path.of("sim", "target", "stories");
+  private static final Path STORIES = Path.of("testing", "sim", "target", "stories");
 
   private final Swarm swarm;
   private final PrintStream out;
