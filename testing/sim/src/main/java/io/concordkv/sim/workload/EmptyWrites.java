@@ -17,7 +17,13 @@ public final class EmptyWrites {
 
   /// As [#send], but only in shards without a waiting write: a slow disk could not store more.
   public static void sendIfIdle(SimNode at, Set<Long> shards) {
-    send(at, shards, shard -> shard.backlog().writes() == 0);
+    send(at, shards, EmptyWrites::isIdle);
+  }
+
+  /// A write that has timed out has left the backlog, but may still wait to be applied.
+  private static boolean isIdle(HostedShard shard) {
+    var status = shard.replica().status();
+    return shard.backlog().writes() == 0 && status.applied() >= status.hardState().committed();
   }
 
   private static void send(SimNode at, Set<Long> shards, Predicate<HostedShard> ready) {
