@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.concordkv.backup.journal.ClusterCatalog;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.backup.repository.BackupCoverage;
+import io.concordkv.backup.repository.BackupIndex;
 import io.concordkv.backup.repository.BackupPruner;
 import io.concordkv.backup.repository.ChainWriter;
 import io.concordkv.backup.repository.Repository;
@@ -29,6 +31,14 @@ final class SavedTimesProperty {
     long exact =
         LongStream.range(0, Repetitions.of(4, 100)).map(SavedTimesProperty::compareTimes).sum();
     assertThat(exact).as("times without a gap").isGreaterThan(20);
+  }
+
+  @Test
+  void a_gap_is_listed_while_the_next_backup_is_still_behind() {
+    var gaps = List.of(new BackupIndex.Gap(2100, 2600));
+    var previous = new BackupCoverage(1000, 2800, true, gaps);
+    var next = new BackupCoverage(2200, 2000, true, gaps);
+    assertThat(BackupCoverage.gapsInOrder(List.of(previous, next))).isEqualTo(gaps);
   }
 
   private static long compareTimes(long seed) {

@@ -46,16 +46,21 @@ public record BackupCoverage(
     return gaps;
   }
 
-  /// As [#gapsOf], for backups in [order][BackupOrder]. If the last one is continuous, later times
-  /// come from a wrong clock, and end no gap.
+  /// As [#gapsOf], for backups in [order][BackupOrder]. If the last one is continuous, backups that
+  /// begin after its end have times from a wrong clock, and end no gap.
   public static List<BackupIndex.Gap> gapsInOrder(List<BackupCoverage> backups) {
     var ended =
         IntStream.range(0, backups.size())
             .mapToObj(i -> backups.get(i).endedBy(backups.subList(i + 1, backups.size())))
             .toList();
+    // While a backup takes over, its predecessor may be ahead of it.
+    long reached =
+        ended.stream()
+            .filter(each -> each.fromMillis <= backups.getLast().fromMillis)
+            .mapToLong(BackupCoverage::savedMillis)
+            .reduce(0, Math::max);
     return gapsOf(ended).stream()
-        .filter(
-            gap -> !backups.getLast().continuous || gap.toMillis() <= backups.getLast().savedMillis)
+        .filter(gap -> !backups.getLast().continuous || gap.toMillis() <= reached)
         .toList();
   }
 
