@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
+import io.concordkv.client.Endpoint;
 import io.concordkv.proto.etcdserverpb.Compare;
 import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
 import io.concordkv.proto.etcdserverpb.PutRequest;
@@ -32,7 +33,9 @@ public final class TrainingLoad {
   private static final int KEYS = 5_000;
   private static final int VALUE_BYTES = 256;
   private static final int LARGE_VALUE_BYTES = 2048;
-  private static final long LIMIT_NANOS = Duration.ofSeconds(25).toNanos();
+
+  /// Limits the load and each call. On one core, the first calls of all clients take many seconds.
+  private static final Duration LIMIT = Duration.ofSeconds(25);
 
   private final ConcordClient client;
   private final int number;
@@ -62,7 +65,7 @@ public final class TrainingLoad {
   /// @return an error code if an endpoint has served no client
   public static int run(List<String> endpoints, String certificates) {
     var tls = TrainingCertificates.clientSettings(Path.of(certificates));
-    long deadline = System.nanoTime() + LIMIT_NANOS;
+    long deadline = System.nanoTime() + LIMIT.toNanos();
     var unserved = new ConcurrentHashMap<String, String>();
     endpoints.forEach(endpoint -> unserved.put(endpoint, "no client has finished"));
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -71,7 +74,7 @@ public final class TrainingLoad {
         var _ =
             threads.submit(() -> {
               var endpoint = endpoints.get(number % endpoints.size());
-              var options = ClientOptions.of(endpoint);
+              var options = new ClientOptions(List.of(Endpoint.parse(endpoint)), LIMIT, LIMIT);
               try (var client =
                   ConcordClient.open(
                       endpoint.startsWith("https") ? options.withTls(tls) : options)) {
