@@ -205,6 +205,11 @@ final class EtcdShadowIT {
     var _ = Stores.put(from, "missed", 0);
     Stores.compact(from, Stores.put(from, "missed", 0));
     follower(target, etcd, "").says("etcd no longer has the revision");
+    // With the full amount, the snapshot has 200 MB.
+    Eventually.holds(
+        "the second snapshot",
+        TestCluster.READY.multipliedBy(5),
+        () -> into.shadow().status().getReport().getBases() > 1);
     Stores.awaitEqual(from, into);
   }
 
