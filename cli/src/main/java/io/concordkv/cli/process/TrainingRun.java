@@ -147,6 +147,7 @@ public final class TrainingRun {
     var clients = builder.start();
     if (!clients.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS)) {
       clients.destroyForcibly();
+      System.err.println("incomplete training: the clients did not finish in time");
     }
   }
 
