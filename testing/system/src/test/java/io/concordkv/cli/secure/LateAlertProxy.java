@@ -1,5 +1,6 @@
 package io.concordkv.cli.secure;
 
+import io.netty.handler.ssl.OpenSsl;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -12,7 +13,9 @@ import java.util.concurrent.CountDownLatch;
 /// has responded on two connections. So a reconnect overtakes the alert of a failed handshake.
 final class LateAlertProxy implements AutoCloseable {
   private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-  private final CountDownLatch responses = new CountDownLatch(2);
+
+  /// Without BoringSSL, the first handshake succeeds, and no second connection follows.
+  private final CountDownLatch responses = new CountDownLatch(OpenSsl.isAvailable() ? 2 : 1);
 
   private interface Transfer {
     void run() throws IOException, InterruptedException;
