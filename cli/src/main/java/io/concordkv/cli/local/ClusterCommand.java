@@ -27,7 +27,7 @@ public final class ClusterCommand {
            concord cluster cut DATACENTER... | heal
            concord cluster init --join=URL,...    founds a real cluster; see concord cluster init --help
 
-    Runs a local test cluster. delete also deletes their data.
+    Runs a local test cluster. delete also deletes its data.
     run is start in the foreground, until Ctrl-C. endpoints prints those of the running nodes, or else CLIENT_SERVERS.
     cut ends the links of datacenters, until heal. stop east stops one cluster of a standby pair.
 

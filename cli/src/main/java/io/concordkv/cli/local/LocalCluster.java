@@ -1,5 +1,6 @@
 package io.concordkv.cli.local;
 
+import com.google.protobuf.ByteString;
 import io.concordkv.base.env.RealDirectories;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
@@ -8,6 +9,8 @@ import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Endpoint;
+import io.concordkv.client.KvClient;
+import io.concordkv.proto.etcdserverpb.RangeRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -15,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -26,6 +30,7 @@ import java.util.stream.Collectors;
 public final class LocalCluster {
   private static final Duration START = Duration.ofSeconds(60);
   private static final Duration STOP = Duration.ofSeconds(15);
+  private static final String KEY = "hello";
 
   private final ClusterPlan plan;
   private final Function<LocalNode, List<String>> moreFlags;
@@ -212,8 +217,8 @@ public final class LocalCluster {
   private static boolean serves(ConcordClient client, LocalNode node) {
     try {
       return client.maintenance().status(Endpoint.parse(node.clientUrl())).getLeader() != 0;
-    } catch (ClientException notYet) {
-      return false;
+    } catch (ClientException failure) {
+      return needsLogin(failure);
     }
   }
 
@@ -235,23 +240,61 @@ public final class LocalCluster {
     }
   }
 
+  /// Reads a key through each node. It writes only to a cluster that has never had a key.
+  private void tryOut(List<LocalNode> nodes) {
+    var revisions = nodes.stream().map(node -> call(node, LocalCluster::revision)).toList();
+    if (revisions.contains(OptionalLong.empty())) {
+      System.out.println("Every node responds. The cluster needs a login, so no key was checked.");
+    } else if (revisions.getLast().orElseThrow() > 1) {
+      System.out.println("Read a key through every node.");
+    } else {
+      writeAndRead(nodes);
+      System.out.println("Wrote and read a key through every node.");
+    }
+  }
+
+  /// Returns the revision of a linearizable read, or nothing if that needs a login.
+  private static OptionalLong revision(KvClient kv) {
+    try {
+      var read = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(KEY)).build();
+      return OptionalLong.of(kv.range(read).getHeader().getRevision());
+    } catch (ClientException failure) {
+      if (needsLogin(failure)) {
+        return OptionalLong.empty();
+      }
+      throw failure;
+    }
+  }
+
+  /// Whether the user has enabled authentication since the first start.
+  static boolean needsLogin(ClientException failure) {
+    return failure instanceof ClientException.Rejected rejected
+        && rejected.errorName().equals("USER_EMPTY");
+  }
+
   /// Writes through each node and reads the value through the next one.
-  private static void tryOut(List<LocalNode> nodes) {
+  private void writeAndRead(List<LocalNode> nodes) {
     for (var i = 0; i < nodes.size(); i++) {
       var written = "by " + nodes.get(i).name();
-      try (var writer = client(List.of(nodes.get(i)), START, START);
-          var reader = client(List.of(nodes.get((i + 1) % nodes.size())), START, START)) {
-        writer.kv().put("hello", written);
-        var read = reader.kv().get("hello").map(pair -> pair.getValue().toStringUtf8()).orElse("");
-        if (!read.equals(written)) {
-          throw new CommandFailure(
-              ExitCode.ERROR, "wrote \"" + written + "\" and read \"" + read + "\"");
-        }
-      } catch (ClientException e) {
-        throw new CommandFailure(ExitCode.ERROR, String.valueOf(e.getMessage()));
+      var _ = call(nodes.get(i), kv -> kv.put(KEY, written));
+      var found = call(nodes.get((i + 1) % nodes.size()), kv -> kv.get(KEY));
+      var read = found.map(pair -> pair.getValue().toStringUtf8()).orElse("");
+      if (!read.equals(written)) {
+        throw new CommandFailure(
+            ExitCode.ERROR, "wrote \"" + written + "\" and read \"" + read + "\"");
       }
     }
-    System.out.println("Wrote and read a key through every node.");
+  }
+
+  private <T> T call(LocalNode node, Function<KvClient, T> call) {
+    try (var client = client(List.of(node), START, START)) {
+      return call.apply(client.kv());
+    } catch (ClientException e) {
+      throw new CommandFailure(
+          ExitCode.ERROR,
+          "%s (pid %d): %s. See %s. If the node hangs, stop and start the cluster"
+              .formatted(node.name(), node.pid(), e.getMessage(), log(node)));
+    }
   }
 
   /// Returns a client with short timeouts, for calls that the caller repeats.

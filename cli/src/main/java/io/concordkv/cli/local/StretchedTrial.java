@@ -87,8 +87,8 @@ record StretchedTrial(List<TrialLinks.Route> routes) {
         var _ = client.cluster().addWitness(List.of(peerUrl(witness)));
       }
       return true;
-    } catch (ClientException notYet) {
-      return false;
+    } catch (ClientException failure) {
+      return LocalCluster.needsLogin(failure);
     }
   }
 
@@ -98,8 +98,8 @@ record StretchedTrial(List<TrialLinks.Route> routes) {
       return routes.isEmpty()
           || client.cluster().members(true).getMembersList().stream()
               .noneMatch(member -> member.getDatacenter().isEmpty());
-    } catch (ClientException notYet) {
-      return false;
+    } catch (ClientException failure) {
+      return LocalCluster.needsLogin(failure);
     }
   }
 

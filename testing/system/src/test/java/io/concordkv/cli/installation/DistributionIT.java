@@ -115,6 +115,27 @@ final class DistributionIT {
     }
   }
 
+  @Tag("long")
+  @Test
+  void the_restart_of_a_local_cluster_keeps_its_keys_and_needs_no_login() throws IOException {
+    var node = Map.of("CONCORD_ENDPOINTS", "127.0.0.1:" + configureOneNode());
+    try {
+      run(Map.of(), "concord", "cluster", "start").succeeded();
+      run(node, "concord", "put", "hello", "mine").succeeded();
+      run(Map.of(), "concord", "cluster", "start").succeeded();
+      assertThat(run(node, "concord", "get", "hello").succeeded()).contains("mine");
+
+      run(node, "concord", "user", "add", "root:pw").succeeded();
+      run(node, "concord", "auth", "enable").succeeded();
+      run(Map.of(), "concord", "cluster", "stop").succeeded();
+      assertThat(run(Map.of(), "concord", "cluster", "start").succeeded())
+          .contains("no key was checked");
+    } finally {
+      run(Map.of(), "concord", "cluster", "delete");
+      Files.delete(home.resolve("config.env"));
+    }
+  }
+
   private static void signalNode(String signal) throws IOException {
     var pid = Files.readString(home.resolve(".cluster/nodes")).split(" ")[2];
     Ran.program(Map.of(), "", List.of("sh", "-c", "kill -" + signal + " " + pid)).succeeded();
