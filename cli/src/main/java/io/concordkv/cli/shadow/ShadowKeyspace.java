@@ -33,6 +33,7 @@ final class ShadowKeyspace implements ShadowStore, AutoCloseable {
           "PERMISSION_DENIED",
           "LOGIN_FAILED",
           "USER_EMPTY",
+          "USER_NOT_FOUND",
           "INVALID_AUTH_TOKEN",
           "AUTH_REVISION_OLD");
 

@@ -8,6 +8,7 @@ import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.cli.programs.Etcdctl;
 import io.concordkv.cli.programs.Ran;
+import io.concordkv.cli.shadow.RunningCommand;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.Endpoint;
 import java.io.IOException;
@@ -79,6 +80,24 @@ final class SecureClusterIT {
         assertThatThrownBy(() -> client.kv().get("a"))
             .isInstanceOf(ClientException.Unreachable.class)
             .hasMessageNotContaining("no response");
+      }
+    }
+  }
+
+  @Test
+  void a_shadow_logs_in_if_its_certificate_names_no_copied_user() {
+    try (var etcd = TestCluster.inProcess("secure-shadow", 1, "--bcrypt-cost=4");
+        var cluster = new SecureCluster(directory, 1)) {
+      cluster.found();
+      etcd.ok("user add root:pw");
+      etcd.ok("auth enable");
+      var flags = " " + String.join(" ", cluster.certificates().clientFlags());
+      var start = "shadow start --etcd-user=root:pw --etcd=" + etcd.endpoints() + flags;
+      try (var follower = new RunningCommand(cluster, start)) {
+        follower.says("loaded a snapshot");
+        Eventually.until(
+            () -> cluster.run("shadow status --user=root:pw").out(),
+            text -> text.contains("State: following etcd"));
       }
     }
   }
