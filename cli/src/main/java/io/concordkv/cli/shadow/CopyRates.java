@@ -27,7 +27,8 @@ final class CopyRates {
     long rate = writeRate();
     term.edit(report ->
         report.setWriteRate(rate).setPeakWriteRate(Math.max(rate, report.getPeakWriteRate())));
-    term.problem("the replication", problem(parts.progress().lagMillis()));
+    boolean differs = term.figures().getOpenDifferences() > 0;
+    term.problem("the replication", differs ? "" : problem(parts.progress().lagMillis()));
     term.warning("write rate", warning(term.figures()));
   }
 

@@ -1,5 +1,6 @@
 package io.concordkv.cli.shadow;
 
+import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.print.ShownText;
 import io.concordkv.cli.source.ConcurrentCalls;
 import io.concordkv.cli.source.MigrationLog;
@@ -95,7 +96,9 @@ record ProcessHost(MigrationLog lines) implements ShadowHost {
     if (failure instanceof UncheckedIOException) {
       return failure.getMessage() + ". Choose another --work-dir";
     }
-    return failure instanceof ClientException || failure instanceof ShadowObstacle
+    return failure instanceof ClientException
+            || failure instanceof ShadowObstacle
+            || failure instanceof CommandFailure
         ? String.valueOf(failure.getMessage())
         : failure.toString();
   }

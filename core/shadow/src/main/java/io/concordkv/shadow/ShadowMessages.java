@@ -14,6 +14,8 @@ public final class ShadowMessages {
 
   private static final String DOUBT = "acknowledged writes may be missing";
   private static final String STALE_READS = "etcd can still serve stale reads";
+  private static final String REPAIR =
+      "restore a new snapshot into etcd, and run `concord shadow reverse` again";
 
   private ShadowMessages() {}
 
@@ -57,19 +59,24 @@ public final class ShadowMessages {
 
   private static String problem(ShadowStatus status, boolean silent) {
     var report = status.getReport();
+    boolean differs =
+        report.getPhase() != Phase.SWITCHED
+            && (report.getOpenDifferences() > 0 || status.getDiffersAt() != 0);
     if (report.getPhase() == Phase.STOPPING) {
       return "`concord shadow stop` has not ended: repeat it";
     } else if (silent) {
-      return "no follower has reported for %d s: run `concord shadow %s` again"
-          .formatted(status.getAgeMillis() / 1000, report.getReversed() ? "reverse" : "start");
-    } else if (report.getPhase() != Phase.SWITCHED
-        && (report.getOpenDifferences() > 0 || status.getDiffersAt() != 0)) {
-      return "the keyspace and etcd differ";
+      var reverse = differs ? REPAIR : "run `concord shadow reverse` again, and start its etcd";
+      return "no follower has reported for %d s: %s"
+          .formatted(
+              status.getAgeMillis() / 1000,
+              report.getReversed() ? reverse : "run `concord shadow start` again");
     } else if (ShadowReports.needsAcknowledgement(status)) {
       return DOUBT
           + ": "
           + ShadowReports.doubts(status)
           + ". Handle that, and run `concord shadow acknowledge`";
+    } else if (differs) {
+      return "the keyspace and etcd differ" + (report.getReversed() ? ": " + REPAIR : "");
     } else if (report.getRunningMembersCount() > 0 && !ShadowReports.isOver(report)) {
       return report.getOldEtcd().getStopped()
           ? "the old etcd " + ShadowReports.oldEtcd(status)

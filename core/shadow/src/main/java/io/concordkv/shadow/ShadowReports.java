@@ -134,7 +134,12 @@ public final class ShadowReports {
     boolean reversed = report.getReversed();
     return switch (report.getPhase()) {
       case LOADING -> "loading a snapshot of etcd";
-      case FOLLOWING -> reversed ? "keeping etcd current" : "following etcd";
+      case FOLLOWING -> {
+        if (!reversed) {
+          yield "following etcd";
+        }
+        yield report.getOpenDifferences() > 0 ? "stopped at a difference" : "keeping etcd current";
+      }
       case COMPARING -> "comparing all keys for a switch";
       case FENCING -> "switching, with writes stopped";
       case ABORTING -> "lifting the fence of an aborted switch";
