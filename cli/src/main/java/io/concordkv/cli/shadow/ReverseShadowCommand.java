@@ -6,6 +6,7 @@ import io.concordkv.client.ClientException;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import io.concordkv.proto.v1.ShadowReport;
 import io.concordkv.shadow.EtcdAccess;
+import io.concordkv.shadow.FenceSentry;
 import io.concordkv.shadow.ShadowHost;
 import io.concordkv.shadow.ShadowOperator;
 import io.concordkv.shadow.WayBack;
@@ -17,8 +18,8 @@ import picocli.CommandLine.Option;
     name = "reverse",
     description = {
       "Replicate the selected keyspace to an etcd, so that you can roll back",
-      "That etcd must have an earlier state of the keyspace, and no other clients. The command",
-      "waits for it, and runs until you stop it."
+      "That etcd must have an earlier state of the keyspace, and no other clients.",
+      "The command waits for it, and runs until you stop it."
     })
 final class ReverseShadowCommand extends FollowerCommand {
   private static final Duration POLL = Duration.ofMillis(250);
@@ -39,7 +40,7 @@ final class ReverseShadowCommand extends FollowerCommand {
         new WayBack.Checks() {
           @Override
           public ResponseHeader await() throws InterruptedException {
-            return awaitStart(etcd, operator.host());
+            return FenceSentry.during(operator, access, () -> awaitStart(etcd, operator.host()));
           }
 
           @Override

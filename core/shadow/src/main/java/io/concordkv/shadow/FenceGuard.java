@@ -1,6 +1,7 @@
 package io.concordkv.shadow;
 
 import io.concordkv.proto.v1.OldEtcd;
+import io.concordkv.proto.v1.ShadowReport;
 import java.util.List;
 import java.util.TreeMap;
 
@@ -17,6 +18,17 @@ final class FenceGuard {
     this.term = term;
     this.etcd = etcd;
     this.members = members;
+  }
+
+  /// Whether the old etcd accepts writes at an address that clients have used.
+  static boolean isLifted(ShadowHost host, EtcdAccess etcd, ShadowReport known)
+      throws InterruptedException {
+    var running =
+        host.map(known.getMemberAddressesList(), etcd::probe).stream()
+            .filter(each -> each.shows(known.getOldEtcd().getCluster()))
+            .map(EtcdAccess.Sighting::address)
+            .toList();
+    return EtcdFence.first(EtcdFence.probe(host, etcd, running), false).isPresent();
   }
 
   /// One address of each running member, preferably its own.

@@ -91,7 +91,11 @@ public final class ShadowFollower {
         leases.hear(status);
         if (status.getOwner() == 0 || startNanos - sinceNanos >= FollowerTerm.TAKEOVER.toNanos()) {
           long owner = FollowerTerm.newOwner(host);
-          var taken = keyspace.update(edit -> claim(edit, status.getVersion(), owner));
+          var taken =
+              keyspace.update(edit -> {
+                edit.report.clearEtcdEndpoints().addAllEtcdEndpoints(etcd.endpoints());
+                return claim(host, edit, status.getVersion(), owner);
+              });
           if (taken.getOwner() == owner) {
             host.log("this follower is active");
             return new FollowerTerm(host, keyspace, taken, startNanos);
@@ -132,9 +136,10 @@ public final class ShadowFollower {
     return (but.isEmpty() ? "the switch is complete, and " : "") + "etcd no longer responds" + but;
   }
 
-  private boolean claim(ShadowEdit edit, long version, long owner) {
+  /// Takes the shadow for `owner`, unless it has changed since `version`.
+  static boolean claim(ShadowHost host, ShadowEdit edit, long version, long owner) {
     edit.owner = owner;
-    edit.report.setFollower(host.name()).clearEtcdEndpoints().addAllEtcdEndpoints(etcd.endpoints());
+    edit.report.setFollower(host.name());
     long patience =
         edit.phase() == Phase.FENCING ? edit.report.getMaxPauseMillis() : MAX_SWITCH_AGE.toMillis();
     if (ShadowReports.isSwitching(edit.report) && edit.before.getAgeMillis() > patience) {
@@ -144,7 +149,7 @@ public final class ShadowFollower {
   }
 
   /// Lets a spare or a restarted follower take over at once.
-  private static void release(FollowerTerm term) throws InterruptedException {
+  static void release(FollowerTerm term) throws InterruptedException {
     try {
       var _ =
           term.update(edit -> {

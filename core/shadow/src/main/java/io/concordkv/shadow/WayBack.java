@@ -57,10 +57,12 @@ public record WayBack(ShadowOperator operator, EtcdAccess etcd, Checks checks) {
       reuse = reuses ? reuse(known, header) : _ -> {};
       compare(known, header.getRevision());
     } catch (RuntimeException refusal) {
-      if (refusal instanceof CancellationException || !same || !isOldEtcdUnfenced(known)) {
+      var host = operator.host();
+      if (refusal instanceof CancellationException
+          || !same
+          || !FenceGuard.isLifted(host, etcd, known)) {
         throw refusal;
       }
-      var host = operator.host();
       host.log("warning: the way back stays stopped: " + host.describe(refusal));
       host.log(
           "the old etcd accepts writes, so this follower keeps running to fence it. Restart the command after the repair");
@@ -99,16 +101,6 @@ public record WayBack(ShadowOperator operator, EtcdAccess etcd, Checks checks) {
           "the keyspace still follows etcd: run `concord shadow switch` first");
     }
     return report;
-  }
-
-  private boolean isOldEtcdUnfenced(ShadowReport known) throws InterruptedException {
-    var host = operator.host();
-    var running =
-        host.map(known.getMemberAddressesList(), etcd::probe).stream()
-            .filter(each -> each.shows(known.getOldEtcd().getCluster()))
-            .map(EtcdAccess.Sighting::address)
-            .toList();
-    return EtcdFence.first(EtcdFence.probe(host, etcd, running), false).isPresent();
   }
 
   /// Checks an etcd with the id of the old one, and returns the change of the report. Without a

@@ -2,6 +2,7 @@ package io.concordkv.sim.shadow;
 
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import io.concordkv.proto.v1.ShadowReport;
+import io.concordkv.shadow.FenceSentry;
 import io.concordkv.shadow.FollowerTerm;
 import io.concordkv.shadow.ForcedRollback;
 import io.concordkv.shadow.KeyspaceReopening;
@@ -153,8 +154,11 @@ final class MigrationCommands {
           var checks =
               new WayBack.Checks() {
                 @Override
-                public ResponseHeader await() {
-                  return etcd.header();
+                public ResponseHeader await() throws InterruptedException {
+                  return world.report().getReversed()
+                          && target.members.stream().noneMatch(each -> each.running)
+                      ? FenceSentry.during(operator, etcd, () -> awaitStart(operator.host(), etcd))
+                      : etcd.header();
                 }
 
                 @Override
@@ -169,6 +173,19 @@ final class MigrationCommands {
               };
           follow(keyspace, etcd, new WayBack(operator, etcd, checks).begin());
         });
+  }
+
+  /// The operator gives up after half a minute.
+  private static ResponseHeader awaitStart(ShadowHost host, EtcdNetwork etcd)
+      throws InterruptedException {
+    for (long since = host.nanos(); !host.hasPassed(since, Duration.ofSeconds(30)); ) {
+      try {
+        return etcd.header();
+      } catch (SimProcess.NoResponse notYet) {
+        host.sleep(Duration.ofMillis(250));
+      }
+    }
+    return etcd.header();
   }
 
   /// Restores a snapshot of the keyspace into a new etcd.

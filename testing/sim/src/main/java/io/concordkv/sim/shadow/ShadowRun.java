@@ -359,19 +359,37 @@ public final class ShadowRun {
           !marked || !report.getReversed(),
           "shadow.forced",
           "the keyspace stays open after a forced rollback");
-      Violation.unless(
-          world.forced
-              || world.writable().stream()
-                  .noneMatch(each ->
-                      each.cluster().equals(world.old())
-                          && report.getMemberAddressesList().contains(each.address())),
-          "shadow.fence",
-          "the fence is not restored");
+      checkFence();
+      if (report.getReversed() && !etcd.equals(world.old())) {
+        disarmWithoutWayBack(etcd);
+      }
     } else if (!ShadowReports.hasReturned(report)) {
       Violation.unless(
           !report.getReversed() && etcd.members.stream().noneMatch(EtcdModel.Server::isFenced),
           "shadow.serves",
           "no store accepts writes");
     }
+  }
+
+  private void disarmWithoutWayBack(EtcdModel wayBack) {
+    world.story.accept("operator: stops the way back, and disarms the old etcd");
+    commands.killAll();
+    wayBack.members.forEach(EtcdModel.Server::stop);
+    changeAlarms(Mishap.DISARM, world.old());
+    follow();
+    pause(25);
+    checkFence();
+  }
+
+  private void checkFence() {
+    var report = world.report();
+    Violation.unless(
+        world.forced
+            || world.writable().stream()
+                .noneMatch(each ->
+                    each.cluster().equals(world.old())
+                        && report.getMemberAddressesList().contains(each.address())),
+        "shadow.fence",
+        "the fence is not restored");
   }
 }

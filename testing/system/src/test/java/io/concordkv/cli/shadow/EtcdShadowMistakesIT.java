@@ -107,10 +107,35 @@ final class EtcdShadowMistakesIT {
 
     var old = client(etcd, 0);
     writeDespiteFence(old);
-    reverse(back).says("not a copy").says("raised it again");
+    reverse(back).says("stays stopped: etcd is not a copy").says("raised it again");
     awaitFence(old);
     run("shadow rollback --yes").endsWith(1, "differ");
     target.ok("put still open");
+    assertThat(target.run("shadow status").out())
+        .contains("State: stopped at a difference", "Problem: acknowledged writes may be missing");
+    target.ok("shadow acknowledge --yes");
+    assertThat(target.run("shadow status").out()).contains("differ: restore a new snapshot");
+  }
+
+  @Test
+  void a_follower_that_waits_for_its_etcd_fences_the_old_one() {
+    var etcd = open(new EtcdProcesses(program, 1)).start();
+    var _ = switchFrom(etcd);
+    var back = open(new EtcdProcesses(program, 1)).start();
+    reverse(back).close();
+    back.killAll();
+    var waiting = run("shadow reverse --yes --etcd=" + back.endpoints()).says("waiting for etcd");
+
+    var old = client(etcd, 0);
+    writeDespiteFence(old);
+    awaitFence(old);
+    var _ = Stores.awaitShadow(into, now -> now.getReport().getLossesCount() > 0);
+
+    var _ = into.kv().put("ours", "1");
+    back.start(0);
+    waiting.says("follower is active");
+    var copy = client(back, 0);
+    var _ = Eventually.until(() -> Stores.revision(copy), now -> now == Stores.revision(into));
   }
 
   @Test

@@ -1,0 +1,107 @@
+package io.concordkv.shadow;
+
+import java.time.Duration;
+import java.util.concurrent.CancellationException;
+
+/// Restores the fence of the old etcd while a follower of the way back waits for its own etcd.
+///
+/// It owns the shadow only for each repair. A command with a wrong address waits forever, and must
+/// not exclude a follower that could copy.
+public final class FenceSentry {
+  private static final Duration PERIOD = Duration.ofSeconds(1);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
+
+  private final ShadowHost host;
+  private final ShadowStore keyspace;
+  private final EtcdAccess etcd;
+  private volatile boolean stopped;
+  private long version;
+  private long versionNanos;
+
+  /// A call that blocks until etcd responds.
+  public interface Wait<T> {
+    T run() throws InterruptedException;
+  }
+
+  private FenceSentry(ShadowOperator operator, EtcdAccess etcd) {
+    host = operator.host();
+    keyspace = operator.keyspace();
+    this.etcd = etcd;
+  }
+
+  /// Checks the fence in another thread until `wait` ends, and returns its result.
+  public static <T> T during(ShadowOperator operator, EtcdAccess etcd, Wait<T> wait)
+      throws InterruptedException {
+    var sentry = new FenceSentry(operator, etcd);
+    var task = operator.host().start("the fence", sentry::run);
+    try {
+      return wait.run();
+    } finally {
+      sentry.stopped = true;
+      task.interrupt();
+      var _ = task.join(STOP_TIMEOUT);
+    }
+  }
+
+  private void run() {
+    var logged = "";
+    try {
+      while (!stopped) {
+        host.sleep(PERIOD);
+        try {
+          check();
+        } catch (FollowerTerm.Ended | CancellationException ended) {
+          // Another follower has taken over, or the wait is over.
+        } catch (RuntimeException failure) {
+          var problem = host.describe(failure);
+          if (!stopped && !problem.equals(logged)) {
+            host.log("the check of the fence fails, and will be retried: " + problem);
+            logged = problem;
+          }
+        }
+      }
+    } catch (InterruptedException ended) {
+      // The wait is over.
+    }
+  }
+
+  private void check() throws InterruptedException {
+    long startNanos = host.nanos();
+    var status = keyspace.status();
+    if (status.getVersion() != version) {
+      version = status.getVersion();
+      versionNanos = host.nanos();
+    }
+    var report = status.getReport();
+    if ((status.getOwner() == 0 || startNanos - versionNanos >= FollowerTerm.TAKEOVER.toNanos())
+        && report.getReversed()
+        && ShadowReports.hasClients(report)
+        && FenceGuard.isLifted(host, etcd, report)
+        && !isAwaited(report.getOldEtcd().getCluster())) {
+      long owner = FollowerTerm.newOwner(host);
+      var taken = keyspace.update(edit -> ShadowFollower.claim(host, edit, version, owner));
+      if (taken.getOwner() == owner) {
+        restore(new FollowerTerm(host, keyspace, taken, startNanos));
+      }
+    }
+  }
+
+  /// The unfenced etcd may be the awaited one, restored with the ids and addresses of the old one.
+  private boolean isAwaited(long cluster) throws InterruptedException {
+    return host.map(etcd.addresses(), etcd::probe).stream().anyMatch(each -> each.shows(cluster));
+  }
+
+  private void restore(FollowerTerm term) throws InterruptedException {
+    try {
+      var members = new OldMembers(term, etcd);
+      var guard = new FenceGuard(term, etcd, members);
+      members.look();
+      guard.prove();
+      // The second proof records the writes up to the new fence.
+      guard.prove();
+    } finally {
+      var _ = host.takeInterrupt();
+      ShadowFollower.release(term);
+    }
+  }
+}
