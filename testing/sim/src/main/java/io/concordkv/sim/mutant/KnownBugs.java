@@ -38,7 +38,7 @@ final class KnownBugs {
     span(rows, "B", 1, 11);
     span(rows, "L", 1, 11);
     span(rows, "W", 1, 3);
-    span(rows, "G", 1, 9);
+    span(rows, "G", 1, 10);
     return rows;
   }
 
