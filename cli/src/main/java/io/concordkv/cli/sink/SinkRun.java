@@ -223,23 +223,24 @@ final class SinkRun {
             .setKey(range.key())
             .setRangeEnd(range.end())
             .setStartRevision(start.getFirst().getRevision() + 1)
+            .setProgressNotify(true)
             .build();
     var stored = start;
     long storedNanos = System.nanoTime();
     try (var watcher =
         sharded ? client.watch().resume(range, start) : client.watch().open(request)) {
       while (true) {
-        boolean delivered = deliverNext(watcher);
+        boolean urgent = deliverNext(watcher);
         var reached = sharded ? watcher.cursor() : at(watcher.revision() - 1);
+        // Shards report positions only after compactions, before streams end, and when long idle.
         // In an etcd keyspace, one revision is the write of the position itself.
         boolean moved =
             sharded
                 ? !reached.equals(stored)
-                : reached.getFirst().getRevision() > stored.getFirst().getRevision() + 1;
+                : reached.getFirst().getRevision() > stored.getFirst().getRevision() + 1
+                    && System.nanoTime() - storedNanos > IDLE_WRITES.toNanos();
         boolean adopts = !position.history().equals(guard.history());
-        if (delivered
-            || adopts
-            || (moved && System.nanoTime() - storedNanos > IDLE_WRITES.toNanos())) {
+        if (urgent || adopts || moved) {
           followed = guard.history();
           position.write(leadership, reached, followed);
           stored = reached;
@@ -249,15 +250,19 @@ final class SinkRun {
     }
   }
 
-  /// Delivers the messages that have arrived, or about one batch of them. Returns false without
-  /// changes.
+  /// Delivers the messages that have arrived, or about one batch of them. Returns whether the
+  /// position must be stored now: after changes, and after a notification that may follow a
+  /// compaction.
   private boolean deliverNext(Watcher watcher) throws InterruptedException {
     var message = watcher.poll(PAUSE);
     if (message == null) {
       watcher.requestProgress();
     }
     boolean full = false;
+    boolean notified = false;
     while (message != null) {
+      // The response to a request for progress has a negative id.
+      notified |= message.getEventsCount() == 0 && message.getWatchId() >= 0;
       for (var event : message.getEventsList()) {
         full |= add(event);
       }
@@ -268,7 +273,7 @@ final class SinkRun {
     if (!full && watcher.interruption().isEmpty()) {
       status.currentAt(drainedNanos);
     }
-    return delivered;
+    return delivered || notified;
   }
 
   private boolean add(Event event) throws InterruptedException {

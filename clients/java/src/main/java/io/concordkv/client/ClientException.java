@@ -130,8 +130,11 @@ public abstract sealed class ClientException extends RuntimeException {
     private final long revision;
     private final ResponseHeader header;
 
-    Compacted() {
-      this(WatchResponse.getDefaultInstance());
+    /// @param reason the server's text for a watch over shards
+    Compacted(String reason) {
+      this(
+          reason.startsWith(TEXT) ? reason : TEXT + ": " + reason,
+          WatchResponse.getDefaultInstance());
     }
 
     Compacted(WatchResponse last) {
@@ -151,7 +154,7 @@ public abstract sealed class ClientException extends RuntimeException {
     }
 
     /// The oldest revision at which a watch can start. 0 in a sharded keyspace, and in another
-    /// history: read the range again.
+    /// history: scan a snapshot of the range, and watch after it.
     public long revision() {
       return revision;
     }

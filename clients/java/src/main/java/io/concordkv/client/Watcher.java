@@ -404,9 +404,11 @@ public final class Watcher implements AutoCloseable {
   }
 
   private WatchConnection watchKeyspace(MemberConnection member) {
+    // Progress notifications keep the position of a quiet watch ahead of compactions.
+    var create = position.resume(request).toBuilder().setProgressNotify(true);
     return WatchConnection.ofKeyspace(
         member.call(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT, false, token),
-        WatchRequest.newBuilder().setCreateRequest(position.resume(request)).build(),
+        WatchRequest.newBuilder().setCreateRequest(create).build(),
         arrival -> items.add(new Arrived(arrival)));
   }
 
@@ -436,7 +438,7 @@ public final class Watcher implements AutoCloseable {
       case OUT_OF_RANGE -> {
         // Only a watch over shards ends in this way.
         close();
-        throw new ClientException.Compacted();
+        throw new ClientException.Compacted(FailureText.of(status.getStatus()));
       }
       default -> {
         if (renewsLogin(failure.name())) {

@@ -30,6 +30,8 @@ import io.grpc.StatusException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -39,10 +41,7 @@ import org.jspecify.annotations.Nullable;
 /// it has received.
 final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeResponse> {
   /// It has the code of a compaction, after which clients read the range again.
-  private static final Status OTHER_KEYSPACE =
-      Status.OUT_OF_RANGE.withDescription(
-          "concordkv: the cursor does not belong to the shards of this range: read the range, and"
-              + " start a new watch without a cursor");
+  private static final Status OTHER_KEYSPACE = ErrorStatuses.of(ErrorCode.FOREIGN_SNAPSHOT);
 
   private static final Status MEMBER_BEHIND =
       Status.UNAVAILABLE.withDescription(
@@ -53,8 +52,8 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
   private static final Status COMPACTED =
       ErrorStatuses.of(ErrorCode.COMPACTED)
           .augmentDescription(
-              "concordkv: the events after the cursor are compacted: read the range, and start a"
-                  + " new watch without a cursor");
+              "concordkv: the events after the cursor are compacted: take a new snapshot of the"
+                  + " range, and watch from its cursor");
 
   private final StoreGateway gateway;
   private final KeyspaceCalls calls;
@@ -64,6 +63,7 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
   private final MemoryReservation memory;
 
   private final List<WatchPosition> begun = new ArrayList<>();
+  private final Queue<ShardWatches> parts = new ConcurrentLinkedQueue<>();
   private final AtomicInteger missing = new AtomicInteger();
   private final CountDownLatch all = new CountDownLatch(1);
   private volatile @Nullable ShardRequests requests;
@@ -130,6 +130,7 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
                 memory.charge(KeyspaceMemory.STREAM_BYTES / 2);
                 start(half::run);
               });
+      parts.add(one);
       works.add(one::run);
       one.add(1, watch.setStartRevision(start).build(), new Part(shard.cursorId(), shard));
     }
@@ -257,6 +258,11 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
         .map(ErrorStatuses::of)
         .findFirst()
         .orElse(Status.FAILED_PRECONDITION.withDescription(reason));
+  }
+
+  @Override
+  public void stop() {
+    ShardWatches.finish(parts, super::stop);
   }
 
   @Override

@@ -19,6 +19,7 @@ import io.concordkv.server.call.UnsentAnswers;
 import io.concordkv.server.clients.ConnectionThread;
 import io.concordkv.server.clients.OpenWatches;
 import io.concordkv.server.memory.KeyspaceMemory;
+import io.concordkv.server.sharded.ShardWatches;
 import io.concordkv.server.wire.AnswerHeaders;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.concordkv.server.wire.WatchMessages;
@@ -54,7 +55,9 @@ final class WatchCall extends LongCall<WatchRequest, WatchResponse> implements W
   private final WatchAnswerQueue answers = new WatchAnswerQueue(this::send, this::resume);
 
   private final boolean onNetwork;
+  private final boolean tracksPositions;
   private int requests;
+  private volatile boolean stopping;
 
   /// Whether the next request waits until the client reads.
   private final AtomicBoolean stalled = new AtomicBoolean();
@@ -70,6 +73,7 @@ final class WatchCall extends LongCall<WatchRequest, WatchResponse> implements W
     super(call, headers, streams);
     this.store = store;
     onNetwork = ConnectionThread.of(call.getAttributes()) != null;
+    tracksPositions = headers.containsKey(ShardWatches.POSITIONS);
     unsent = process.unsentEvents();
     keyspace = memory.keyspace();
     account = memory.watches();
@@ -152,7 +156,22 @@ final class WatchCall extends LongCall<WatchRequest, WatchResponse> implements W
 
   @Override
   public boolean ready() {
-    return answers.isEmpty() && call().isReady() && !unsent.full(keyspace, call(), handle::drained);
+    return !stopping
+        && answers.isEmpty()
+        && call().isReady()
+        && !unsent.full(keyspace, call(), handle::drained);
+  }
+
+  @Override
+  public boolean tracksPositions() {
+    return tracksPositions;
+  }
+
+  @Override
+  public void stop() {
+    stopping = true;
+    handle.reportPositions();
+    handle.after(super::stop);
   }
 
   @Override

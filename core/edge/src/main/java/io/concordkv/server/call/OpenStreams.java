@@ -28,6 +28,12 @@ public final class OpenStreams {
     }
 
     void end(Status why);
+
+    /// Ends the stream because its services stop. It may take a moment to send the positions from
+    /// which its client resumes, but sends no further data.
+    default void stop() {
+      end(ErrorStatuses.of(ErrorCode.STOPPED));
+    }
   }
 
   private final LeaderRule leaderRule;
@@ -99,7 +105,7 @@ public final class OpenStreams {
   private void release(Stream stream) {
     var next = successor;
     if (next == null || !stream.followsMoves()) {
-      stream.end(ErrorStatuses.of(ErrorCode.STOPPED));
+      stream.stop();
       return;
     }
     next.add(stream);

@@ -6,6 +6,8 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.cluster.ShardDescriptor;
+import io.concordkv.proto.etcdserverpb.WatchGrpc;
+import io.concordkv.proto.etcdserverpb.WatchResponse;
 import io.concordkv.proto.v1.IdentifyRequest;
 import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.server.keyspace.KeyspaceMethods;
@@ -128,9 +130,13 @@ public final class ShardRequests {
     return start(ShardName.of(keyspace, shard), method, request, part);
   }
 
-  /// Opens a stream without a request. Close the result.
-  <A> Answers<A> open(long shard, MethodDescriptor<?, A> method) throws StatusException {
-    return start(ShardName.of(keyspace, shard), method, null, null);
+  /// Opens a watch stream that reports positions. Close the result.
+  Answers<WatchResponse> watch(long shard) throws StatusException {
+    var method = WatchGrpc.getWatchMethod();
+    var sent = headers();
+    sent.put(ShardWatches.POSITIONS, "");
+    var found = find(ShardName.of(keyspace, shard));
+    return new Answers<>(method, null, calls.open(found, method, sent, connection, null));
   }
 
   /// Sends a request to the whole keyspace, which finds its shards, and waits for the answer.
@@ -153,7 +159,7 @@ public final class ShardRequests {
   private <A> Answers<A> start(
       String name,
       MethodDescriptor<?, A> method,
-      @Nullable MessageLite request,
+      MessageLite request,
       AssembledAnswer.@Nullable Part part)
       throws StatusException {
     var attributes = part == null ? connection : part.with(connection);

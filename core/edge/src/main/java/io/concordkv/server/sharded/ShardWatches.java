@@ -4,24 +4,44 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.proto.etcdserverpb.WatchCancelRequest;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
-import io.concordkv.proto.etcdserverpb.WatchGrpc;
+import io.concordkv.proto.etcdserverpb.WatchProgressRequest;
 import io.concordkv.proto.etcdserverpb.WatchRequest;
 import io.concordkv.proto.etcdserverpb.WatchResponse;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.concordkv.server.wire.WatchMessages;
+import io.grpc.Metadata;
 import io.grpc.StatusException;
 import java.util.ArrayDeque;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// The watches of one client stream in one shard. They share a call and a thread. If the member
 /// that serves them stops, or the shard moves, they continue at another one, without a lost or
 /// repeated event. After a split they continue in its halves. Any thread may call it.
+///
+/// The shard reports the position of each watch after a compaction and before it ends the stream.
+/// So a watch of quiet keys never resumes at a compacted revision.
 public final class ShardWatches {
+  /// The header of a watch stream that wants these reports. They are progress notifications whose
+  /// `compact_revision` is the shard's. Older releases ignore it.
+  public static final Metadata.Key<String> POSITIONS =
+      Metadata.Key.of("concord-positions", Metadata.ASCII_STRING_MARSHALLER);
+
+  /// The time for which a stopping stream waits for the last positions of its shards.
+  private static final long FINISH_MILLIS = 500;
+
+  private static final WatchRequest PROGRESS =
+      WatchRequest.newBuilder()
+          .setProgressRequest(WatchProgressRequest.getDefaultInstance())
+          .build();
+
   /// Takes the responses of a watch, in order. It may block.
   public interface Sink {
     /// @param position the revision up to which the sink has all events, with this response
@@ -72,6 +92,11 @@ public final class ShardWatches {
   /// Whether the shard is split and [#run] has ended.
   private boolean retired;
 
+  /// Whether the watches wait only for their last positions.
+  private volatile boolean finishing;
+
+  private final CompletableFuture<Boolean> finished = new CompletableFuture<>();
+
   /// A split ends `requests`.
   ///
   /// @deprecated use the constructor with a handler of splits
@@ -113,6 +138,29 @@ public final class ShardWatches {
     }
   }
 
+  /// Stops the events of `parts`, passes their latest positions to the sinks, and runs `then`.
+  /// Returns at once. A shard that does not respond soon is left out.
+  public static void finish(Collection<ShardWatches> parts, Runnable then) {
+    var _ =
+        allFinished(parts)
+            .orTimeout(FINISH_MILLIS, TimeUnit.MILLISECONDS)
+            .whenComplete((_, _) -> then.run());
+  }
+
+  private static CompletableFuture<?> allFinished(Collection<ShardWatches> parts) {
+    return CompletableFuture.allOf(
+        parts.stream().map(ShardWatches::finish).toArray(CompletableFuture<?>[]::new));
+  }
+
+  private synchronized CompletableFuture<?> finish() {
+    finishing = true;
+    if (stream == null || watches.isEmpty()) {
+      return allFinished(halves.values());
+    }
+    stream.send(PROGRESS);
+    return finished;
+  }
+
   private void create(Watch watch) {
     if (stream != null) {
       var next = watch.request.toBuilder().setWatchId(watch.id);
@@ -127,16 +175,17 @@ public final class ShardWatches {
   /// Passes the responses on until a request fails for good. Blocks, so use it on a virtual thread.
   public void run() throws StatusException {
     var attempts = new SplitRetries(requests::ended);
-    while (!isSplit()) {
-      try (var answers = requests.open(shard, WatchGrpc.getWatchMethod())) {
+    while (!isSplit() && !finishing) {
+      try (var answers = requests.watch(shard)) {
         connect(answers);
-        while (true) {
-          receive(answers.next());
+        while (receive(answers.next())) {
           attempts.succeeded();
         }
       } catch (StatusException e) {
         connect(null);
-        if (torn) {
+        if (finishing) {
+          break;
+        } else if (torn) {
           throw ErrorStatuses.of(ErrorCode.LEADER_CHANGED).asException();
         }
         if (!isSplit()) {
@@ -144,6 +193,7 @@ public final class ShardWatches {
         }
       }
     }
+    finished.complete(true);
     for (var watch = nextToDivide(); watch != null; watch = nextToDivide()) {
       divide(watch);
     }
@@ -155,7 +205,7 @@ public final class ShardWatches {
 
   private synchronized @Nullable Watch nextToDivide() {
     retired = watches.isEmpty();
-    return retired ? null : watches.values().iterator().next();
+    return retired || finishing ? null : watches.values().iterator().next();
   }
 
   /// Both halves have the history of the parent, so the position holds in each.
@@ -189,18 +239,35 @@ public final class ShardWatches {
     watches.values().forEach(this::create);
   }
 
-  private void receive(WatchResponse response) throws StatusException {
+  /// Returns false if the watches have finished.
+  private boolean receive(WatchResponse response) throws StatusException {
+    if (finishing && response.getEventsCount() > 0) {
+      return false;
+    }
+    torn = response.getFragment();
+    if (response.getWatchId() >= 0 || response.getCreated()) {
+      pass(response);
+      return true;
+    }
+    // All watches that have begun have all events up to this revision.
+    List<Watch> begun;
+    synchronized (this) {
+      begun = watches.values().stream().filter(each -> !creating.contains(each)).toList();
+      begun.forEach(each -> follow(each, response));
+    }
+    if (!finishing) {
+      return true;
+    }
+    for (var watch : begun) {
+      watch.sink.accept(response, watch.position);
+    }
+    return false;
+  }
+
+  private void pass(WatchResponse response) throws StatusException {
     Watch watch;
     long position;
-    torn = response.getFragment();
     synchronized (this) {
-      if (response.getWatchId() < 0 && !response.getCreated()) {
-        // All watches that have begun have all events up to this revision.
-        watches.values().stream()
-            .filter(each -> !creating.contains(each))
-            .forEach(each -> follow(each, response));
-        return;
-      }
       watch = response.getCreated() ? creating.poll() : watches.get(response.getWatchId());
       if (watch == null || !watches.containsKey(watch.id)) {
         return;

@@ -27,6 +27,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
 /// One watch stream of etcd on a sharded keyspace.
 ///
@@ -34,6 +35,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// shards gets their events in the order of each shard. Its answers have no revision to continue
 /// from: after a lost connection, etcd's clients send the revision of the last event, and the
 /// keyspace refuses it. So they report an error instead of missing events.
+///
+/// A watch in one shard that has not asked for progress notifications gets one only at the end of
+/// the stream, and only if its client would otherwise resume it at a compacted revision.
 ///
 /// The stream has one call and one thread for each watched shard. It creates one watch at a time.
 public final class ShardedWatchCall extends PacedCall<WatchRequest, WatchResponse> {
@@ -142,7 +146,7 @@ public final class ShardedWatchCall extends PacedCall<WatchRequest, WatchRespons
       while (id == 0 && watches.containsKey(nextId)) {
         nextId++;
       }
-      watching = new Watching(id == 0 ? nextId++ : id, ++serial, shards, bytes);
+      watching = new Watching(id == 0 ? nextId++ : id, ++serial, shards, bytes, request);
       watches.put(watching.id, watching);
     }
     var own = WatchMessages.detached(request);
@@ -187,6 +191,20 @@ public final class ShardedWatchCall extends PacedCall<WatchRequest, WatchRespons
   }
 
   @Override
+  public void stop() {
+    ShardWatches.finish(
+        parts.values(),
+        () -> {
+          List<Watching> open;
+          synchronized (watches) {
+            open = List.copyOf(watches.values());
+          }
+          open.forEach(Watching::sendWithheld);
+          super.stop();
+        });
+  }
+
+  @Override
   protected void ended() {
     super.ended();
     requests.end(ErrorStatuses.of(ErrorCode.CANCELED));
@@ -204,12 +222,21 @@ public final class ShardedWatchCall extends PacedCall<WatchRequest, WatchRespons
     private final long bytes;
     private final AtomicInteger missing;
     private final CountDownLatch created = new CountDownLatch(1);
+    private final boolean progressNotify;
     private boolean canceled;
+
+    /// The lowest revision from which the client would resume the watch.
+    private long resumeRevision;
+
+    /// The latest progress notification that the client needs to resume; null: it needs none.
+    private @Nullable WatchResponse withheld;
 
     /// Whether it has one shard, and so the revisions of etcd.
     private volatile boolean single;
 
-    Watching(long id, long partId, List<Long> shards, long bytes) {
+    Watching(long id, long partId, List<Long> shards, long bytes, WatchCreateRequest request) {
+      progressNotify = request.getProgressNotify();
+      resumeRevision = request.getStartRevision();
       this.id = id;
       this.partId = partId;
       this.shards = shards;
@@ -255,8 +282,12 @@ public final class ShardedWatchCall extends PacedCall<WatchRequest, WatchRespons
           created.countDown();
         }
         awaitCreated();
-      } else if (single) {
+      } else if (single && response.getEventsCount() > 0) {
         pass(response);
+      } else if (single && progressNotify) {
+        pass(response.toBuilder().clearCompactRevision().build());
+      } else if (single) {
+        withhold(response);
       } else if (response.getEventsCount() > 0) {
         // The Go client of etcd crashes at an answer without a header.
         pass(
@@ -264,6 +295,18 @@ public final class ShardedWatchCall extends PacedCall<WatchRequest, WatchRespons
                 .setHeader(ResponseHeader.getDefaultInstance())
                 .clearFragment()
                 .build());
+      }
+    }
+
+    private synchronized void withhold(WatchResponse progress) {
+      if (withheld != null || resumeRevision < progress.getCompactRevision()) {
+        withheld = progress;
+      }
+    }
+
+    private synchronized void sendWithheld() {
+      if (withheld != null && single && !canceled) {
+        boolean _ = send(withheld.toBuilder().clearCompactRevision().setWatchId(id).build());
       }
     }
 
@@ -281,6 +324,12 @@ public final class ShardedWatchCall extends PacedCall<WatchRequest, WatchRespons
       synchronized (this) {
         if (!canceled) {
           boolean _ = send(response.toBuilder().setWatchId(id).build());
+        }
+        withheld = null;
+        if (response.getEventsCount() > 0) {
+          resumeRevision = response.getEventsList().getLast().getKv().getModRevision() + 1;
+        } else if (resumeRevision == 0) {
+          resumeRevision = response.getHeader().getRevision();
         }
       }
       // The shard counts the memory of the response until this returns.

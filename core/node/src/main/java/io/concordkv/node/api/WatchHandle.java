@@ -15,6 +15,9 @@ public interface WatchHandle extends AutoCloseable {
 
   void progress();
 
+  /// As [io.concordkv.mvcc.watch.WatchStream#reportPositions].
+  default void reportPositions() {}
+
   /// The sink can accept more events again.
   void drained();
 

@@ -51,6 +51,9 @@ public final class WatchStreams implements ShardComponent {
   public void stop() {
     closed = true;
     for (var handle : open) {
+      if (handle.stream != null) {
+        handle.stream.reportPositions();
+      }
       handle.end();
     }
     open.clear();
@@ -133,6 +136,11 @@ public final class WatchStreams implements ShardComponent {
     @Override
     public void progress() {
       post(WatchStream::progress);
+    }
+
+    @Override
+    public void reportPositions() {
+      post(WatchStream::reportPositions);
     }
 
     @Override

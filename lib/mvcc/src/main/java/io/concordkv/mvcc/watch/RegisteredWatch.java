@@ -35,6 +35,12 @@ final class RegisteredWatch {
   /// The next revision to send. Earlier ones are never sent.
   long next;
 
+  /// The lowest revision from which a client would resume the watch after its responses so far.
+  long resumeRevision;
+
+  /// Whether a compaction has made a progress notification due.
+  boolean positionDue;
+
   /// The position in the queue of lagging watches.
   long turn;
 

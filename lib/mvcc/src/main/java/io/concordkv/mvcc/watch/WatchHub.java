@@ -32,7 +32,9 @@ import java.util.random.RandomGenerator;
 /// 4. A watch is synced again once it has the history up to the start of that read and all
 ///    revisions published since then ([RecentRevisions]).
 /// 5. [#restored] cancels watches that need compacted revisions. The others continue at their next
-///    revision. A compaction spares watches that have kept up ([CompactionGrace]).
+///    revision. A compaction spares watches that have kept up ([CompactionGrace]). After it,
+///    watches that want progress notifications get their position, so that their clients can still
+///    resume them.
 /// 6. A watch is cancelled if its events of one revision exceed its limit of memory.
 ///
 /// Invariants:
@@ -62,7 +64,7 @@ public final class WatchHub {
   private long turns;
   private double fanOut;
 
-  // The streams with a request for progress that waits for events.
+  // The streams with a due position, or with a request for progress that waits for events.
   private final LinkedHashSet<WatchStream> awaitingProgress = new LinkedHashSet<>();
 
   // The synced watches by turn, to visit them in a fixed order when the content is replaced.
@@ -81,6 +83,9 @@ public final class WatchHub {
   // The last revision that was published to the synced watches.
   private long published;
 
+  // The latest compaction that the watches were told of.
+  private long reportedCompaction;
+
   /// @param damaged receives the error if the history is damaged
   public WatchHub(
       MvccStore store, Env env, WatchOptions options, Consumer<CorruptionError> damaged) {
@@ -95,6 +100,7 @@ public final class WatchHub {
     grace = new CompactionGrace(store, env.loop());
     jitter = env.random("watch-progress");
     published = store.revision();
+    reportedCompaction = store.compactRevision();
   }
 
   public WatchStream open(WatchSink sink) {
@@ -138,6 +144,16 @@ public final class WatchHub {
     previousPairs.publish(revisions);
     if (compacted) {
       grace.releaseIfUnused(lagging, published);
+    }
+    reportCompaction();
+  }
+
+  private void reportCompaction() {
+    if (reportedCompaction != store.compactRevision()) {
+      reportedCompaction = store.compactRevision();
+      syncedByTurn.values().forEach(watch -> watch.stream.noteCompaction(watch));
+      lagging.all().forEach(watch -> watch.stream.noteCompaction(watch));
+      answerProgress();
     }
   }
 
@@ -218,6 +234,7 @@ public final class WatchHub {
       published = store.revision();
     }
     lagging.all().forEach(this::cancelIfCompacted);
+    reportCompaction();
     catchUp();
   }
 
@@ -317,7 +334,7 @@ public final class WatchHub {
       first.stream.cancel(
           first.id,
           ("%s: the %s of revision %d exceed %d bytes, half of the limit for watches."
-                  + " Read the range, and begin a new watch")
+                  + " Take a snapshot of the range, and watch from there")
               .formatted(
                   ErrorCode.MEMORY_LIMIT.message(),
                   first.previous ? "previous pairs" : "events",
@@ -363,6 +380,10 @@ public final class WatchHub {
 
   long revision() {
     return store.revision();
+  }
+
+  long compactRevision() {
+    return store.compactRevision();
   }
 
   long wallMillis() {
@@ -459,6 +480,7 @@ public final class WatchHub {
     watch.turn = turns++;
     synced.add(watch);
     syncedByTurn.put(watch.turn, watch);
+    watch.stream.queuePosition(watch);
   }
 
   private void lag(RegisteredWatch watch, long next) {

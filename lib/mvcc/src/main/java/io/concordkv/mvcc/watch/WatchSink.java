@@ -10,6 +10,13 @@ public interface WatchSink {
 
   void send(WatchAnswer answer);
 
+  /// Whether the sink resumes watches on behalf of their clients. Each watch then gets a progress
+  /// notification after a compaction and in [WatchStream#reportPositions], with the compacted
+  /// revision in [WatchAnswer#compactRevision].
+  default boolean tracksPositions() {
+    return false;
+  }
+
   /// Reserves the memory of a new watch. Returns the reason if there is none, and else null.
   default @Nullable String reserve(long bytes) {
     return null;

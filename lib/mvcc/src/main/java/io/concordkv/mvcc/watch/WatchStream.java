@@ -8,6 +8,7 @@ import io.concordkv.mvcc.KeyValue;
 import io.concordkv.mvcc.Span;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -43,6 +44,9 @@ public final class WatchStream implements AutoCloseable {
 
   /// The revision at each open request for progress.
   private final ArrayDeque<Long> progressWanted = new ArrayDeque<>(0);
+
+  /// The synced watches whose position is due.
+  private final LinkedHashSet<RegisteredWatch> positionsDue = new LinkedHashSet<>();
 
   private boolean closed;
 
@@ -90,6 +94,8 @@ public final class WatchStream implements AutoCloseable {
     } else {
       var watch = new RegisteredWatch(this, id(request), span, request, hub.wallMillis());
       watches.put(watch.id, watch);
+      watch.resumeRevision =
+          request.startRevision() == 0 ? hub.revision() : request.startRevision();
       send(watch.id, true, false, "");
       hub.start(watch, request.startRevision());
       if (watch.progressNotify && progressTimer == null) {
@@ -107,6 +113,7 @@ public final class WatchStream implements AutoCloseable {
     var watch = closed ? null : watches.remove(watchId);
     if (watch != null) {
       hub.stop(watch);
+      positionsDue.remove(watch);
       sink.release(bytes(watch.span));
       send(watchId, false, true, reason);
       answerProgress();
@@ -141,7 +148,60 @@ public final class WatchStream implements AutoCloseable {
     answerProgress();
   }
 
+  /// Sends the positions that clients need to resume their watches elsewhere. Call it just before
+  /// the stream ends.
+  ///
+  /// A client that has not asked for progress notifications gets one only if its watch would
+  /// otherwise fail as compacted.
+  public void reportPositions() {
+    for (var watch : List.copyOf(watches.values())) {
+      boolean wanted = watch.progressNotify || sink.tracksPositions();
+      long needed = wanted ? hub.published() : hub.compactRevision();
+      if (!closed && hub.upToDate(watch) && (watch.positionDue || watch.resumeRevision < needed)) {
+        sendPosition(watch);
+      }
+    }
+  }
+
+  /// Makes the position of a watch due if its client could not resume it after a compaction.
+  void noteCompaction(RegisteredWatch watch) {
+    watch.positionDue |=
+        sink.tracksPositions()
+            || (watch.progressNotify && watch.resumeRevision < hub.compactRevision());
+    queuePosition(watch);
+  }
+
+  /// Queues a due position. That of a lagging watch waits until the watch is synced.
+  void queuePosition(RegisteredWatch watch) {
+    if (watch.positionDue && watch.state == RegisteredWatch.State.SYNCED) {
+      positionsDue.add(watch);
+      hub.awaitProgress(this);
+    }
+  }
+
+  private void sendDuePositions() {
+    while (!positionsDue.isEmpty() && ready()) {
+      if (hub.published() < hub.compactRevision()) {
+        hub.awaitProgress(this);
+        return;
+      }
+      var watch = positionsDue.removeFirst();
+      if (hub.upToDate(watch)) {
+        sendPosition(watch);
+      }
+    }
+  }
+
+  private void sendPosition(RegisteredWatch watch) {
+    watch.positionDue = false;
+    watch.resumeRevision = hub.published();
+    long compacted = sink.tracksPositions() ? Math.max(0, hub.compactRevision()) : 0;
+    sink.send(
+        new WatchAnswer(watch.id, hub.published(), false, false, compacted, "", false, List.of()));
+  }
+
   void answerProgress() {
+    sendDuePositions();
     while (!progressWanted.isEmpty() && ready()) {
       if (!lagging.isEmpty()
           || hub.published() < Math.min(hub.revision(), progressWanted.getFirst())) {
@@ -159,13 +219,9 @@ public final class WatchStream implements AutoCloseable {
         return;
       } else {
         progressWanted.remove();
-        sendProgress(ALL);
+        sink.send(new WatchAnswer(ALL, hub.published(), false, false, 0, "", false, List.of()));
       }
     }
-  }
-
-  private void sendProgress(long watchId) {
-    sink.send(new WatchAnswer(watchId, hub.published(), false, false, 0, "", false, List.of()));
   }
 
   /// Reports that the sink has room again.
@@ -186,6 +242,7 @@ public final class WatchStream implements AutoCloseable {
     hub.streamClosed(this);
     watches.values().forEach(hub::stop);
     watches.clear();
+    positionsDue.clear();
     if (progressTimer != null) {
       progressTimer.cancel();
     }
@@ -199,6 +256,7 @@ public final class WatchStream implements AutoCloseable {
   void send(RegisteredWatch watch, long revision, List<Event> events) {
     watch.eventsSent += events.size();
     watch.fed = true;
+    watch.resumeRevision = events.getLast().pair().modRevision() + 1;
     hub.sent(events.size());
     if (!watch.fragment || events.size() < 2 || bytes(events) < hub.maxResponseBytes()) {
       sink.send(new WatchAnswer(watch.id, revision, false, false, 0, "", false, events));
@@ -254,7 +312,7 @@ public final class WatchStream implements AutoCloseable {
       if (watch.progressNotify) {
         wanted = true;
         if (!watch.fed && hub.upToDate(watch) && sink.ready()) {
-          sendProgress(watch.id);
+          sendPosition(watch);
         }
         watch.fed = false;
       }

@@ -8,6 +8,7 @@ import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.kv.KvBatch;
 import io.concordkv.proto.etcdserverpb.CompactionRequest;
+import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -15,6 +16,7 @@ import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
@@ -22,6 +24,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -29,6 +32,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class SinkIT {
@@ -81,6 +86,51 @@ final class SinkIT {
       receiver.gate = (_, _) -> 410;
       client.kv().delete("order/big");
       assertThat(third.failure()).contains("skipped sizes/", "410");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 3})
+  void a_quiet_sink_stores_its_position_after_a_compaction(int shards) throws IOException {
+    var name = "quiet" + shards;
+    var keyspaces = server.client("default").keyspaces();
+    server
+        .run("", "keyspace", "create", name, shards == 0 ? "--transactions" : "--shards=3")
+        .succeeded();
+    var client = server.client(name);
+    var home = (shards == 0 ? client : server.client("default")).kv();
+    LongSupplier stored =
+        () ->
+            home.scanPrefix("/concord/sinks/" + name + "/").stream()
+                .filter(pair -> pair.getKey().toStringUtf8().endsWith("position"))
+                .filter(pair -> pair.getValue().toStringUtf8().contains("cursor"))
+                .mapToLong(KeyValue::getModRevision)
+                .sum();
+    try (var receiver = new WebhookReceiver()) {
+      try (var _ = sink(receiver.sinkFile(), "--keyspace=" + name)) {
+        Eventually.holds("a position", DataServer.PATIENCE, () -> stored.getAsLong() > 0);
+        long first = stored.getAsLong();
+        client.kv().put("order/1", "");
+        Eventually.holds("a delivery", DataServer.PATIENCE, () -> stored.getAsLong() > first);
+        long second = stored.getAsLong();
+        long revision = 0;
+        for (int i = 0; i < 30; i++) {
+          revision = client.kv().put("other/" + i, "").getHeader().getRevision();
+        }
+        if (shards == 0) {
+          client.kv().compact(CompactionRequest.newBuilder().setRevision(revision).build());
+        } else {
+          keyspaces.compact(name);
+        }
+        // Without a compaction, a quiet sink stores its position only after 10 s.
+        Eventually.holds(
+            "a new position", Duration.ofSeconds(8), () -> stored.getAsLong() > second);
+      }
+      client.kv().put("order/2", "");
+      try (var _ = sink(receiver.sinkFile(), "--keyspace=" + name)) {
+        receiver.awaitEqual(client);
+      }
+      assertThat(receiver.resets).hasSize(1);
     }
   }
 
