@@ -19,9 +19,17 @@ public record CommitAttempt(
     boolean resent,
     boolean waits,
     List<TransactionPart> parts) {
+  private static final int USUAL_PARTS = 16;
+  private static final long PART_NANOS = 20_000_000;
+
   public CommitAttempt {
     Check.that(!parts.isEmpty(), "a transaction has a part");
     parts = List.copyOf(parts);
+  }
+
+  /// The time that the votes of a commit with this many parts need beyond the usual limits.
+  public static long extraNanos(int parts) {
+    return Math.max(0, parts - USUAL_PARTS) * PART_NANOS;
   }
 
   /// The parts in other shards than that of the coordinator.

@@ -127,7 +127,9 @@ final class TransactionCoordinator {
   /// later attempt vote in turn.
   private static long votesNanos(CommitAttempt attempt, long limitNanos, long roundTripNanos) {
     long roundTrips = attempt.waits() ? 2L * attempt.others().size() : 3;
-    long usual = attempt.waits() ? LATER_VOTES_NANOS : FIRST_VOTES_NANOS;
+    long usual =
+        (attempt.waits() ? LATER_VOTES_NANOS : FIRST_VOTES_NANOS)
+            + CommitAttempt.extraNanos(attempt.parts().size());
     return Math.min(usual + roundTrips * roundTripNanos, limitNanos / 5 * 4);
   }
 

@@ -29,17 +29,14 @@ record PartPlan(List<TransactionPart> parts, List<Origin> origins) {
             .toList()) {
       divided.addAll(divided(part, map, routers));
     }
-    check(
-        divided.stream().filter(ShardPart::writes).count(),
-        Transactions.MAX_PARTS,
-        "shards with writes",
-        "keys with the same {tag} are in one shard of a keyspace with --by=hash:tag");
-    check(
-        divided.size(),
-        Transactions.MAX_SHARDS,
-        "shards",
-        "a range of a sharded keyspace can need all its shards; READ_COMMITTED does not check"
-            + " them");
+    if (divided.size() > Transactions.MAX_SHARDS) {
+      throw new ConcordException(
+          ErrorCode.TRANSACTION_LIMIT,
+          ("%s: at most %d shards, not %d: a range can need all shards of its keyspace, whereas"
+                  + " keys with the same {tag} share one shard with --by=hash:tag")
+              .formatted(
+                  ErrorCode.TRANSACTION_LIMIT.message(), Transactions.MAX_SHARDS, divided.size()));
+    }
     return new PartPlan(
         divided.stream().map(ShardPart::part).toList(),
         divided.stream().map(ShardPart::origin).toList());
@@ -60,15 +57,6 @@ record PartPlan(List<TransactionPart> parts, List<Origin> origins) {
     return keyspace != null && keyspace.ranked()
         ? map.shardsOf(id).getFirst().firstCopies()
         : Integer.MAX_VALUE;
-  }
-
-  private static void check(long shards, int most, String what, String advice) {
-    if (shards > most) {
-      throw new ConcordException(
-          ErrorCode.TRANSACTION_LIMIT,
-          "%s: at most %d %s, not %d: %s"
-              .formatted(ErrorCode.TRANSACTION_LIMIT.message(), most, what, shards, advice));
-    }
   }
 
   private static List<ShardPart> divided(

@@ -134,10 +134,6 @@ final class ShardPart {
     check(new Compare(read.span(), target, result, number, Bytes.EMPTY), place);
   }
 
-  boolean writes() {
-    return !writes.isEmpty();
-  }
-
   TransactionPart part() {
     var content = new Operation.GuardedCommit(compares, writes, List.of());
     return new TransactionPart(shard, content, user.name(), user.revision());

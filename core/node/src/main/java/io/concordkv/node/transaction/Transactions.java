@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 /// Atomic commits over several keyspaces. Any thread may call it. Replies run on the loop of the
 /// node and must not block.
 public interface Transactions {
-  /// The number of shards in which a commit may write. Most keyspaces have one.
+  /// The number of keyspaces that a commit may write or compare.
   int MAX_PARTS = 16;
 
   /// The number of shards that a commit may write or compare. A commit that waits for locks takes
@@ -20,6 +20,7 @@ public interface Transactions {
   ///
   /// Fails with these codes, among others:
   /// - `LOCK_TIMEOUT`: other transactions held the keys for the whole time. Nothing was written.
+  /// - `NO_LEADER`: the message names a shard that is unavailable. Nothing was written.
   /// - `TIMEOUT`: the outcome is unknown. Send the same request again with
   ///   [CommitRequest#sentAgain()]: it never takes effect twice.
   void commit(CommitRequest request, Reply<CommitOutcome> reply);

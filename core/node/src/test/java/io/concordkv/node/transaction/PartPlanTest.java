@@ -120,16 +120,14 @@ final class PartPlanTest {
 
   @Test
   void a_commit_over_too_many_shards_names_the_limit() {
-    var writes = IntStream.range(0, 100).mapToObj(i -> put("key/" + i)).toArray(Operation[]::new);
-    assertThatThrownBy(() -> plan(part(sharded, List.of(), List.of(), writes)))
-        .hasMessageContaining("at most 16 shards with writes, not ")
-        .hasMessageContaining("keys with the same {tag} are in one shard");
+    var writes = IntStream.range(0, 128).mapToObj(i -> put("key/" + i)).toArray(Operation[]::new);
+    assertThat(plan(part(sharded, List.of(), List.of(), writes)).parts()).hasSizeGreaterThan(16);
     var versions = new ArrayList<ReadVersion.InShard>();
     router.all().forEach(shard -> versions.add(new ReadVersion.InShard(shard.id(), 1, 0)));
     var range = new ReadVersion(ALL, 0, 0, versions);
     assertThatThrownBy(() -> plan(part(sharded, List.of(range), List.of())))
         .hasMessageContaining("at most 128 shards, not 130: a range")
-        .hasMessageContaining("READ_COMMITTED does not check them");
+        .hasMessageContaining("keys with the same {tag} share one shard");
     assertThatThrownBy(() -> plan(part(sharded, List.of(new ReadVersion(ALL, 5, 1)), List.of())))
         .hasMessageContaining("needs the field `shards` of the read");
   }
