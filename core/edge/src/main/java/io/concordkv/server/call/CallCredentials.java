@@ -42,6 +42,14 @@ public final class CallCredentials {
     var _ = headers.remove(PROXY, "");
   }
 
+  /// Copies the marks that keep a certificate from proving a user.
+  public static void copyProxyMarks(Metadata from, Metadata to) {
+    var marks = from.getAll(PROXY);
+    if (marks != null) {
+      marks.forEach(mark -> to.put(PROXY, mark));
+    }
+  }
+
   /// Changes `headers` so that the certificate of the connection proves no user.
   public static void ignoreCertificate(Metadata headers) {
     headers.put(PROXY, "");

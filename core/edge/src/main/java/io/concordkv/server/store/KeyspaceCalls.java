@@ -3,7 +3,9 @@ package io.concordkv.server.store;
 import com.google.protobuf.MessageLite;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.server.call.CallCredentials;
 import io.concordkv.server.keyspace.KeyspaceMethods;
+import io.concordkv.server.keyspace.KeyspaceSelector;
 import io.concordkv.server.keyspace.ShardName;
 import io.concordkv.server.local.CallGroup;
 import io.concordkv.server.local.OneAnswer;
@@ -29,8 +31,7 @@ public final class KeyspaceCalls {
   private static final Metadata.Key<String> TOKEN = header("token");
 
   /// The headers that identify the user of the selected keyspace.
-  private static final List<Metadata.Key<String>> OWN =
-      List.of(TOKEN, header("authorization"), header("grpcgateway-accept"));
+  private static final List<Metadata.Key<String>> OWN = List.of(TOKEN, header("authorization"));
 
   private final KeyspaceMethods methods;
   private final String selected;
@@ -148,10 +149,16 @@ public final class KeyspaceCalls {
     var token = received.get(header(TOKEN_PREFIX + users));
     if (token != null) {
       headers.put(TOKEN, token);
-    } else if (users.equals(methods.usersOf(selected))) {
+      return headers;
+    }
+    if (users.equals(methods.usersOf(selected))) {
       OWN.forEach(key -> copy(key, headers));
-    } else {
-      copy(OWN.getLast(), headers);
+    }
+    CallCredentials.copyProxyMarks(received, headers);
+    if (!methods.usersOf(selected).equals(KeyspaceSelector.DEFAULT)) {
+      // The call passes the check of its keyspace, where a certificate may prove the cluster's
+      // root.
+      CallCredentials.undoWithoutCertificates(headers);
     }
     return headers;
   }
