@@ -50,6 +50,7 @@ import io.concordkv.server.feature.ServiceScope;
 import io.concordkv.server.health.StoreHealth;
 import io.concordkv.server.inspection.InspectionCalls;
 import io.concordkv.server.keyspace.HostedKeyspaces;
+import io.concordkv.server.keyspace.KeyspaceLocation;
 import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.keyspace.KeyspaceSelector;
 import io.concordkv.server.keyspace.MemberHeader;
@@ -253,7 +254,13 @@ public final class EtcdServices implements KeyspaceStreams {
     var validation = new WriteValidation(shared.validators, memory.keyspace(), store);
     var data =
         List.of(
-            new KvService(store, limits, streams, validation).bind(service(KVGrpc.SERVICE_NAME)),
+            new KvService(
+                    store,
+                    limits,
+                    streams,
+                    validation,
+                    new ForeignRevisions(() -> hasSiblings(name)))
+                .bind(service(KVGrpc.SERVICE_NAME)),
             service(WatchGrpc.SERVICE_NAME).stream(
                     EtcdMethods.WATCH,
                     (call, headers) ->
@@ -372,6 +379,15 @@ public final class EtcdServices implements KeyspaceStreams {
     var calls = shardAccess(ShardName.parse(name).keyspace());
     var lifetime = new Lifetime(node.env().loop());
     return ofKeyspace(lifetime, name, store, members, (_, service) -> calls.guard(service, range));
+  }
+
+  /// Whether `name` is that of a shard whose keyspace has further ones.
+  private boolean hasSiblings(String name) {
+    var shard = ShardName.parse(name);
+    return shard.shard() != null
+        && shared.server.keyspaces().find(shard.keyspace())
+            instanceof KeyspaceLocation.Sharded(var router)
+        && router.all().size() > 1;
   }
 
   /// Returns the services of a sharded keyspace, which find the shards of each call.

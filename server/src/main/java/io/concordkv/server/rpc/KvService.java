@@ -28,6 +28,7 @@ import io.concordkv.server.wire.KvRequests;
 import io.concordkv.server.wire.RequestChecks;
 import io.concordkv.server.wire.RequestLimits;
 import io.grpc.ServerServiceDefinition;
+import java.util.function.Consumer;
 
 /// Reads, writes and compaction.
 final class KvService {
@@ -35,9 +36,15 @@ final class KvService {
   private final RequestLimits limits;
   private final OpenStreams streams;
   private final WriteValidation validation;
+  private final ForeignRevisions foreign;
 
   KvService(
-      EtcdStore store, RequestLimits limits, OpenStreams streams, WriteValidation validation) {
+      EtcdStore store,
+      RequestLimits limits,
+      OpenStreams streams,
+      WriteValidation validation,
+      ForeignRevisions foreign) {
+    this.foreign = foreign;
     this.store = store;
     this.streams = streams;
     this.validation = validation;
@@ -57,6 +64,7 @@ final class KvService {
 
   private void range(RangeRequest request, UnaryCall<RangeResponse> call) {
     RequestChecks.check(request);
+    foreign.check(request, call);
     call.acceptStaleness();
     store.range(
         KvRequests.range(request),
@@ -112,6 +120,10 @@ final class KvService {
 
   private void txn(TxnRequest request, UnaryCall<TxnResponse> call) {
     RequestChecks.check(request, limits.txnOperations(), limits.keyBytes());
+    if (foreign.isBlockRead(request, call)) {
+      foreign.serve(request, call, (reads, done, failed) -> read(reads, call, done, failed));
+      return;
+    }
     var commit = KvRequests.txn(request);
     var reply =
         this.<Result, TxnResponse>reply(
@@ -129,6 +141,20 @@ final class KvService {
       checkSize(call);
     }
     validation.admit(request, call, () -> store.write(commit, reply));
+  }
+
+  private void read(
+      TxnRequest reads,
+      UnaryCall<?> call,
+      Consumer<TxnResponse> done,
+      Consumer<ConcordException> failed) {
+    store.write(
+        KvRequests.txn(reads),
+        call.handle(
+            answer ->
+                call.attemptAside(() ->
+                    done.accept(KvAnswers.txn(header(answer), (Result.Committed) answer.value()))),
+            failed));
   }
 
   private void compact(CompactionRequest request, UnaryCall<CompactionResponse> call) {

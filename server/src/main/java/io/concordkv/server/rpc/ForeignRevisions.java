@@ -1,0 +1,193 @@
+package io.concordkv.server.rpc;
+
+import com.google.protobuf.ByteString;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.proto.etcdserverpb.RangeRequest;
+import io.concordkv.proto.etcdserverpb.RequestOp;
+import io.concordkv.proto.etcdserverpb.TxnRequest;
+import io.concordkv.proto.etcdserverpb.TxnResponse;
+import io.concordkv.server.call.LeaderRule;
+import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.secure.PassedClient;
+import io.concordkv.server.sharded.ShardedRules;
+import io.concordkv.server.wire.ErrorStatuses;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/// Refuses the reads with which clients of 1.0.0 apply the revision of one shard to another. It
+/// belongs to one shard. Any thread may call it.
+///
+/// Go's `Revision` counts the key `\0`, which is in an arbitrary shard.
+///
+/// Java's `transact(block)` reads all keys at the revision of its first read. That is right within
+/// one shard, and the request does not show whether it is. So such a read is served if the keys are
+/// unchanged since that revision. Otherwise it fails as compacted, and the client runs the block
+/// again. If the next run starts in this shard, its revision is known to be right. If none does,
+/// the block spans shards, and finally fails with that reason.
+final class ForeignRevisions {
+  /// Failed reads of a connection, without a first read in between, that prove a block to span
+  /// shards. The client gives up after 100 runs.
+  private static final int MAX_MISSES = 80;
+
+  private static final int MAX_CONNECTIONS = 256;
+  private static final int MAX_REVISIONS = 64;
+
+  /// The time after a failed read for which the first reads of its connection are noted.
+  private static final long NOTE_NANOS = 10_000_000_000L;
+
+  private static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[1]);
+
+  private final BooleanSupplier hasSiblings;
+
+  /// By connection. Guarded by this.
+  private final LinkedHashMap<Long, Reruns> reruns = new LinkedHashMap<>(0);
+
+  private static final class Reruns {
+    final LinkedHashSet<Long> ownRevisions = new LinkedHashSet<>();
+    long missNanos;
+    int misses;
+  }
+
+  /// Executes a transaction that only reads.
+  interface Reader {
+    void read(TxnRequest request, Consumer<TxnResponse> done, Consumer<ConcordException> failed);
+  }
+
+  /// @param hasSiblings whether the keyspace has further shards
+  ForeignRevisions(BooleanSupplier hasSiblings) {
+    this.hasSiblings = hasSiblings;
+  }
+
+  /// Fails if the request asks for the revision of the whole keyspace.
+  void check(RangeRequest request, UnaryCall<?> call) {
+    if (request.getCountOnly()
+        && request.equals(RangeRequest.newBuilder().setKey(FIRST_KEY).setCountOnly(true).build())
+        && isFrom("grpc-go", call)) {
+      throw ShardedRules.refusal(
+          "each shard has revisions of its own, so the keyspace has none. Use Snapshot, and scan"
+              + " and watch from it");
+    }
+  }
+
+  /// Whether the request may be a read of Java's `transact(block)`. Later clients name themselves
+  /// first in their user agent.
+  boolean isBlockRead(TxnRequest request, UnaryCall<?> call) {
+    return request.getCompareCount() == 0
+        && request.getFailureCount() == 0
+        && request.getSuccessCount() > 0
+        && request.getSuccess(0).hasRequestRange()
+        && request.equals(at(request, revision(request)))
+        && isFrom("grpc-java", call);
+  }
+
+  /// Unlike etcd's clients, ours require a leader for each read.
+  private boolean isFrom(String agent, UnaryCall<?> call) {
+    return PassedClient.userAgentOf(call.serverCall()).startsWith(agent)
+        && LeaderRule.askedFor(call.headers())
+        && hasSiblings.getAsBoolean();
+  }
+
+  /// Completes a call for which [#isBlockRead] is true.
+  void serve(TxnRequest request, UnaryCall<TxnResponse> call, Reader reader) {
+    long connection = call.connection();
+    long revision = revision(request);
+    Consumer<ConcordException> fail = why -> call.fail(ErrorStatuses.of(why));
+    if (revision <= 0 || isOwn(connection, revision)) {
+      reader.read(
+          request,
+          response -> {
+            note(connection, revision > 0 ? revision : response.getHeader().getRevision());
+            call.answer(response);
+          },
+          fail);
+      return;
+    }
+    reader.read(
+        request,
+        past ->
+            reader.read(
+                at(request, 0),
+                present -> {
+                  if (pairs(past).equals(pairs(present))) {
+                    call.answer(past);
+                  } else {
+                    fail.accept(miss(connection));
+                  }
+                },
+                fail),
+        why ->
+            fail.accept(
+                switch (why.code()) {
+                  case FUTURE_REVISION -> spansShards();
+                  case COMPACTED -> miss(connection);
+                  default -> why;
+                }));
+  }
+
+  private static long revision(TxnRequest request) {
+    return request.getSuccess(0).getRequestRange().getRevision();
+  }
+
+  /// Returns plain reads of the ranges in `request`.
+  private static TxnRequest at(TxnRequest request, long revision) {
+    var reads = TxnRequest.newBuilder();
+    for (var operation : request.getSuccessList()) {
+      var range = operation.getRequestRange();
+      reads.addSuccess(
+          RequestOp.newBuilder()
+              .setRequestRange(
+                  RangeRequest.newBuilder()
+                      .setKey(range.getKey())
+                      .setRangeEnd(range.getRangeEnd())
+                      .setRevision(revision)));
+    }
+    return reads.build();
+  }
+
+  private static List<?> pairs(TxnResponse response) {
+    return response.getResponsesList().stream()
+        .map(each -> each.getResponseRange().getKvsList())
+        .toList();
+  }
+
+  private synchronized boolean isOwn(long connection, long revision) {
+    var known = reruns.get(connection);
+    return known != null && known.ownRevisions.contains(revision);
+  }
+
+  private synchronized void note(long connection, long revision) {
+    var known = reruns.get(connection);
+    if (known != null && System.nanoTime() - known.missNanos > NOTE_NANOS) {
+      reruns.remove(connection);
+    } else if (known != null) {
+      known.misses = 0;
+      known.ownRevisions.addLast(revision);
+      if (known.ownRevisions.size() > MAX_REVISIONS) {
+        known.ownRevisions.removeFirst();
+      }
+    }
+  }
+
+  private synchronized ConcordException miss(long connection) {
+    var known = reruns.computeIfAbsent(connection, _ -> new Reruns());
+    if (reruns.size() > MAX_CONNECTIONS) {
+      var _ = reruns.pollFirstEntry();
+    }
+    known.missNanos = System.nanoTime();
+    if (++known.misses < MAX_MISSES) {
+      return new ConcordException(ErrorCode.COMPACTED);
+    }
+    reruns.remove(connection);
+    return spansShards();
+  }
+
+  private static ConcordException spansShards() {
+    return ShardedRules.refusal(
+        "this transaction reads one shard at the revision of another. Upgrade the Java client, or"
+            + " use client.transact(TransactionIsolation.SERIALIZABLE, block)");
+  }
+}
