@@ -32,6 +32,7 @@ import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.metrics.CallCounts;
 import io.concordkv.server.rpc.EtcdServices;
 import io.concordkv.server.rpc.KeyspaceMembers;
+import io.concordkv.server.sharded.ShardOutages;
 import io.concordkv.server.tenant.KnownBindings;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.ServerServiceDefinition;
@@ -53,6 +54,7 @@ final class HandlerAssembly {
   private final KnownMembers members;
   private final KeyspaceUrls urls;
   private final RequestProxy proxy;
+  private final ShardOutages outages = new ShardOutages();
 
   /// @param services those of the default keyspace
   /// @param paths the HTTP paths of the default keyspace
@@ -126,9 +128,9 @@ final class HandlerAssembly {
       case KeyspaceLocation.Elsewhere(var nodes) -> {
         var definitions = services.definitions();
         Supplier<ReplicaChoice> choice = () -> keyspaces.choice(name, nodes);
-        var parsed = proxy.methodsOfShard(definitions, name, choice, false);
+        var parsed = outages.naming(name, proxy.methodsOfShard(definitions, name, choice, false));
         yield new KeyspaceHandlers(
-            proxy.methodsOfShard(definitions, name, choice, true),
+            outages.naming(name, proxy.methodsOfShard(definitions, name, choice, true)),
             front(name, parsed, new PassedHealth(parsed)),
             parsed,
             null);
@@ -138,7 +140,7 @@ final class HandlerAssembly {
   }
 
   private KeyspaceHandlers hosted(String name, HostedShard store, EtcdServices own) {
-    var methods = own.methods();
+    var methods = outages.naming(name, own.methods());
     return new KeyspaceHandlers(methods, front(name, methods, new StoreHealth(store)), null, own);
   }
 

@@ -40,7 +40,7 @@ public enum ErrorCode {
       "concordkv: the request compares or deletes more than the members can hold at once: split its"
           + " ranges"),
   /// A compaction has deleted this part of the history. Read the current state, and continue from
-  /// its revision.
+  /// its revision. In a sharded keyspace, take a snapshot, and continue from its cursor.
   COMPACTED(Kind.OUT_OF_RANGE, "etcdserver: mvcc: required revision has been compacted"),
   /// The store has not reached this revision. Use a revision from a response of the same keyspace.
   FUTURE_REVISION(Kind.OUT_OF_RANGE, "etcdserver: mvcc: required revision is a future revision"),
@@ -270,6 +270,9 @@ public enum ErrorCode {
       Kind.FAILED_PRECONDITION,
       "concordkv: the shard is being split, and did not execute the call: send it again without the"
           + " header concord-shard"),
+  /// The message names the shard. Start its members. A write to several shards may have been
+  /// executed in the others.
+  SHARD_UNAVAILABLE(Kind.UNAVAILABLE, "concordkv: the call needs a shard that does not respond"),
   /// The message usually has the reason. `concord shard list` shows a split that still runs.
   CANNOT_SPLIT(Kind.FAILED_PRECONDITION, "concordkv: the shard cannot be split"),
   /// Use an etcd keyspace for this call.

@@ -34,8 +34,7 @@ public record CommitValidation(KnownValidators known) {
     if (known.isUnused()) {
       commit.run();
     } else {
-      attempt(
-          request, callsOf, new SplitRetries(call::ended), call, Context.current().wrap(commit));
+      attempt(request, callsOf, new SplitRetries(call), call, Context.current().wrap(commit));
     }
   }
 

@@ -55,6 +55,10 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
               "concordkv: the events after the cursor are compacted: take a new snapshot of the"
                   + " range, and watch from its cursor");
 
+  /// The time for which a new watch waits for an unavailable shard. Its client then tries again.
+  private static final long START_NANOS = 500_000_000;
+
+  private final long startNanos = System.nanoTime();
   private final StoreGateway gateway;
   private final KeyspaceCalls calls;
   private final MemoryAccount account;
@@ -164,6 +168,11 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
                 .addCursor(position)
                 .build());
       }
+    }
+
+    @Override
+    public boolean isOverdue() {
+      return all.getCount() > 0 && System.nanoTime() - startNanos > START_NANOS;
     }
 
     /// One response has the positions of all halves: the first one replaces that of the parent.

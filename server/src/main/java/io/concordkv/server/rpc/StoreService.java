@@ -145,7 +145,7 @@ final class StoreService {
   }
 
   private void read(ReadRequest request, UnaryCall<ReadResponse> call) {
-    read(request, call, call.assemble(), new SplitRetries(call::ended));
+    read(request, call, call.assemble(), new SplitRetries(call));
   }
 
   private void read(

@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// context of the call.
 final class PassedCall<A> extends ServerCall.Listener<byte[]> {
   /// The other node has stopped during the call, or its connection has ended.
-  private static final Status LOST =
+  static final Status LOST =
       Status.UNAVAILABLE.withDescription(
           "concordkv: the member that has the keyspace or shard does not respond. A change may have"
               + " taken effect. `concord shard list` shows the members");

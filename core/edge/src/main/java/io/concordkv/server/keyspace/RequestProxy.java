@@ -16,8 +16,10 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
@@ -194,6 +196,11 @@ public final class RequestProxy implements MetricSource {
     return new PassedMemory<>(
             new KeyspaceMemory(budget, ShardName.parse(keyspace).keyspace()), method, call, raw)
         .start(channel, headers, onward -> new PassedCall<>(call, onward).start(headers));
+  }
+
+  /// Whether the member that got a forwarded call has stopped, or lost its connection. Internal.
+  public static boolean isLost(Status status) {
+    return Objects.equals(PassedCall.LOST.getDescription(), status.getDescription());
   }
 
   /// Whether another member has passed on the call with these headers.

@@ -218,7 +218,7 @@ final class MergedScan implements AutoCloseable {
     /// Takes the next page. The halves of a split shard have its history, so they continue the
     /// read.
     private void proceed() throws StatusException {
-      var retries = new SplitRetries(requests::ended);
+      var retries = new SplitRetries(requests);
       var present = List.of(shard);
       while (present.contains(shard)) {
         try {

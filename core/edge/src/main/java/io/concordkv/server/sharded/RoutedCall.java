@@ -30,7 +30,7 @@ final class RoutedCall<A> {
     this.request = request;
     requests = calls.of(call);
     method = call.serverCall().getMethodDescriptor();
-    retries = new SplitRetries(call::ended);
+    retries = new SplitRetries(call);
   }
 
   /// Passes the call to one shard.

@@ -22,7 +22,7 @@ final class ShardRead implements AutoCloseable {
   ShardRead(ShardRequests requests, long shard) {
     this.requests = requests;
     this.shard = shard;
-    attempts = new SplitRetries(requests::ended);
+    attempts = new SplitRetries(requests);
   }
 
   /// @param memory has the answer

@@ -3,7 +3,6 @@ package io.concordkv.server.sharded;
 import com.google.protobuf.MessageLite;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
-import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
@@ -20,6 +19,7 @@ import io.concordkv.server.memory.AssembledAnswer;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Attributes;
 import io.grpc.Context;
+import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -27,8 +27,11 @@ import io.grpc.StatusException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +44,7 @@ public final class ShardRequests {
   private final Attributes connection;
 
   private final CallGroup calls = new CallGroup(Context.current());
+  private final @Nullable Deadline deadline = Context.current().getDeadline();
 
   /// The open request of a shard. Its methods block, so use them on a virtual thread.
   public static final class Answers<A> implements AutoCloseable {
@@ -204,7 +208,7 @@ public final class ShardRequests {
 
   /// Runs `attempt` again while one of its shards is being split. Blocks.
   public <T> T acrossSplits(Attempt<T> attempt) throws StatusException {
-    var retries = new SplitRetries(this::ended);
+    var retries = new SplitRetries(this);
     while (true) {
       try {
         return attempt.run();
@@ -230,25 +234,26 @@ public final class ShardRequests {
       List<Long> shards, MethodDescriptor<?, A> method, MessageLite request, AssembledAnswer memory)
       throws StatusException {
     var answers = new ArrayList<A>();
-    var retries = new SplitRetries(this::ended);
+    var retries = new SplitRetries(this);
     var left = shards;
     while (true) {
-      left =
+      var refused =
           round(
               left.stream().map(this::present).flatMap(List::stream).toList(),
               method,
               request,
               memory,
               answers);
-      if (left.isEmpty()) {
+      if (refused.isEmpty()) {
         return answers;
       }
-      retries.await(ErrorStatuses.of(ErrorCode.SHARD_IS_SPLIT));
+      left = List.copyOf(refused.keySet());
+      retries.await(refused.firstEntry().getValue());
     }
   }
 
-  /// Returns the shards that refuse the request because of a split.
-  private <A> List<Long> round(
+  /// Returns the refusals of the shards that have not executed the request, as during a split.
+  private <A> SequencedMap<Long, Status> round(
       List<Long> shards,
       MethodDescriptor<?, A> method,
       MessageLite request,
@@ -256,7 +261,7 @@ public final class ShardRequests {
       List<A> answers)
       throws StatusException {
     var sent = new LinkedHashMap<Long, Answers<A>>();
-    var refused = new ArrayList<Long>();
+    var refused = new LinkedHashMap<Long, Status>();
     try {
       for (long shard : shards) {
         noteRefusal(
@@ -273,7 +278,7 @@ public final class ShardRequests {
     }
   }
 
-  private static void noteRefusal(long shard, List<Long> refused, Attempt<Boolean> attempt)
+  private static void noteRefusal(long shard, Map<Long, Status> refused, Attempt<Boolean> attempt)
       throws StatusException {
     try {
       var _ = attempt.run();
@@ -281,7 +286,7 @@ public final class ShardRequests {
       if (!SplitRetries.isRefusal(e.getStatus())) {
         throw e;
       }
-      refused.add(shard);
+      refused.put(shard, e.getStatus());
     }
   }
 
@@ -299,6 +304,11 @@ public final class ShardRequests {
       Thread.currentThread().interrupt();
       throw Status.CANCELLED.withCause(e).asException();
     }
+  }
+
+  /// The time until the client's deadline; [Long#MAX_VALUE]: it has none.
+  long remainingNanos() {
+    return deadline == null ? Long.MAX_VALUE : deadline.timeRemaining(TimeUnit.NANOSECONDS);
   }
 
   /// Whether [#end] was called.

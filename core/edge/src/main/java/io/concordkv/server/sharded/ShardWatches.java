@@ -53,6 +53,11 @@ public final class ShardWatches {
     default List<Sink> divide(List<ShardDescriptor> halves, long position) throws StatusException {
       return Collections.nCopies(halves.size(), this);
     }
+
+    /// Whether the client waits for the start of its watch, and should now learn of an outage.
+    default boolean isOverdue() {
+      return false;
+    }
   }
 
   private static final class Watch {
@@ -174,7 +179,7 @@ public final class ShardWatches {
 
   /// Passes the responses on until a request fails for good. Blocks, so use it on a virtual thread.
   public void run() throws StatusException {
-    var attempts = new SplitRetries(requests::ended);
+    var attempts = new SplitRetries(requests);
     while (!isSplit() && !finishing) {
       try (var answers = requests.watch(shard)) {
         connect(answers);
@@ -188,7 +193,9 @@ public final class ShardWatches {
         } else if (torn) {
           throw ErrorStatuses.of(ErrorCode.LEADER_CHANGED).asException();
         }
-        if (!isSplit()) {
+        if (ShardOutages.namesShard(e.getStatus()) && isOverdue()) {
+          throw e;
+        } else if (!isSplit()) {
           attempts.awaitShard(e, true);
         }
       }
@@ -197,6 +204,10 @@ public final class ShardWatches {
     for (var watch = nextToDivide(); watch != null; watch = nextToDivide()) {
       divide(watch);
     }
+  }
+
+  private synchronized boolean isOverdue() {
+    return !watches.isEmpty() && watches.values().iterator().next().sink.isOverdue();
   }
 
   private boolean isSplit() {

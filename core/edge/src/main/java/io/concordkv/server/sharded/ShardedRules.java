@@ -75,7 +75,7 @@ public final class ShardedRules {
   /// Fails if a range over several shards asks for revisions.
   public static void check(RangeRequest request) {
     if (request.getRevision() > 0) {
-      throw refusal(NO_REVISION + "Read without a revision, or keys of one shard");
+      throw refusal(NO_REVISION + "Read the latest state, or use a snapshot for one point in time");
     }
     if (request.getMinModRevision() != 0
         || request.getMaxModRevision() != 0
@@ -100,8 +100,8 @@ public final class ShardedRules {
     if (request.getStartRevision() != 0) {
       return refusal(
               NO_REVISION
-                  + "Start the watch without a revision, or use concordkv.v1.Store/Watch, which"
-                  + " continues with a cursor")
+                  + "To miss no event, read a snapshot and watch from its cursor, with a ConcordKV"
+                  + " client or concordkv.v1.Store/Watch")
           .getMessage();
     }
     return request.getProgressNotify() ? noProgress().getMessage() : null;

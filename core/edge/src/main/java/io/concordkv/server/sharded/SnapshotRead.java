@@ -88,6 +88,13 @@ public record SnapshotRead(
     try (var read = new ShardRead(requests, first.id())) {
       read.send(count, memory.part());
       revision = read.receive().getHeader().getRevision();
+    } catch (StatusException e) {
+      if (!ShardOutages.namesShard(e.getStatus())) {
+        throw e;
+      }
+      var code = ErrorCode.SNAPSHOT_UNAVAILABLE;
+      var text = code.message() + ": " + e.getStatus().getDescription();
+      throw ErrorStatuses.of(code).withDescription(text).asException();
     }
     var cut =
         shards.size() == 1

@@ -1,6 +1,7 @@
 package io.concordkv.server.sharded;
 
 import io.concordkv.base.ErrorCode;
+import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Status;
 import io.grpc.StatusException;
@@ -8,6 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 
 /// Lets a call wait for the end of a split. A shard that refuses a request because of a split has
 /// not executed it, so writes may be sent again, too. Reads also wait for a shard that is without a
@@ -27,13 +29,30 @@ public final class SplitRetries {
           "concordkv: a shard of the keyspace is being split or moved: repeat the call");
 
   private final BooleanSupplier ended;
+  private final LongSupplier remainingNanos;
 
   /// The time of the first failure; 0: there was none.
   private long startNanos;
 
   /// @param ended whether the client has ended its call
+  /// @deprecated use a constructor that knows the client's deadline
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public SplitRetries(BooleanSupplier ended) {
+    this(ended, () -> Long.MAX_VALUE);
+  }
+
+  public SplitRetries(UnaryCall<?> call) {
+    this(call::ended, call::remainingNanos);
+  }
+
+  public SplitRetries(ShardRequests requests) {
+    this(requests::ended, requests::remainingNanos);
+  }
+
+  private SplitRetries(BooleanSupplier ended, LongSupplier remainingNanos) {
     this.ended = ended;
+    this.remainingNanos = remainingNanos;
   }
 
   /// Whether the caller should find the shards of its request again.
@@ -46,9 +65,18 @@ public final class SplitRetries {
   public void await(Status failure) throws StatusException {
     if (!isRefusal(failure) || ended.getAsBoolean()) {
       throw failure.asException();
-    } else if (!pause(PAUSE)) {
-      throw INTERRUPTED.asException();
+    } else if (!pause(PAUSE, failure)) {
+      throw (ShardOutages.namesShard(failure) ? unavailable(failure) : INTERRUPTED).asException();
     }
+  }
+
+  /// Unlike a refusal, this status does not promise that the call has had no effect.
+  private static Status unavailable(Status refusal) {
+    var head = ErrorCode.NO_REPLICA_HERE.message();
+    var text = String.valueOf(refusal.getDescription());
+    var code = ErrorCode.SHARD_UNAVAILABLE;
+    return ErrorStatuses.of(code)
+        .withDescription(code.message() + text.substring(text.indexOf(head) + head.length()));
   }
 
   /// As [#await], for a request to one shard that changes nothing.
@@ -59,8 +87,11 @@ public final class SplitRetries {
     boolean mayPass = status.getCode() == Status.Code.UNAVAILABLE || (splits && isRefusal(status));
     boolean needsLogin =
         Objects.equals(ErrorStatuses.SESSION_ENDED.getDescription(), status.getDescription());
-    if (!mayPass || needsLogin || ended.getAsBoolean() || !pause(READ_PAUSE)) {
+    if (!mayPass || needsLogin || ended.getAsBoolean()) {
       throw failed;
+    } else if (!pause(READ_PAUSE, status)) {
+      boolean absent = isRefusal(status) && ShardOutages.namesShard(status);
+      throw absent ? unavailable(status).asException() : failed;
     }
   }
 
@@ -68,11 +99,12 @@ public final class SplitRetries {
     startNanos = 0;
   }
 
-  /// False if the failures have lasted for too long.
-  private boolean pause(Duration pause) throws StatusException {
+  /// False if the failures have lasted for too long, or the client must now learn of an outage.
+  private boolean pause(Duration pause, Status failure) throws StatusException {
     long now = System.nanoTime();
     startNanos = startNanos == 0 ? now : startNanos;
-    if (now - startNanos > PATIENCE.toNanos()) {
+    boolean due = remainingNanos.getAsLong() < pause.toNanos() + ShardOutages.MARGIN_NANOS;
+    if (now - startNanos > PATIENCE.toNanos() || (due && ShardOutages.namesShard(failure))) {
       return false;
     }
     try {

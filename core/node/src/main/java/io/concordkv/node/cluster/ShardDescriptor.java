@@ -3,6 +3,7 @@ package io.concordkv.node.cluster;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.Bytes;
 import java.util.List;
+import java.util.function.LongPredicate;
 
 /// A shard: a key range of a keyspace, replicated by one Raft group with the same id.
 ///
@@ -91,5 +92,14 @@ public record ShardDescriptor(
 
   public boolean hasBucket(int bucket) {
     return bucket >= firstBucket() && bucket - firstBucket() < buckets();
+  }
+
+  /// Whether more than half of the placement is out of reach, so that it can have no quorum.
+  public boolean lacksMajority(LongPredicate reached) {
+    int count = 0;
+    for (long node : placement) {
+      count += reached.test(node) ? 1 : 0;
+    }
+    return 2 * count < placement.size();
   }
 }

@@ -4,6 +4,7 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.node.requests.ShardContext;
@@ -14,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.function.LongFunction;
+import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +41,9 @@ import org.jspecify.annotations.Nullable;
 /// So correctness does not depend on the pauses, which only make success likely. They may expire,
 /// or end with a leader. `PROBE` keeps an unavailable shard from pausing the others.
 public final class ConsistentCuts {
+  /// A coordinator reports the result of its first attempt within this time.
+  private static final Duration SILENCE = Duration.ofSeconds(3);
+
   private final Env env;
   private final Supplier<ShardMap> map;
   private final LongFunction<@Nullable LocalReplica> replicas;
@@ -73,7 +78,24 @@ public final class ConsistentCuts {
     this.roundTrip = roundTrip;
     lastNumber = env.random("cuts").nextLong();
     links = new CutLinks(env.loop(), self, transport, peers, message -> receive(self, message));
-    requests = new CutRequests(env, links, () -> ++lastNumber);
+    requests =
+        new CutRequests(
+            env,
+            links,
+            () -> ++lastNumber,
+            (keyspace, waited) ->
+                suspect(keyspace, waited, node -> node == self || transport.connected(node)));
+  }
+
+  /// The shard that keeps a cut from starting if no coordinator has named one; 0: unknown.
+  private long suspect(int keyspace, Duration waited, LongPredicate reached) {
+    var shards = map.get().shardsOf(keyspace);
+    boolean silent = !shards.isEmpty() && waited.compareTo(SILENCE) >= 0;
+    return shards.stream()
+        .filter(shard -> shard.lacksMajority(reached))
+        .mapToLong(ShardDescriptor::id)
+        .findFirst()
+        .orElse(silent ? shards.getFirst().id() : 0);
   }
 
   /// Finds a cut of a keyspace, or fails with `SNAPSHOT_UNAVAILABLE` after `timeout`. It checks no

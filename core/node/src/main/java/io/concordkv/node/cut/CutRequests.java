@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
+import java.util.function.ToLongBiFunction;
 import java.util.stream.Stream;
 
 /// The calls of this node that wait for a cut. Each keyspace has one open request, which is
@@ -25,7 +26,9 @@ final class CutRequests {
   private final LongSupplier numbers;
   private final TreeMap<Integer, Open> open = new TreeMap<>();
 
-  private record Call(long endNanos, Reply<List<CutPosition>> reply) {}
+  private final ToLongBiFunction<Integer, Duration> suspects;
+
+  private record Call(Duration timeout, long endNanos, Reply<List<CutPosition>> reply) {}
 
   private static final class Open {
     final CutMessage.Request request;
@@ -39,14 +42,17 @@ final class CutRequests {
     }
   }
 
-  CutRequests(Env env, CutLinks links, LongSupplier numbers) {
+  /// @param suspects returns the probable obstacle in a keyspace after a wait; 0: none
+  CutRequests(
+      Env env, CutLinks links, LongSupplier numbers, ToLongBiFunction<Integer, Duration> suspects) {
+    this.suspects = suspects;
     this.env = env;
     this.links = links;
     this.numbers = numbers;
   }
 
   void add(int keyspace, Duration timeout, Reply<List<CutPosition>> reply) {
-    var call = new Call(env.clock().nanos() + timeout.toNanos(), reply);
+    var call = new Call(timeout, env.clock().nanos() + timeout.toNanos(), reply);
     var current = open.get(keyspace);
     if (current == null) {
       start(keyspace, List.of(call), 0);
@@ -73,8 +79,8 @@ final class CutRequests {
     if (open.get(keyspace) != current) {
       return;
     }
-    expire(current.served, current.obstacle);
-    expire(current.later, current.obstacle);
+    expire(current.served, current);
+    expire(current.later, current);
     if (current.served.isEmpty()) {
       start(keyspace, current.later, current.obstacle);
     } else {
@@ -83,12 +89,18 @@ final class CutRequests {
     }
   }
 
-  private void expire(List<Call> calls, long obstacle) {
+  private void expire(List<Call> calls, Open current) {
     long now = env.clock().nanos();
     var late =
         calls.stream().filter(call -> now - call.endNanos >= 0 || call.reply.cancelled()).toList();
     calls.removeAll(late);
-    late.forEach(call -> call.reply.failed(unavailable(obstacle)));
+    for (var call : late) {
+      long obstacle =
+          current.obstacle != 0
+              ? current.obstacle
+              : suspects.applyAsLong(current.request.keyspace(), call.timeout);
+      call.reply.failed(unavailable(obstacle));
+    }
   }
 
   private static ConcordException unavailable(long obstacle) {

@@ -8,6 +8,7 @@ import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.txn.AttemptResult;
 import io.concordkv.txn.AttemptResult.ShardRevision;
 import io.concordkv.txn.CommitAttempt;
+import io.concordkv.txn.TransactionPart;
 import io.concordkv.txn.TransactionRank;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -58,6 +59,12 @@ final class CommitGateway {
 
     /// The leader of the shard did not answer.
     void silent(long shard);
+
+    /// Names the first of the shards that has no leader as far as this node can tell; null: none.
+    @Nullable String outage(List<TransactionPart> parts);
+
+    /// Whether this node has no connection to any member of one of the shards.
+    boolean isCutOff(List<TransactionPart> parts);
   }
 
   private static final class Pending {
@@ -71,6 +78,9 @@ final class CommitGateway {
 
     /// The current attempt; null during a pause.
     @Nullable PartPlan plan;
+
+    /// The parts of the latest attempt.
+    List<TransactionPart> parts = List.of();
 
     /// The revisions that belong to the result of the current attempt.
     List<ShardRevision> revisions = List.of();
@@ -156,6 +166,14 @@ final class CommitGateway {
       commit.reply.failed(commit.resent ? new ConcordException(ErrorCode.TIMEOUT) : refused);
       return;
     }
+    commit.parts = plan.parts();
+    if (coordinators.isCutOff(plan.parts())) {
+      // An attempt would look like a conflict, or leave the outcome unknown.
+      pending.put(++number, commit);
+      commit.waits.run();
+      pause(commit);
+      return;
+    }
     boolean waits = commit.attempts++ > 0;
     commit.plan = plan;
     commit.revisions = List.of();
@@ -180,7 +198,8 @@ final class CommitGateway {
   private long attemptNanos(Pending commit, boolean waits, int parts) {
     long links = (3 + 3L * (waits ? parts : 1)) * roundTripNanos;
     long left = (commit.endNanos - clock.nanos()) * 4 / 5;
-    return Math.clamp(left, SHORTEST_NANOS, (waits ? LATER_NANOS : FIRST_NANOS) + links);
+    long usual = (waits ? LATER_NANOS : FIRST_NANOS) + CommitAttempt.extraNanos(parts) * 5 / 4;
+    return Math.clamp(left, SHORTEST_NANOS, usual + links);
   }
 
   /// An attempt without writes has had all its locks at these revisions.
@@ -255,12 +274,21 @@ final class CommitGateway {
         coordinators.silent(plan.parts().getLast().shard());
       }
       if (late) {
-        commit.reply.failed(
-            new ConcordException(commit.resent ? ErrorCode.TIMEOUT : ErrorCode.LOCK_TIMEOUT));
+        commit.reply.failed(timeout(commit));
       } else {
         attempt(commit);
       }
     }
+  }
+
+  /// Only `TIMEOUT` leaves the outcome unknown.
+  private ConcordException timeout(Pending commit) {
+    var outage = coordinators.outage(commit.parts);
+    if (outage == null) {
+      return new ConcordException(commit.resent ? ErrorCode.TIMEOUT : ErrorCode.LOCK_TIMEOUT);
+    }
+    var code = commit.resent ? ErrorCode.TIMEOUT : ErrorCode.NO_LEADER;
+    return new ConcordException(code, code.message() + ": " + outage);
   }
 
   /// Ends all commits, because this node stops.

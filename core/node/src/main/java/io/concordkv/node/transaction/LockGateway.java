@@ -281,7 +281,11 @@ final class LockGateway {
         // Locks are hints, and end with a shard that is split.
         answered(request.number, new LockAnswer.Granted());
       } else if (now - request.endNanos >= 0) {
-        fail(request, error(ErrorCode.LOCK_HELD, "no response from the leader of a shard"));
+        fail(
+            request,
+            error(
+                ErrorCode.LOCK_HELD,
+                "no response from the leader of shard " + request.part().shard()));
       } else if (now - request.nextNanos >= 0) {
         leaders.silent(request.part().shard());
         send(request);

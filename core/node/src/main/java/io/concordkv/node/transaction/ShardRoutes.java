@@ -17,6 +17,7 @@ import io.concordkv.txn.LockAnswer;
 import io.concordkv.txn.ShardTransactions;
 import io.concordkv.txn.StepResult;
 import io.concordkv.txn.TransactionMessage;
+import io.concordkv.txn.TransactionPart;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.LongFunction;
@@ -102,6 +103,40 @@ final class ShardRoutes
     var local = shards.apply(shard);
     long leader = local == null ? 0 : local.steps().leadership().leader();
     return leader != 0 && leader != node;
+  }
+
+  @Override
+  public @Nullable String outage(List<TransactionPart> parts) {
+    for (var part : parts) {
+      var shard = map.get().shard(part.shard());
+      var keyspace = shard == null ? null : map.get().keyspace(shard.keyspace());
+      var local = shards.apply(part.shard());
+      boolean leaderless = local != null && local.steps().leadership().leader() == 0;
+      if (shard != null && keyspace != null && (leaderless || shard.lacksMajority(this::reaches))) {
+        return "shard %d of keyspace %s is unavailable: `concord shard list` shows its members"
+            .formatted(shard.id(), keyspace.name());
+      }
+    }
+    return null;
+  }
+
+  @Override
+  public boolean isCutOff(List<TransactionPart> parts) {
+    for (var part : parts) {
+      var shard = shards.apply(part.shard()) == null ? map.get().shard(part.shard()) : null;
+      var known = shard == null ? null : learned.get(shard.id());
+      if (shard != null
+          && shard.lacksMajority(this::reaches)
+          && (known == null || !reaches(known))
+          && candidates(shard.id()).stream().noneMatch(node -> node != self && reaches(node))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private boolean reaches(long node) {
+    return node == self || transport.connected(node);
   }
 
   /// `node` has sent a message as the leader of `shard`.

@@ -108,7 +108,7 @@ final class SeriesAppends {
       ShardRequests requests)
       throws StatusException {
     request.getSeriesList().forEach(SortedPoints::check);
-    var retries = new SplitRetries(requests::ended);
+    var retries = new SplitRetries(requests);
     var rest = new ArrayList<>(request.getSeriesList());
     long expired = 0;
     while (true) {

@@ -273,7 +273,9 @@ public final class BankClients {
               // An earlier request may still commit, unless a shard has refused this one.
               if (code == ErrorCode.NO_SPACE
                   || (!resent
-                      && (code == ErrorCode.LOCK_TIMEOUT || code == ErrorCode.NOT_CAPABLE))) {
+                      && (code == ErrorCode.LOCK_TIMEOUT
+                          || code == ErrorCode.NO_LEADER
+                          || code == ErrorCode.NOT_CAPABLE))) {
                 end(transaction, Outcome.FAILED);
                 then.run();
               } else {
