@@ -457,9 +457,11 @@
                 <sourceFileInclude>io/concordkv/client/history/*.java</sourceFileInclude>
                 <sourceFileInclude>io/concordkv/client/index/*.java</sourceFileInclude>
                 <sourceFileInclude>io/concordkv/client/inspection/*.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/client/kv/Guarded.java</sourceFileInclude>
                 <sourceFileInclude>io/concordkv/client/kv/IsolationLevel.java</sourceFileInclude>
                 <sourceFileInclude>io/concordkv/client/kv/KeyScan.java</sourceFileInclude>
                 <sourceFileInclude>io/concordkv/client/kv/KvBatch.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/client/kv/LockLostException.java</sourceFileInclude>
                 <sourceFileInclude>io/concordkv/client/kv/OptimisticTransaction.java</sourceFileInclude>
                 <sourceFileInclude>io/concordkv/client/kv/PrefixRange.java</sourceFileInclude>
                 <sourceFileInclude>io/concordkv/client/series/*.java</sourceFileInclude>

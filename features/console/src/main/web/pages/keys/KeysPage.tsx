@@ -28,7 +28,7 @@ export function KeysPage() {
   const rights = useKeyRights();
   const [dialog, setDialog] = useParam("dialog", "", { replace: true });
   const [revisionText, setRevision] = useParam("revision");
-  const revision = REVISION.test(revisionText) ? BigInt(revisionText) : 0n;
+  const revision = REVISION.test(revisionText) && !rights.data?.sharded ? BigInt(revisionText) : 0n;
   const [key] = useBytesParam("key");
   const [folder] = useBytesParam("folder");
   const [prefix = NO_BYTES] = useBytesParam("prefix");

@@ -132,9 +132,11 @@ final class WatchCommand extends ClientCommand {
       return;
     }
     for (var event : message.getEventsList()) {
+      // A watch over shards has no header.
+      long revision = Math.max(message.getHeader().getRevision(), event.getKv().getModRevision());
       var variables =
           Map.of(
-              "ETCD_WATCH_REVISION", Long.toString(message.getHeader().getRevision()),
+              "ETCD_WATCH_REVISION", Long.toString(revision),
               "ETCD_WATCH_EVENT_TYPE", GoText.quoted(event.getType().name()),
               "ETCD_WATCH_KEY", GoText.quoted(event.getKv().getKey()),
               "ETCD_WATCH_VALUE", GoText.quoted(event.getKv().getValue()));

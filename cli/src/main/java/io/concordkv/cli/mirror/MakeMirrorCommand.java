@@ -10,7 +10,7 @@ import io.concordkv.cli.text.ByteText;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.history.HistoryGuard;
-import io.concordkv.proto.etcdserverpb.RangeRequest;
+import io.concordkv.client.kv.KeyScan;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.mvccpb.Event;
 import io.concordkv.tls.TlsSettings;
@@ -26,7 +26,6 @@ import picocli.CommandLine.Parameters;
     name = "make-mirror",
     description = "Copy all keys to another cluster, and then each change, until Ctrl-C")
 public final class MakeMirrorCommand extends ClientCommand {
-  private static final int PAGE = 200;
   private static final Duration REPORT = Duration.ofSeconds(30);
 
   @Parameters(arity = "0..*", paramLabel = "host:port")
@@ -139,15 +138,17 @@ public final class MakeMirrorCommand extends ClientCommand {
   private void mirror(ConcordClient reader, ByteString from, MirrorTarget target)
       throws InterruptedException {
     var keys = EncodedRange.of(List.of(prefix), true, false, "");
-    long next = revision > 0 ? revision : copy(reader, keys, target) + 1;
     var request =
         WatchCreateRequest.newBuilder()
             .setKey(from.isEmpty() ? keys.key() : from)
             .setRangeEnd(keys.end())
-            .setStartRevision(next)
+            .setStartRevision(revision)
             .build();
-    long reportedNanos = System.nanoTime();
-    try (var watcher = reader.watch().open(request)) {
+    try (var watcher =
+        revision > 0
+            ? reader.watch().open(request)
+            : reader.watch().after(copy(reader, keys, target))) {
+      long reportedNanos = System.nanoTime();
       while (true) {
         var message = watcher.poll(Duration.ofSeconds(1));
         requireSameHistories(reader, keys, target);
@@ -171,33 +172,20 @@ public final class MakeMirrorCommand extends ClientCommand {
     }
   }
 
-  /// Copies the present pairs and returns their revision.
-  private long copy(ConcordClient reader, EncodedRange keys, MirrorTarget target)
+  /// Copies the present pairs and returns their scan.
+  private KeyScan copy(ConcordClient reader, EncodedRange keys, MirrorTarget target)
       throws InterruptedException {
-    var next = keys.key();
-    long at = 0;
-    while (true) {
-      var page =
-          reader
-              .kv()
-              .range(
-                  RangeRequest.newBuilder()
-                      .setKey(next)
-                      .setRangeEnd(keys.end())
-                      .setRevision(at)
-                      .setLimit(PAGE)
-                      .build());
-      requireSameHistories(reader, keys, target);
-      at = at == 0 ? page.getHeader().getRevision() : at;
-      for (var pair : page.getKvsList()) {
-        target.put(pair);
+    var pairs = reader.kv().scan(keys.key(), keys.end());
+    long count = 0;
+    for (var pair : pairs) {
+      if (count++ % KeyScan.PAGE == 0) {
+        target.flush();
+        requireSameHistories(reader, keys, target);
       }
-      target.flush();
-      if (!page.getMore()) {
-        return at;
-      }
-      next = page.getKvs(page.getKvsCount() - 1).getKey().concat(ByteString.copyFrom(new byte[1]));
+      target.put(pair);
     }
+    target.flush();
+    return pairs;
   }
 
   /// Writes each revision in transactions of its own: a transaction cannot write a key twice.

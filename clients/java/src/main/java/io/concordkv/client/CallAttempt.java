@@ -67,6 +67,10 @@ final class CallAttempt<Q, A> {
   private final Set<MemberConnection> wrong = new HashSet<>(4);
 
   private @Nullable ClientException refusal;
+
+  /// The latest refusal that a member has sent, unlike a failure of the connection.
+  private @Nullable ClientException reported;
+
   private long sentNanos;
   private boolean searching;
   private volatile boolean metStandby;
@@ -271,8 +275,11 @@ final class CallAttempt<Q, A> {
             && hasFailed(member)
             && deadline.timeRemaining(TimeUnit.MILLISECONDS) < LAST_ATTEMPT_MILLIS;
     if (last || deadline.isExpired() || status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
-      fail(notExecuted ? answer : late(member, status, cause));
+      fail(notExecuted ? reportedOr(answer, trace) : late(member, status, cause));
     } else if (notExecuted || (kind.repeatable() && unavailable(status, trace))) {
+      synchronized (this) {
+        reported = trace.answered() ? answer : reported;
+      }
       searchAfter(member, wrongMember, answer);
     } else if (kind.repeatable() || failure.notExecuted()) {
       member.served();
@@ -280,6 +287,10 @@ final class CallAttempt<Q, A> {
     } else {
       fail(outcomeUnknown(member, status, cause));
     }
+  }
+
+  private synchronized ClientException reportedOr(ClientException failure, CallTrace trace) {
+    return reported == null || trace.answered() ? failure : reported;
   }
 
   private synchronized boolean hasFailed(MemberConnection member) {
@@ -320,6 +331,11 @@ final class CallAttempt<Q, A> {
     if (calls.closed()) {
       return CallRouter.closedClient(members.get(0).endpoint());
     }
+    synchronized (this) {
+      if (reported != null) {
+        return reported;
+      }
+    }
     for (var each : failures.entrySet()) {
       if (MemberConnection.saysNoLeader(each.getValue())) {
         return new ClientException.Rejected(
@@ -338,13 +354,20 @@ final class CallAttempt<Q, A> {
   private ClientException late(MemberConnection member, Status status, Throwable cause) {
     return kind.repeatable()
         ? new ClientException.Overdue(
-            name(), member.endpoint(), calls.options().callTimeout(), FailureText.of(status), cause)
+            name(), member.endpoint(), calls.options().callTimeout(), reason(status), cause)
         : outcomeUnknown(member, status, cause);
   }
 
   private ClientException outcomeUnknown(MemberConnection member, Status status, Throwable cause) {
-    return new ClientException.OutcomeUnknown(
-        name(), member.endpoint(), FailureText.of(status), cause);
+    return new ClientException.OutcomeUnknown(name(), member.endpoint(), reason(status), cause);
+  }
+
+  /// The deadline may interrupt a retry, and must not hide the earlier error of a member.
+  private synchronized String reason(Status status) {
+    var text = FailureText.of(status);
+    return status.getCode() == Status.Code.DEADLINE_EXCEEDED && reported != null
+        ? text + "; the last error was: " + reported.getMessage()
+        : text;
   }
 
   private String name() {

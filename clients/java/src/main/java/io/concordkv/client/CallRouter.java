@@ -49,6 +49,9 @@ final class CallRouter implements MemberOrder, AutoCloseable {
   /// Time limit for closing a connection.
   private static final long END_SECONDS = 5;
 
+  /// Precedes the agent of gRPC. Members check the transactions of clients that lack it.
+  private static final String USER_AGENT = "concordkv-java";
+
   private static final int MAX_CONNECT_MILLIS = Integer.MAX_VALUE;
 
   /// Limit of the response headers, also those of proxies, as in etcd's client. The default of gRPC
@@ -173,7 +176,7 @@ final class CallRouter implements MemberOrder, AutoCloseable {
             ? HostResolver.channel(endpoint.host())
             : HostResolver.channel(endpoint.host(), endpoint.port());
     proxy.applyTo(builder);
-    builder.intercept(new IdleChannelRetry());
+    builder.intercept(new IdleChannelRetry()).userAgent(USER_AGENT);
     if (tls != null) {
       builder.sslContext(tls);
     } else {

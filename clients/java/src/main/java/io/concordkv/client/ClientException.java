@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.StringJoiner;
 
@@ -52,6 +53,11 @@ public abstract sealed class ClientException extends RuntimeException {
       this.code = code;
       this.endpoint = endpoint;
       this.connectionLost = connectionLost;
+    }
+
+    Rejected withAdvice(String advice) {
+      var cause = Objects.requireNonNull(getCause());
+      return new Rejected(code, getMessage() + ": " + advice, endpoint, cause, connectionLost);
     }
 
     /// Whether no member answered: the connection failed, and the message is that of the network.
@@ -129,12 +135,14 @@ public abstract sealed class ClientException extends RuntimeException {
 
     private final long revision;
     private final ResponseHeader header;
+    private String name = "COMPACTED";
 
     /// @param reason the server's text for a watch over shards
-    Compacted(String reason) {
+    Compacted(String reason, String name) {
       this(
           reason.startsWith(TEXT) ? reason : TEXT + ": " + reason,
           WatchResponse.getDefaultInstance());
+      this.name = name;
     }
 
     Compacted(WatchResponse last) {
@@ -151,6 +159,17 @@ public abstract sealed class ClientException extends RuntimeException {
       return new Compacted(
           TEXT + ": the keyspace has another history, as after a restore",
           WatchResponse.getDefaultInstance());
+    }
+
+    /// `COMPACTED`, or `FOREIGN_SNAPSHOT` for a cursor of another keyspace or range.
+    public String errorName() {
+      return name;
+    }
+
+    /// The message with the next step. [#getMessage()] starts with the text of etcd.
+    @Override
+    public String getLocalizedMessage() {
+      return getMessage() + " (to miss no change, use scanSnapshot and watch().after)";
     }
 
     /// The oldest revision at which a watch can start. 0 in a sharded keyspace, and in another

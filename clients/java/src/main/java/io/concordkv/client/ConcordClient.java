@@ -7,10 +7,10 @@ import io.concordkv.client.inspection.JournalClient;
 import io.concordkv.client.inspection.ShadowClient;
 import io.concordkv.client.kv.IsolationLevel;
 import io.concordkv.client.kv.OptimisticTransaction;
-import io.concordkv.client.kv.TransactionLoop;
 import io.concordkv.client.series.SeriesClient;
 import io.concordkv.client.site.StandbyClient;
 import io.concordkv.client.transaction.ClientTransaction;
+import io.concordkv.client.transaction.SpanningTransactions;
 import io.concordkv.client.transaction.StoreTransactions;
 import io.concordkv.client.transaction.TransactionIsolation;
 import io.concordkv.client.transaction.TransactionPriority;
@@ -43,6 +43,7 @@ public final class ConcordClient implements AutoCloseable {
   private final KeyspaceClient keyspaces;
   private final StoreClient store;
   private final StoreTransactions transactions;
+  private final SpanningTransactions blocks;
   private final PlacementClient placement;
   private final InspectionClient inspection;
 
@@ -57,6 +58,8 @@ public final class ConcordClient implements AutoCloseable {
     this.keyspaces = new KeyspaceClient(calls);
     this.store = new StoreClient(calls);
     this.transactions = new StoreTransactions(store);
+    this.blocks =
+        new SpanningTransactions(new TransactionRoute(calls), transactions, calls::aborted);
     this.placement = new PlacementClient(calls);
     this.inspection = new InspectionClient(calls::leaderless);
     calls.followMembers();
@@ -209,13 +212,14 @@ public final class ConcordClient implements AutoCloseable {
     return new BackupClient(calls::blocking);
   }
 
-  /// Runs `block` in a transaction and commits its writes in one request. If another client has
-  /// changed a key that the block reads or writes, the block is retried, for at most 100 attempts,
-  /// so it must have no side effects. An exception from the block ends the transaction without a
-  /// write.
+  /// Runs `block` in a serializable transaction, and commits its writes atomically. Its keys may be
+  /// in any shards and keyspaces. If another client has changed a key that the block has read, the
+  /// block is retried, for at most 100 attempts, so it must have no side effects. An exception from
+  /// the block ends the transaction without a write.
   ///
   /// @throws ClientException.Rejected with the code `ABORTED` if every attempt had a conflict
-  /// @throws ClientException.OutcomeUnknown if the commit may have been applied. It is never resent
+  /// @throws ClientException.OutcomeUnknown if the commit may have been applied. One that spans
+  ///   shards or keyspaces is first resent for up to 2 minutes, and takes effect at most once
   public <T extends @Nullable Object> T transact(Function<OptimisticTransaction, T> block) {
     return transact(IsolationLevel.SERIALIZABLE_SNAPSHOT, block);
   }
@@ -223,12 +227,19 @@ public final class ConcordClient implements AutoCloseable {
   /// As [#transact(Function)], at another isolation level.
   public <T extends @Nullable Object> T transact(
       IsolationLevel level, Function<OptimisticTransaction, T> block) {
-    return new TransactionLoop(kv::txn).run(level, block, calls::aborted);
+    return blocks.run(level, TransactionPriority.NORMAL, block);
   }
 
-  /// Runs `block` in a transaction across keyspaces or shards. Each keyspace needs the setting
-  /// `transactions`. If another client has changed a key that the block has read, the block is
-  /// retried, for at most 100 attempts, so it must have no side effects.
+  /// As [#transact(Function)], with a priority for locks and under overload. Another priority than
+  /// `NORMAL` needs the setting `transactions`.
+  public <T extends @Nullable Object> T transact(
+      TransactionPriority priority, Function<OptimisticTransaction, T> block) {
+    return blocks.run(IsolationLevel.SERIALIZABLE_SNAPSHOT, priority, block);
+  }
+
+  /// An older form of [#transact(Function)], whose reads and writes each name their keyspace. Each
+  /// keyspace needs the setting `transactions`. If another client has changed a key that the block
+  /// has read, the block is retried, for at most 100 attempts, so it must have no side effects.
   /// [TransactionIsolation#READ_COMMITTED] omits this check. An exception from the block ends the
   /// transaction without a write.
   ///

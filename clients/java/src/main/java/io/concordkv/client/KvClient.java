@@ -1,6 +1,7 @@
 package io.concordkv.client;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.client.kv.CursorText;
 import io.concordkv.client.kv.KeyScan;
 import io.concordkv.client.kv.KvBatch;
 import io.concordkv.client.kv.PrefixRange;
@@ -83,10 +84,23 @@ public final class KvClient {
     return get(ByteString.copyFromUtf8(key));
   }
 
+  /// As [#get(String)], but returns only the value, as text.
+  public Optional<String> getText(String key) {
+    return get(key).map(pair -> pair.getValue().toStringUtf8());
+  }
+
+  /// As [#getAll], with the keys and values as text.
+  public Map<String, String> getTexts(Collection<String> keys) {
+    var texts = new LinkedHashMap<String, String>();
+    getAll(keys.stream().map(ByteString::copyFromUtf8).toList())
+        .forEach((key, pair) -> texts.put(key.toStringUtf8(), pair.getValue().toStringUtf8()));
+    return texts;
+  }
+
   /// Returns the latest pairs of several keys, all as of one revision. Missing keys are omitted. In
   /// a sharded keyspace, the pairs are as of one point in time.
   ///
-  /// @param keys at most 128, unless the servers accept more operations in a transaction
+  /// @param keys in an etcd keyspace at most 128, unless the servers raise `--max-txn-ops`
   public Map<ByteString, KeyValue> getAll(Collection<ByteString> keys) {
     var batch = new KvBatch();
     keys.stream().distinct().forEach(batch::get);
@@ -101,7 +115,9 @@ public final class KvClient {
     } catch (ClientException.Rejected refused) {
       // The answer to the first call shows that the keyspace is sharded.
       if (!calls.shards().sharded()) {
-        throw refused;
+        throw refused.errorName().equals("TOO_MANY_OPERATIONS")
+            ? refused.withAdvice("read at most 128 keys at once, or raise --max-txn-ops")
+            : refused;
       }
     }
     var request = ReadRequest.newBuilder();
@@ -136,12 +152,25 @@ public final class KvClient {
             .setRangeEnd(range.end())
             .setCountOnly(true)
             .build();
-    var taken = rangeSnapshot(count, List.of());
-    var cursor = taken.getCursorList();
+    return scanAt(range, rangeSnapshot(count, List.of()).getCursorList());
+  }
+
+  /// Scans an earlier snapshot again, also one of another client.
+  ///
+  /// @param cursor the [KeyScan#cursorText] of that snapshot
+  /// @throws IllegalArgumentException if the text is no such cursor
+  /// @throws ClientException.Rejected with `COMPACTED` or `FOREIGN_SNAPSHOT` if the keyspace does
+  ///   not have the snapshot
+  public KeyScan scanSnapshot(PrefixRange range, String cursor) {
+    return scanAt(range, CursorText.positions(cursor));
+  }
+
+  private KeyScan scanAt(PrefixRange range, List<WatchPosition> cursor) {
     return new KeyScan(
         page -> rangeSnapshot(page.toBuilder().clearRevision().build(), cursor).getRange(),
         range,
-        calls.shards().sharded() ? cursor : List.of());
+        cursor,
+        calls.shards()::sharded);
   }
 
   /// Reads a range from a snapshot, as [#scanSnapshot] does, in one response.
@@ -187,6 +216,25 @@ public final class KvClient {
   ///   applied
   public PutResponse put(String key, String value) {
     return put(ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(value));
+  }
+
+  /// Sends independent puts, up to 32 at a time, each to the shard of its key. They are not atomic:
+  /// a failed put stops no other. The puts of one key are sent in their order.
+  ///
+  /// @return one result for each put, in the same order. Check them: a failed put throws nothing
+  public List<PutResult> putAll(List<PutRequest> puts) {
+    return IndependentPuts.send(this, puts);
+  }
+
+  /// As [#putAll(List)], with strings encoded as UTF-8. Returns the results by key.
+  public Map<String, PutResult> putAll(Map<String, String> texts) {
+    var puts = new LinkedHashMap<String, PutRequest>();
+    texts.forEach((key, value) ->
+        puts.put(key, new KvBatch().put(key, value).request().getSuccess(0).getRequestPut()));
+    var results = putAll(List.copyOf(puts.values())).iterator();
+    var byKey = new LinkedHashMap<String, PutResult>();
+    puts.keySet().forEach(key -> byKey.put(key, results.next()));
+    return byKey;
   }
 
   /// Sets a key that the cluster deletes after `timeToLive`, unless another put replaces it. This

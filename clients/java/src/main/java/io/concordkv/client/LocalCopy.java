@@ -2,8 +2,10 @@ package io.concordkv.client;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.client.failure.RetryBackoff;
+import io.concordkv.client.kv.KeyScan;
 import io.concordkv.client.kv.PrefixRange;
 import io.concordkv.client.thread.ClientThreads;
+import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.mvccpb.Event;
 import io.concordkv.proto.mvccpb.KeyValue;
 import java.time.Duration;
@@ -19,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 /// The pairs of a range in the memory of this program. A thread of its own applies the events of a
 /// watch. After a compaction or a restore, it reads the range again. Any thread may call it.
 ///
-/// The watch begins before the scan. So it notices another history at any later time.
+/// In a sharded keyspace, a load scans a snapshot, and the watch starts at its cursor. The watch
+/// always begins before the last page is read, so it notices another history at any later time.
 public final class LocalCopy implements AutoCloseable {
   /// The default limit of the keys and values of a copy.
   public static final long MAX_BYTES = 64 << 20;
@@ -78,7 +81,13 @@ public final class LocalCopy implements AutoCloseable {
     return get(ByteString.copyFromUtf8(key));
   }
 
-  /// All pairs in the order of their keys. The list has whole revisions, and does not change.
+  /// As [#get(String)], but returns only the value, as text.
+  public Optional<String> getText(String key) {
+    return get(key).map(pair -> pair.getValue().toStringUtf8());
+  }
+
+  /// All pairs in the order of their keys. The list has whole revisions, and does not change. It
+  /// can have the writes of a transaction in one shard, and still lack those in another.
   public synchronized List<KeyValue> pairs() {
     return List.copyOf(pairs.values());
   }
@@ -103,9 +112,12 @@ public final class LocalCopy implements AutoCloseable {
 
   /// Replaces all pairs, and returns the watch that continues them.
   private Watcher load() {
-    var opened = new WatchClient(calls).registered(range);
+    var kv = new KvClient(calls);
+    var snapshot = snapshot(kv);
+    var opened =
+        new WatchClient(calls).registered(range, snapshot == null ? List.of() : snapshot.cursor());
     try {
-      var scan = new KvClient(calls).scan(range.key(), range.end());
+      var scan = snapshot == null ? kv.scan(range.key(), range.end()) : snapshot;
       var loaded = empty();
       long loadedBytes = 0;
       for (var pair : scan) {
@@ -123,6 +135,29 @@ public final class LocalCopy implements AutoCloseable {
     }
     watcher = opened;
     return opened;
+  }
+
+  /// Returns null in an etcd keyspace, whose scans show one revision, and if the members have no
+  /// snapshots.
+  private @Nullable KeyScan snapshot(KvClient kv) {
+    if (!calls.shards().sharded() && !calls.options().keyspace().isEmpty()) {
+      // The response shows whether the keyspace is sharded.
+      kv.range(
+          RangeRequest.newBuilder()
+              .setKey(range.key())
+              .setRangeEnd(range.end())
+              .setCountOnly(true)
+              .setSerializable(true)
+              .build());
+    }
+    try {
+      return calls.shards().sharded() ? kv.scanSnapshot(range) : null;
+    } catch (ClientException.Rejected refused) {
+      if (refused.isUnsupported()) {
+        return null;
+      }
+      throw refused;
+    }
   }
 
   private void run(Watcher first) {

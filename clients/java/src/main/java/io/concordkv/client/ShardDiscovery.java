@@ -258,6 +258,19 @@ final class ShardDiscovery {
     return routes.size() == 1 ? routes.get(0).orElse(null) : null;
   }
 
+  /// Whether the keys of a transaction are known to be in several shards.
+  boolean spansShards(TxnRequest request) {
+    var now = sharded() ? now() : null;
+    return now != null
+        && ranges(request)
+                .flatMap(range -> now.table().shards(range.key(), range.end()).stream())
+                .map(Shard::getId)
+                .distinct()
+                .limit(2)
+                .count()
+            > 1;
+  }
+
   private static Stream<PrefixRange> ranges(TxnRequest request) {
     return Stream.concat(
         request.getCompareList().stream()

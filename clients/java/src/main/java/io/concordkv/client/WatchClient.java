@@ -1,12 +1,14 @@
 package io.concordkv.client;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.client.kv.CursorText;
 import io.concordkv.client.kv.KeyScan;
 import io.concordkv.client.kv.PrefixRange;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.v1.WatchPosition;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeoutException;
 
@@ -43,6 +45,17 @@ public final class WatchClient {
     return open(create(range, 0).build(), cursor);
   }
 
+  /// Watches the changes after a stored cursor, in any keyspace.
+  ///
+  /// @param cursor the result of [Watcher#cursorText] or [KeyScan#cursorText] for the same range,
+  ///   also from a client in another language
+  /// @throws IllegalArgumentException if the text is no cursor
+  public Watcher resume(PrefixRange range, String cursor) {
+    return CursorText.isRevision(cursor)
+        ? open(create(range, Long.parseLong(cursor.strip()) + 1).build())
+        : resume(range, CursorText.positions(cursor));
+  }
+
   /// Loads all pairs whose keys begin with `prefix`, and keeps them up to date until the result is
   /// closed. Each of its first calls has the call timeout.
   ///
@@ -58,9 +71,18 @@ public final class WatchClient {
 
   /// Returns a watch of all later changes, or fails after the call timeout.
   Watcher registered(PrefixRange range) {
-    var watcher = open(create(range, 0).build());
-    if (watcher.revision() > 0 || !watcher.cursor().isEmpty()) {
-      return watcher;
+    return registered(range, List.of());
+  }
+
+  /// As [#registered(PrefixRange)], for the changes after a cursor, unless it is empty.
+  Watcher registered(PrefixRange range, List<WatchPosition> cursor) {
+    var watcher = new Watcher(calls, create(range, 0).build(), cursor);
+    try {
+      if (watcher.awaitMember(calls.options().callTimeout())) {
+        return watcher;
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     }
     watcher.close();
     if (Thread.currentThread().isInterrupted()) {
@@ -69,6 +91,7 @@ public final class WatchClient {
     var reason = "no member has registered the watch";
     throw watcher
         .interruption()
+        .or(() -> Optional.ofNullable(watcher.withoutLeader()))
         .orElseGet(() ->
             new ClientException.Overdue(
                 "Watch",

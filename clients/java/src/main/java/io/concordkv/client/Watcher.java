@@ -4,6 +4,7 @@ import io.concordkv.client.failure.CallFailure;
 import io.concordkv.client.failure.ErrorNames;
 import io.concordkv.client.failure.FailureText;
 import io.concordkv.client.failure.RetryBackoff;
+import io.concordkv.client.kv.CursorText;
 import io.concordkv.client.watch.ShardCursor;
 import io.concordkv.client.watch.WatchConnection;
 import io.concordkv.client.watch.WatchHistory;
@@ -101,14 +102,25 @@ public final class Watcher implements AutoCloseable {
   /// Waits until a member has registered the watch, at most for `timeout`. A watch that starts with
   /// the next change would otherwise miss earlier changes.
   void begin(Duration timeout) throws InterruptedException {
+    if (!position.known() && !cursor.known()) {
+      awaitMember(timeout);
+    }
+  }
+
+  /// Waits for the first response of a member, which has no events. Returns whether it has arrived.
+  boolean awaitMember(Duration timeout) throws InterruptedException {
     var end = System.nanoTime() + timeout.toNanos();
-    while (!position.known() && !cursor.known() && System.nanoTime() - end < 0) {
+    while (!isRegistered() && System.nanoTime() - end < 0) {
       var item = item(end);
       if (item != null) {
-        // There are no events until the revision is known.
         take(item);
       }
     }
+    return isRegistered();
+  }
+
+  private boolean isRegistered() {
+    return greeted && (position.known() || cursor.known());
   }
 
   /// Returns the next message with events, or a progress notification if requested. Waits without a
@@ -174,6 +186,17 @@ public final class Watcher implements AutoCloseable {
   /// the reader may call this.
   public List<WatchPosition> cursor() {
     return cursor.positions();
+  }
+
+  /// Returns the position after the last message as text, for storing it. Any client can resume the
+  /// watch there, with the same range. Only the reader may call this.
+  ///
+  /// @throws IllegalStateException if no member has registered the watch yet
+  public String cursorText() {
+    if (!cursor.known() && !position.known()) {
+      throw new IllegalStateException("no member has registered the watch yet");
+    }
+    return CursorText.of(cursor.positions(), position.revision() - 1);
   }
 
   /// Asks for a progress notification, which [#poll] returns if the watch requests them. It arrives
@@ -394,7 +417,9 @@ public final class Watcher implements AutoCloseable {
     // The search has shown whether the keyspace is sharded. A start revision is that of one shard.
     overShards |= calls.shards().sharded() && !position.known();
     var fresh = overShards ? watchShards(member) : watchKeyspace(member);
-    interruption = null;
+    if (!(overShards && interruption instanceof ClientException.Rejected)) {
+      interruption = null;
+    }
     greeted = false;
     stream = new Stream(member, fresh, leaderKnown);
     if (closed) {
@@ -434,11 +459,18 @@ public final class Watcher implements AutoCloseable {
     var failure = CallFailure.of(status);
     withoutLeader = rejected(status);
     switch (failure.code()) {
-      case OK, UNAVAILABLE, UNKNOWN, INTERNAL, CANCELLED -> calls.moveOnFrom(member);
+      case OK, UNAVAILABLE, UNKNOWN, INTERNAL, CANCELLED -> {
+        calls.moveOnFrom(member);
+        if (failure.named() && overShards && !failure.name().equals("STOPPED")) {
+          interruption = withoutLeader; // it names a shard that no member serves
+        }
+      }
       case OUT_OF_RANGE -> {
         // Only a watch over shards ends in this way.
         close();
-        throw new ClientException.Compacted(FailureText.of(status.getStatus()));
+        throw new ClientException.Compacted(
+            FailureText.of(status.getStatus()),
+            failure.name().isEmpty() ? "COMPACTED" : failure.name());
       }
       default -> {
         if (renewsLogin(failure.name())) {

@@ -1,10 +1,11 @@
 package io.concordkv.client.coordination;
 
+import io.concordkv.client.kv.Guarded;
 import io.concordkv.proto.etcdserverpb.Compare;
 import java.util.concurrent.CompletableFuture;
 
 /// A lock that this client holds until it closes the lock or loses its lease or its key.
-public final class HeldLock implements AutoCloseable {
+public final class HeldLock implements Guarded, AutoCloseable {
   private final QueuedCandidacy candidacy;
   private final KeyOwnership ownership;
 
@@ -30,6 +31,7 @@ public final class HeldLock implements AutoCloseable {
   }
 
   /// A condition for `KvBatch.ifTrue`, which holds only while this client holds the lock.
+  @Override
   public Compare guard() {
     return candidacy.isMine();
   }

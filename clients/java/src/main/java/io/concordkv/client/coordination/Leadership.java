@@ -2,6 +2,7 @@ package io.concordkv.client.coordination;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.client.ConcordClient;
+import io.concordkv.client.kv.Guarded;
 import io.concordkv.proto.etcdserverpb.Compare;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RequestOp;
@@ -9,7 +10,7 @@ import io.concordkv.proto.etcdserverpb.TxnRequest;
 import java.util.concurrent.CompletableFuture;
 
 /// The leadership of this client, until it resigns or loses its lease or its key.
-public final class Leadership implements AutoCloseable {
+public final class Leadership implements Guarded, AutoCloseable {
   private final ConcordClient client;
   private final QueuedCandidacy candidacy;
   private final KeyOwnership ownership;
@@ -31,6 +32,7 @@ public final class Leadership implements AutoCloseable {
   }
 
   /// A condition for `KvBatch.ifTrue`, which holds only while this client is the leader.
+  @Override
   public Compare guard() {
     return candidacy.isMine();
   }

@@ -31,6 +31,7 @@ public final class ErrorNames {
           Map.entry("etcdserver: mvcc: database space exceeded", "NO_SPACE"),
           Map.entry("etcdserver: mvcc: required revision has been compacted", "COMPACTED"),
           Map.entry("etcdserver: request is too large", "REQUEST_TOO_LARGE"),
+          Map.entry("etcdserver: too many operations", "TOO_MANY_OPERATIONS"),
           Map.entry("etcdserver: lease already exists", "LEASE_EXISTS"),
           Map.entry("etcdserver: requested lease not found", "LEASE_NOT_FOUND"),
           Map.entry("etcdserver: permission denied", "PERMISSION_DENIED"),

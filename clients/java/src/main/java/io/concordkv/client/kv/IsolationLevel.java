@@ -2,6 +2,9 @@ package io.concordkv.client.kv;
 
 /// The effect of concurrent writes on an [OptimisticTransaction]. The levels are those of etcd's
 /// `concurrency.STM`. At each level, other clients see all writes of a transaction or none.
+///
+/// A transaction that spans shards or keyspaces is [#SERIALIZABLE] at each level but
+/// [#READ_COMMITTED].
 public enum IsolationLevel {
   /// As [#SERIALIZABLE]. The block also runs again if another client wrote a key that this
   /// transaction writes without reading it.

@@ -5,8 +5,11 @@ import io.concordkv.proto.etcdserverpb.RangeResponse;
 import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.proto.v1.WatchPosition;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -36,6 +39,9 @@ public final class KeyScan implements Iterable<KeyValue> {
 
   private final List<WatchPosition> cursor;
 
+  /// As `cursor`, but also for a snapshot of an etcd keyspace.
+  private final List<WatchPosition> positions;
+
   /// Reads the first page.
   ///
   /// @param calls sends a read
@@ -48,10 +54,22 @@ public final class KeyScan implements Iterable<KeyValue> {
   /// @param calls sends a read of the snapshot
   public KeyScan(
       Function<RangeRequest, RangeResponse> calls, PrefixRange range, List<WatchPosition> cursor) {
+    this(calls, range, cursor, () -> true);
+  }
+
+  /// Reads the first page of a snapshot. Internal.
+  ///
+  /// @param sharded tells after that page whether the keyspace is sharded
+  public KeyScan(
+      Function<RangeRequest, RangeResponse> calls,
+      PrefixRange range,
+      List<WatchPosition> cursor,
+      BooleanSupplier sharded) {
     this.range = range;
     var first = calls.apply(ScanPages.request(range, range.key(), 0, PAGE));
     shards = List.of(new ScanPages(calls, range, PAGE, first));
-    this.cursor = List.copyOf(cursor);
+    positions = List.copyOf(cursor);
+    this.cursor = sharded.getAsBoolean() ? positions : List.of();
   }
 
   /// Internal: reads the first page of all shards concurrently.
@@ -82,6 +100,7 @@ public final class KeyScan implements Iterable<KeyValue> {
                     .setRevision(this.shards.get(i).revision())
                     .build())
             .toList();
+    positions = cursor;
   }
 
   /// The revision of all pairs. A watch that starts with the next one misses no change. 0 if the
@@ -98,6 +117,23 @@ public final class KeyScan implements Iterable<KeyValue> {
   /// The state of each shard of a sharded keyspace that the pairs show. Empty in other keyspaces.
   public List<WatchPosition> cursor() {
     return cursor;
+  }
+
+  /// The scanned state as text, for storing it. Any client can start a watch after it, and scan a
+  /// snapshot again from its text.
+  public String cursorText() {
+    return CursorText.of(positions, revision());
+  }
+
+  /// Reads all pages, and returns the keys and values as text, in key order.
+  public Map<String, String> texts() {
+    return texts(this);
+  }
+
+  static Map<String, String> texts(Iterable<KeyValue> pairs) {
+    var texts = new LinkedHashMap<String, String>();
+    pairs.forEach(pair -> texts.put(pair.getKey().toStringUtf8(), pair.getValue().toStringUtf8()));
+    return texts;
   }
 
   @Override

@@ -16,22 +16,29 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// One run of the block of [io.concordkv.client.ConcordClient#transact].
 ///
 /// Reads go to the cluster once for each key. Writes stay in memory until the block ends; reads see
 /// them. The commit is one request: it compares the keys that were read and writes all changes if
-/// none of them was changed by another client. By default, a server accepts 128 keys for that. An
-/// object is valid in its block only, and for one thread.
+/// none of them was changed by another client. An object is valid in its block only, and for one
+/// thread.
+///
+/// The keys may be in any shards, and with [#in] in other keyspaces. Such a transaction needs the
+/// setting `transactions` in its keyspaces, and may have 1,024 reads and writes in each. Within one
+/// etcd keyspace, it needs no setting, and a server accepts 128 keys by default.
 public final class OptimisticTransaction {
   private static final String COMPACTED = "required revision has been compacted";
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();
 
-  private final Function<TxnRequest, TxnResponse> calls;
+  private final TransactionRun run;
   private final IsolationLevel level;
+
+  /// Empty: the keyspace of the client.
+  private final String keyspace;
 
   /// Pairs at `revision` that the commit of the last run returned. They are not read yet.
   private final Map<ByteString, KeyValue> fetched = new HashMap<>();
@@ -44,14 +51,60 @@ public final class OptimisticTransaction {
   /// Ranges that the block has scanned, with the revision of the scan.
   private final Map<PrefixRange, Long> scans = new HashMap<>();
 
+  private final List<Compare> guards = new ArrayList<>(0);
+
   /// The revision of the first read; 0: none.
   private long revision;
 
+  /// A key of the shard that has this revision; null: none was read.
+  private @Nullable ByteString anchor;
+
   private boolean outdated;
 
-  OptimisticTransaction(Function<TxnRequest, TxnResponse> calls, IsolationLevel level) {
-    this.calls = calls;
-    this.level = level;
+  OptimisticTransaction(TransactionRun run, String keyspace) {
+    this.run = run;
+    this.keyspace = keyspace;
+    level = run.level;
+  }
+
+  /// Returns the part of this transaction in another keyspace. All parts commit together.
+  ///
+  /// @param keyspace its name; empty: the keyspace of the client
+  public OptimisticTransaction in(String keyspace) {
+    var part = run.part(keyspace);
+    if (!part.keyspace.isEmpty()) {
+      run.span();
+    }
+    return part;
+  }
+
+  /// Makes the transaction conditional on a lock or a leadership in this keyspace. It protects the
+  /// keys of all shards and keyspaces.
+  ///
+  /// @throws LockLostException if the holder has lost it
+  public void guard(Guarded holder) {
+    var condition = holder.guard();
+    if (read(condition.getKey()).getCreateRevision() != condition.getCreateRevision()) {
+      throw new LockLostException(condition.getKey().toStringUtf8());
+    }
+    if (level == IsolationLevel.READ_COMMITTED) {
+      guards.add(condition);
+    }
+  }
+
+  /// As [#get(ByteString)], and locks the key until the transaction ends. Other transactions that
+  /// lock the key wait, which saves retries. It needs the setting `transactions`.
+  ///
+  /// @throws io.concordkv.client.ClientException.Rejected with the code `ABORTED` if another
+  ///   transaction has the lock for more than 1 s
+  public Optional<ByteString> getForUpdate(ByteString key) {
+    run.span().lock(keyspace, key);
+    return get(key);
+  }
+
+  /// As [#getForUpdate(ByteString)], for text.
+  public Optional<String> getForUpdate(String key) {
+    return getForUpdate(ByteString.copyFromUtf8(key)).map(ByteString::toStringUtf8);
   }
 
   /// Returns the value of a key, or nothing if the key does not exist.
@@ -80,7 +133,7 @@ public final class OptimisticTransaction {
   /// Reads several keys in one request. Later calls of [#get] return them without a request.
   public void fetch(Collection<ByteString> keys) {
     var missing = keys.stream().distinct().filter(key -> !reads.containsKey(key)).toList();
-    missing.stream().filter(fetched::containsKey).forEach(this::read);
+    missing.stream().filter(fetched::containsKey).toList().forEach(this::read);
     var unknown = missing.stream().filter(key -> !reads.containsKey(key)).toList();
     if (!unknown.isEmpty()) {
       load(unknown);
@@ -99,13 +152,16 @@ public final class OptimisticTransaction {
   /// @param end a zero byte: the range has no end
   public List<KeyValue> scan(ByteString key, ByteString end) {
     var range = new PrefixRange(key, end);
-    var request = TxnRequest.newBuilder().addSuccess(range(range, snapshot()));
-    var answer = call(request.build());
-    var found = new TreeMap<ByteString, KeyValue>(ORDER);
-    for (var pair : answer.getResponses(0).getResponseRange().getKvsList()) {
-      reads.putIfAbsent(pair.getKey(), pair);
+    var answer = call(TxnRequest.newBuilder().addSuccess(range(range, snapshot())), key);
+    var stored =
+        answer == null
+            ? run.span().scan(keyspace, range)
+            : answer.getResponses(0).getResponseRange().getKvsList();
+    stored.forEach(pair -> reads.putIfAbsent(pair.getKey(), pair));
+    if (answer != null) {
+      scans.putIfAbsent(range, level.readsSnapshot() ? revision : answer.getHeader().getRevision());
     }
-    scans.putIfAbsent(range, level.readsSnapshot() ? revision : answer.getHeader().getRevision());
+    var found = new TreeMap<ByteString, KeyValue>(ORDER);
     reads.forEach((each, pair) -> {
       if (range.contains(each) && exists(pair)) {
         found.put(each, pair);
@@ -128,6 +184,11 @@ public final class OptimisticTransaction {
   public List<KeyValue> scanPrefix(String prefix) {
     var range = PrefixRange.of(prefix);
     return scan(range.key(), range.end());
+  }
+
+  /// As [#scanPrefix], with the keys and values as text.
+  public Map<String, String> scanTexts(String prefix) {
+    return KeyScan.texts(scanPrefix(prefix));
   }
 
   /// Buffers a write without a lease until the commit. It replaces an earlier write of the key in
@@ -181,7 +242,13 @@ public final class OptimisticTransaction {
     for (var key : keys) {
       request.addSuccess(range(key, snapshot()));
     }
-    note(keys, call(request.build()), reads);
+    var answer = call(request, keys.get(0));
+    if (answer != null) {
+      note(keys, answer, reads);
+    } else {
+      var pairs = run.span().read(keyspace, keys).iterator();
+      keys.forEach(key -> reads.put(key, pairs.next()));
+    }
   }
 
   /// The revision for reads; 0: the latest.
@@ -189,10 +256,22 @@ public final class OptimisticTransaction {
     return level.readsSnapshot() ? revision : 0;
   }
 
-  private TxnResponse call(TxnRequest request) {
+  /// Sends reads to the shard of the first one. Returns null if the transaction spans.
+  ///
+  /// @param key one of the keys to read
+  private @Nullable TxnResponse call(TxnRequest.Builder request, ByteString key) {
+    if (run.spans()) {
+      return null;
+    }
+    if (anchor != null && run.route.sharded()) {
+      // This branch never runs. With it, no other shard accepts the revision of the first read.
+      request.addFailure(range(anchor, 0));
+    }
     try {
-      var answer = calls.apply(request);
-      begin(answer);
+      var answer = run.route.send(request.build()).orElse(null);
+      if (answer != null) {
+        begin(answer, key);
+      }
       return answer;
     } catch (RuntimeException failure) {
       outdated |= revision > 0 && String.valueOf(failure.getMessage()).endsWith(COMPACTED);
@@ -200,10 +279,24 @@ public final class OptimisticTransaction {
     }
   }
 
-  private void begin(TxnResponse answer) {
+  private void begin(TxnResponse answer, ByteString key) {
     if (revision == 0) {
       revision = answer.getHeader().getRevision();
+      anchor = key;
     }
+  }
+
+  /// A scan's revision belongs to a shard that may have been split, so the block runs again.
+  void transferReads(SpanningRun spanning) {
+    fetched.clear();
+    if (outdated || !scans.isEmpty()) {
+      throw spanning.abandon();
+    }
+    spanning.adopt(reads);
+  }
+
+  void transferWrites(SpanningRun spanning) {
+    spanning.commit(keyspace, guards, writes.values());
   }
 
   private static RequestOp range(ByteString key, long revision) {
@@ -223,8 +316,8 @@ public final class OptimisticTransaction {
   }
 
   private void note(List<ByteString> keys, TxnResponse answer, Map<ByteString, KeyValue> into) {
-    begin(answer);
     for (int i = 0; i < keys.size(); i++) {
+      begin(answer, keys.get(i));
       var found = answer.getResponses(i).getResponseRange();
       into.put(
           keys.get(i), found.getKvsCount() > 0 ? found.getKvs(0) : KeyValue.getDefaultInstance());
@@ -237,7 +330,8 @@ public final class OptimisticTransaction {
   }
 
   /// Writes all changes. Returns false if another client has changed a key in the meantime. Then
-  /// the next run starts with the values that this request returned.
+  /// the next run starts with the values that this request returned. It also returns false if the
+  /// transaction turns out to span shards.
   ///
   /// @param next the transaction of the next run
   boolean commit(OptimisticTransaction next) {
@@ -249,7 +343,7 @@ public final class OptimisticTransaction {
         && (level != IsolationLevel.REPEATABLE_READS || reads.size() + scans.size() < 2)) {
       return true;
     }
-    var request = TxnRequest.newBuilder().addAllSuccess(writes.values());
+    var request = TxnRequest.newBuilder().addAllSuccess(writes.values()).addAllCompare(guards);
     var keys = new ArrayList<ByteString>();
     if (level != IsolationLevel.READ_COMMITTED) {
       keys.addAll(reads.keySet());
@@ -264,7 +358,15 @@ public final class OptimisticTransaction {
           .filter(key -> !reads.containsKey(key))
           .forEach(key -> request.addCompare(notWrittenSince(key, revision)));
     }
-    var answer = calls.apply(request.build());
+    var answer = run.route.send(request.build()).orElse(null);
+    if (answer == null) {
+      var spanning = run.span();
+      if (writes.isEmpty()) {
+        // The spanning run would not check these reads.
+        throw spanning.abandon();
+      }
+      return false;
+    }
     if (!answer.getSucceeded()) {
       next.note(keys, answer, next.fetched);
     }

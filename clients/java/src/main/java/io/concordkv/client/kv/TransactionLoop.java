@@ -2,6 +2,7 @@ package io.concordkv.client.kv;
 
 import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.proto.etcdserverpb.TxnResponse;
+import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -11,11 +12,43 @@ public final class TransactionLoop {
   /// Maximum number of runs.
   public static final int MAX_RUNS = 100;
 
-  private final Function<TxnRequest, TxnResponse> calls;
+  /// The way to the client's keyspace.
+  public interface Route {
+    /// Sends a request, and repeats it only if that is safe. The result is empty if the keys are in
+    /// several shards: the request was not executed.
+    Optional<TxnResponse> send(TxnRequest request);
 
+    default String keyspace() {
+      return "";
+    }
+
+    /// Whether the responses so far have come from a sharded keyspace.
+    default boolean sharded() {
+      return false;
+    }
+  }
+
+  private final Route route;
+  private boolean spans;
+
+  /// For blocks that stay in one shard.
+  ///
   /// @param calls sends a transaction, and repeats it only if that is safe
   public TransactionLoop(Function<TxnRequest, TxnResponse> calls) {
-    this.calls = calls;
+    this(request -> Optional.of(calls.apply(request)), false);
+  }
+
+  /// For one transaction.
+  ///
+  /// @param spans whether its first run starts with the [SpanningRun]
+  public TransactionLoop(Route route, boolean spans) {
+    this.route = route;
+    this.spans = spans;
+  }
+
+  /// Whether the transaction has needed its [SpanningRun].
+  public boolean spans() {
+    return spans;
   }
 
   /// Returns the result of the run that was committed.
@@ -25,24 +58,38 @@ public final class TransactionLoop {
       IsolationLevel level,
       Function<OptimisticTransaction, T> block,
       Function<String, RuntimeException> conflict) {
-    var transaction = new OptimisticTransaction(calls, level);
+    return run(level, null, block, conflict);
+  }
+
+  /// As [#run(IsolationLevel, Function, Function)]. A run that spans returns without a commit: the
+  /// caller commits `spanning`, and repeats this call after a conflict.
+  public <T extends @Nullable Object> T run(
+      IsolationLevel level,
+      @Nullable SpanningRun spanning,
+      Function<OptimisticTransaction, T> block,
+      Function<String, RuntimeException> conflict) {
+    var current = new TransactionRun(level, route, spanning, spans);
     for (int run = 1; run <= MAX_RUNS; run++) {
-      var next = new OptimisticTransaction(calls, level);
+      var transaction = current.part("");
+      var next = new TransactionRun(level, route, spanning, false);
       try {
         var result = block.apply(transaction);
-        if (transaction.commit(next)) {
+        if (current.spans() || transaction.commit(next.part("")) || current.spans()) {
           return result;
         }
       } catch (RuntimeException failure) {
-        if (!transaction.outdated()) {
+        if (current.spans() || !transaction.outdated()) {
           throw failure;
         }
+      } finally {
+        // Also after a conflict, so that the next run locks these keys.
+        if (current.spans()) {
+          spans = true;
+          current.transferWrites();
+        }
       }
-      if (ConflictPause.after(run)) {
-        // The values of the last commit are old by now.
-        next = new OptimisticTransaction(calls, level);
-      }
-      transaction = next;
+      // After a pause, the values of the last commit are old.
+      current = ConflictPause.after(run) ? new TransactionRun(level, route, spanning, false) : next;
     }
     throw conflict.apply(
         "other clients changed the keys of the transaction in each of "

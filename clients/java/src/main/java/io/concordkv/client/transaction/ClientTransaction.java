@@ -2,10 +2,12 @@ package io.concordkv.client.transaction;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.client.kv.PrefixRange;
+import io.concordkv.proto.etcdserverpb.Compare;
 import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.proto.v1.CommitRequest;
+import io.concordkv.proto.v1.Condition;
 import io.concordkv.proto.v1.KeyRange;
 import io.concordkv.proto.v1.RangeResult;
 import io.concordkv.proto.v1.ReadRequest;
@@ -76,6 +78,7 @@ public final class ClientTransaction {
   private final Map<String, Long> revisions = new HashMap<>();
 
   private final Map<String, NavigableMap<ByteString, Write>> writes = new TreeMap<>();
+  private final List<Condition> conditions = new ArrayList<>(0);
   private boolean outdated;
 
   /// The keys and ranges that this run has asked for, also in a read that failed.
@@ -152,12 +155,38 @@ public final class ClientTransaction {
     if (write != null) {
       return write.hasPut() ? Optional.of(write.getPut().getValue()) : Optional.empty();
     }
+    var pair = stored(keyspace, key);
+    return pair.getModRevision() == 0 ? Optional.empty() : Optional.of(pair.getValue());
+  }
+
+  /// The pair of a key without this run's writes; a default instance if it is missing.
+  KeyValue stored(String keyspace, ByteString key) {
     var range = single(keyspace, key);
     if (!pairs.containsKey(range)) {
       find(List.of(range));
     }
-    var pair = Objects.requireNonNull(pairs.get(range));
-    return pair.getModRevision() == 0 ? Optional.empty() : Optional.of(pair.getValue());
+    return Objects.requireNonNull(pairs.get(range));
+  }
+
+  /// Takes a pair that the block has read in another way, before all reads of this object.
+  void adopt(ByteString key, KeyValue pair) {
+    var result = RangeResult.newBuilder();
+    if (pair.getModRevision() > 0) {
+      result.addPairs(pair).setCount(1);
+    }
+    asked.add(single("", key));
+    note(single("", key), result.build());
+  }
+
+  /// Adds a condition to the commit.
+  void require(String keyspace, Compare condition) {
+    conditions.add(Condition.newBuilder().setKeyspace(keyspace).setCompare(condition).build());
+  }
+
+  /// Returns the exception that ends this run, after which the block runs again.
+  RuntimeException abandon() {
+    outdated = true;
+    return new TransactionConflictException();
   }
 
   /// Returns the value of a key as text.
@@ -174,11 +203,15 @@ public final class ClientTransaction {
   /// @throws io.concordkv.client.ClientException.Rejected with the code `ABORTED` if another
   ///   transaction has the lock for more than 1 s. The message names it
   public Optional<ByteString> getForUpdate(String keyspace, ByteString key) {
+    lock(keyspace, key);
+    return get(keyspace, key);
+  }
+
+  void lock(String keyspace, ByteString key) {
     var range = List.of(single(keyspace, key));
     boolean first = versions.isEmpty() && early.isEmpty() && isolation.checksReads();
     var reads = first ? range : List.<KeyRange>of();
     expect(reads, locks.lock(range, reads));
-    return get(keyspace, key);
   }
 
   /// As [#getForUpdate(String, ByteString)], for text.
@@ -238,6 +271,26 @@ public final class ClientTransaction {
   /// @throws IllegalArgumentException if there are more than [#MAX_SCANNED_KEYS] keys
   public NavigableMap<ByteString, ByteString> scan(
       String keyspace, ByteString key, ByteString end) {
+    var found = new TreeMap<ByteString, ByteString>(ORDER);
+    stored(keyspace, key, end).forEach(pair -> found.put(pair.getKey(), pair.getValue()));
+    var written = writes.get(keyspace);
+    if (written != null) {
+      boolean endless = end.size() == 1 && end.byteAt(0) == 0;
+      var inside = written.tailMap(key, true);
+      (endless ? inside : inside.headMap(end, false))
+          .forEach((each, write) -> {
+            if (write.hasPut()) {
+              found.put(each, write.getPut().getValue());
+            } else {
+              found.remove(each);
+            }
+          });
+    }
+    return found;
+  }
+
+  /// The pairs of a range without this run's writes.
+  List<KeyValue> stored(String keyspace, ByteString key, ByteString end) {
     var range = range(keyspace, key, end);
     var result = early.remove(range);
     if (result == null) {
@@ -253,22 +306,7 @@ public final class ClientTransaction {
               + result.getCount()
               + ": scan smaller ranges");
     }
-    var found = new TreeMap<ByteString, ByteString>(ORDER);
-    result.getPairsList().forEach(pair -> found.put(pair.getKey(), pair.getValue()));
-    var written = writes.get(keyspace);
-    if (written != null) {
-      boolean endless = end.size() == 1 && end.byteAt(0) == 0;
-      var inside = written.tailMap(key, true);
-      (endless ? inside : inside.headMap(end, false))
-          .forEach((each, write) -> {
-            if (write.hasPut()) {
-              found.put(each, write.getPut().getValue());
-            } else {
-              found.remove(each);
-            }
-          });
-    }
-    return found;
+    return result.getPairsList();
   }
 
   /// As [#scan], for the keys that begin with `prefix`.
@@ -470,7 +508,7 @@ public final class ClientTransaction {
     if (writes.isEmpty() && (exact || !mayHaveRecurred())) {
       return Optional.empty();
     }
-    var request = CommitRequest.newBuilder();
+    var request = CommitRequest.newBuilder().addAllConditions(conditions);
     if (isolation.checksReads()) {
       request.addAllValidate(versions.values());
     }

@@ -1,0 +1,57 @@
+package io.concordkv.client;
+
+import com.google.protobuf.ByteString;
+import io.concordkv.proto.etcdserverpb.PutRequest;
+import io.concordkv.proto.etcdserverpb.PutResponse;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Semaphore;
+import org.jspecify.annotations.Nullable;
+
+/// Sends many puts concurrently, and those of one key one after the other.
+final class IndependentPuts {
+  private static final int MAX_IN_FLIGHT = 32;
+
+  private IndependentPuts() {}
+
+  static List<PutResult> send(KvClient kv, List<PutRequest> puts) {
+    var slots = new Semaphore(MAX_IN_FLIGHT);
+    var latest = new HashMap<ByteString, CompletableFuture<PutResult>>();
+    var results = new ArrayList<CompletableFuture<PutResult>>(puts.size());
+    for (var put : puts) {
+      acquire(slots);
+      var earlier = latest.get(put.getKey());
+      var sent = earlier == null ? kv.putAsync(put) : earlier.thenCompose(any -> kv.putAsync(put));
+      var result =
+          sent.handle(IndependentPuts::result).whenComplete((any, broken) -> slots.release());
+      latest.put(put.getKey(), result);
+      results.add(result);
+    }
+    return results.stream().map(CallRouter::await).toList();
+  }
+
+  private static void acquire(Semaphore slots) {
+    try {
+      slots.acquire();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new CancellationException("interrupted between two puts");
+    }
+  }
+
+  private static PutResult result(@Nullable PutResponse response, @Nullable Throwable failure) {
+    if (response != null) {
+      return new PutResult(response.getHeader().getRevision(), Optional.empty());
+    }
+    var cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    if (cause instanceof ClientException known) {
+      return new PutResult(0, Optional.of(known));
+    }
+    throw new CompletionException(cause);
+  }
+}

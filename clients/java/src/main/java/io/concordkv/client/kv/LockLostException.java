@@ -1,0 +1,9 @@
+package io.concordkv.client.kv;
+
+/// Ends a transaction whose [guard][OptimisticTransaction#guard] no longer holds. Nothing was
+/// written.
+public final class LockLostException extends IllegalStateException {
+  LockLostException(String key) {
+    super("the lock or leadership with the key " + key + " is lost, so nothing was written");
+  }
+}

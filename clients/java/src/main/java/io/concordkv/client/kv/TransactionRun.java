@@ -1,0 +1,59 @@
+package io.concordkv.client.kv;
+
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// The state that the keyspaces of one run of a block share.
+///
+/// A transaction starts with etcd's `Txn`, which needs no setting and commits in one step. Once it
+/// needs a second shard or keyspace, or a lock, it *spans*: it continues with a [SpanningRun], as
+/// do its later runs.
+final class TransactionRun {
+  final IsolationLevel level;
+  final TransactionLoop.Route route;
+  private final @Nullable SpanningRun spanning;
+
+  /// By keyspace. The empty name is that of the client.
+  private final Map<String, OptimisticTransaction> parts = new HashMap<>();
+
+  private boolean spans;
+
+  TransactionRun(
+      IsolationLevel level,
+      TransactionLoop.Route route,
+      @Nullable SpanningRun spanning,
+      boolean spans) {
+    this.level = level;
+    this.route = route;
+    this.spanning = spanning;
+    this.spans = spans;
+  }
+
+  OptimisticTransaction part(String keyspace) {
+    return parts.computeIfAbsent(
+        keyspace.equals(route.keyspace()) ? "" : keyspace,
+        name -> new OptimisticTransaction(this, name));
+  }
+
+  boolean spans() {
+    return spans;
+  }
+
+  /// Continues with the spanning run, and returns it.
+  SpanningRun span() {
+    if (spanning == null) {
+      throw new IllegalStateException("this transaction stays in one shard: use client.transact");
+    }
+    if (!spans) {
+      spans = true;
+      part("").transferReads(spanning);
+    }
+    return spanning;
+  }
+
+  /// Passes all buffered writes to the spanning run.
+  void transferWrites() {
+    parts.values().forEach(part -> part.transferWrites(span()));
+  }
+}

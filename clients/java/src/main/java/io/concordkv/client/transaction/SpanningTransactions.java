@@ -1,0 +1,96 @@
+package io.concordkv.client.transaction;
+
+import com.google.protobuf.ByteString;
+import io.concordkv.client.kv.IsolationLevel;
+import io.concordkv.client.kv.OptimisticTransaction;
+import io.concordkv.client.kv.PrefixRange;
+import io.concordkv.client.kv.SpanningRun;
+import io.concordkv.client.kv.TransactionLoop;
+import io.concordkv.proto.etcdserverpb.Compare;
+import io.concordkv.proto.etcdserverpb.RequestOp;
+import io.concordkv.proto.mvccpb.KeyValue;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Runs the blocks of [io.concordkv.client.ConcordClient#transact(Function)]. [TransactionLoop]
+/// repeats and commits a block as long as it stays in one shard, and [StoreTransactions] from then
+/// on. The latter sends no request for a block that never leaves its shard.
+public record SpanningTransactions(
+    TransactionLoop.Route route,
+    StoreTransactions store,
+    Function<String, RuntimeException> conflict) {
+
+  /// Returns the result of the run that was committed.
+  public <T extends @Nullable Object> T run(
+      IsolationLevel level,
+      TransactionPriority priority,
+      Function<OptimisticTransaction, T> block) {
+    var loop = new TransactionLoop(route, priority != TransactionPriority.NORMAL);
+    var isolation =
+        level == IsolationLevel.READ_COMMITTED
+            ? TransactionIsolation.READ_COMMITTED
+            : TransactionIsolation.SERIALIZABLE;
+    Function<ClientTransaction, Supplier<T>> attempt =
+        transaction -> {
+          try {
+            var result = loop.run(level, new Run(transaction), block, conflict);
+            return () -> result;
+          } catch (RuntimeException failure) {
+            if (loop.spans()) {
+              throw failure;
+            }
+            // The loop has already repeated the block as often as it may.
+            return () -> {
+              throw failure;
+            };
+          }
+        };
+    return store.run(isolation, priority, attempt, conflict).get();
+  }
+
+  private record Run(ClientTransaction transaction) implements SpanningRun {
+    @Override
+    public void adopt(Map<ByteString, KeyValue> pairs) {
+      pairs.forEach(transaction::adopt);
+    }
+
+    @Override
+    public List<KeyValue> read(String keyspace, List<ByteString> keys) {
+      transaction.fetch(keyspace, keys);
+      return keys.stream().map(key -> transaction.stored(keyspace, key)).toList();
+    }
+
+    @Override
+    public List<KeyValue> scan(String keyspace, PrefixRange range) {
+      return transaction.stored(keyspace, range.key(), range.end());
+    }
+
+    @Override
+    public void lock(String keyspace, ByteString key) {
+      transaction.lock(keyspace, key);
+    }
+
+    @Override
+    public void commit(
+        String keyspace, Collection<Compare> conditions, Collection<RequestOp> writes) {
+      conditions.forEach(condition -> transaction.require(keyspace, condition));
+      for (var write : writes) {
+        if (write.hasRequestPut()) {
+          var put = write.getRequestPut();
+          transaction.put(keyspace, put.getKey(), put.getValue(), put.getLease());
+        } else {
+          transaction.delete(keyspace, write.getRequestDeleteRange().getKey());
+        }
+      }
+    }
+
+    @Override
+    public RuntimeException abandon() {
+      return transaction.abandon();
+    }
+  }
+}
