@@ -2,6 +2,7 @@
 
 import itertools
 import os
+import re
 import select
 import subprocess
 import time
@@ -27,11 +28,14 @@ class Driver:
         )
         self._names = (f"h{number}" for number in itertools.count())
         self._handles: list[str] = []
+        self.used: set[str] = set()
+        """The commands so far, and their steps as `command:step`."""
 
     def __call__(self, *words: object) -> list[str]:
         assert self.process.stdin
         assert self.process.stdout
         line = " ".join(map(str, words))
+        self.used |= {str(words[0]), *(f"{words[0]}:{step}" for step in re.findall(r" ([a-z]+):", line))}
         self.process.stdin.write(f"{line}\n".encode())
         self.process.stdin.flush()
         if not select.select([self.process.stdout], [], [], 2 * PATIENCE)[0]:

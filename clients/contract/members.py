@@ -24,7 +24,7 @@ def _varint(number: int) -> bytes:
 class ScriptedMember(grpc.GenericRpcHandler):
     def __init__(self, answers: Answers) -> None:
         self._answers = answers
-        self._server = grpc.server(ThreadPoolExecutor(32), [self])
+        self._server = grpc.server(ThreadPoolExecutor(256), [self])
         self.endpoint = f"127.0.0.1:{self._server.add_insecure_port('127.0.0.1:0')}"
         self._server.start()
 

@@ -1,8 +1,10 @@
 """Real servers on loopback. The scenarios inspect and change them through the JSON gateway, without a client."""
 
 import base64
+import itertools
 import json
 import os
+import secrets
 import shutil
 import socket
 import subprocess
@@ -32,6 +34,16 @@ def span(prefix: str) -> dict[str, str]:
     return {"key": encoded(prefix), "range_end": encoded(prefix[:-1] + chr(ord(prefix[-1]) + 1))}
 
 
+def bucket(hashed: str) -> bytes:
+    """The bucket of a key, a tag or a path."""
+    crc = 0xFFFFFFFF
+    for byte in hashed.encode():
+        crc ^= byte
+        for _ in range(8):
+            crc = crc >> 1 ^ (0x82F63B78 if crc & 1 else 0)
+    return (crc ^ 0xFFFFFFFF).to_bytes(4)[:2]
+
+
 class Gateway:
     def __init__(self, endpoint: str, keyspace: str = "", token: str = "") -> None:
         self.endpoint, self.keyspace, self.token = endpoint, keyspace, token
@@ -49,8 +61,9 @@ class Gateway:
         except OSError:
             return False
 
-    def revision(self) -> int:
-        return int(self.call("kv/range", key=encoded("any"))["header"].get("revision", 0))
+    def revision(self, key: str = "any") -> int:
+        """The current revision of the key's shard."""
+        return int(self.call("kv/range", key=encoded(key))["header"].get("revision", 0))
 
     def put(self, key: str, value: object) -> None:
         self.call("kv/put", key=encoded(key), value=encoded(str(value)))
@@ -58,6 +71,12 @@ class Gateway:
     def put_all(self, pairs: dict[str, object]) -> None:
         puts = [{"request_put": {"key": encoded(key), "value": encoded(str(value))}} for key, value in pairs.items()]
         self.call("kv/txn", success=puts)
+
+    def commit(self, pairs: dict[str, object]) -> None:
+        """Puts keys of any shards atomically."""
+        writes = [{"put": {"key": encoded(key), "value": encoded(str(value))}} for key, value in pairs.items()]
+        request = {"writes": writes, "idempotency_key": encoded(secrets.token_hex(8))}
+        assert self.call("concordkv/store/commit", **request)["committed"]
 
     def delete(self, key: str) -> None:
         self.call("kv/deleterange", key=encoded(key))
@@ -67,6 +86,11 @@ class Gateway:
         found = self.call("kv/range", **span(prefix)).get("kvs", [])
         found.sort(key=lambda pair: int(pair["create_revision"]))
         return [pair | {"key": base64.b64decode(pair["key"]).decode()} for pair in found]
+
+    def contents(self, prefix: str) -> list[str]:
+        """The pairs in key order, as a driver writes them."""
+        pairs = sorted(self.pairs(prefix), key=lambda pair: pair["key"])
+        return [f"{pair['key']}={base64.b64decode(pair.get('value', '')).decode()}" for pair in pairs]
 
     def compact(self) -> None:
         self.call("kv/compaction", revision=self.revision())
@@ -82,6 +106,31 @@ class Gateway:
 
     def shards(self, keyspace: str) -> list[Any]:
         return self.call("concordkv/keyspaces/list", name=keyspace)["keyspaces"][0]["shards"]
+
+    def shards_in_order(self, keyspace: str) -> list[Any]:
+        return sorted(self.shards(keyspace), key=lambda shard: base64.b64decode(shard.get("from", "")))
+
+    def word_in_shard(self, keyspace: str, place: int, stem: str = "w") -> str:
+        """A key or a tag of the shard at this place in the order of the buckets."""
+        shard = self.shards_in_order(keyspace)[place]
+        start, end = (base64.b64decode(shard.get(bound, "")) for bound in ("from", "to"))
+        words = (f"{stem}{number}" for number in itertools.count())
+        return next(word for word in words if start <= bucket(word) and (not end or bucket(word) < end))
+
+    def compact_shards(self, keyspace: str) -> None:
+        self.call("concordkv/keyspaces/compact", name=keyspace)
+
+    def move_a_shard(self, keyspace: str, members: list[str]) -> None:
+        """Moves a replica of the first shard to one of these members."""
+        shard = self.shards_in_order(keyspace)[0]
+        source, target = shard["placement"][0], next(each for each in members if each not in shard["placement"])
+        self.call("concordkv/placement/movereplica", shard=shard["id"], to=target, **{"from": source})
+
+        def moved() -> bool:
+            now = self.shards_in_order(keyspace)[0]
+            return source not in now["placement"] and now.get("leader") in now["placement"]
+
+        eventually(moved)
 
     def split_a_shard(self, keyspace: str) -> None:
         parent = self.shards(keyspace)[0]["id"]
@@ -112,6 +161,16 @@ class Node(Gateway):
     def kill(self) -> None:
         self._process.kill()
         self._process.wait()
+
+    def restart(self) -> None:
+        """Stops the member gracefully, and waits until it serves again."""
+        self._process.terminate()
+        self._process.wait(PATIENCE)
+        self.start()
+        eventually(self.serves)
+
+    def id(self) -> str:
+        return str(self.call("maintenance/status")["header"]["member_id"])
 
     def leads(self) -> bool:
         status = self.call("maintenance/status")

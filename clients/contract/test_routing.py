@@ -21,10 +21,6 @@ def endpoints(members):
     return ",".join(each.endpoint for each in members)
 
 
-def id_of(node):
-    return node.call("maintenance/status")["header"]["member_id"]
-
-
 def await_direct_calls(do, client, nodes, keys=KEYS):
     """Each shard has one replica, so any other member must forward a call. Returns the number of rounds."""
     rounds = 0
@@ -51,7 +47,7 @@ class ObservedPuts:
         self.members = [stop_later(PassingMember(node.endpoint)) for node in nodes]
         self._direct = []
         for node, member in zip(nodes, self.members, strict=True):
-            member.on_headers = self._observer(id_of(node), hints)
+            member.on_headers = self._observer(node.id(), hints)
 
     def _observer(self, member_id, hints):
         def note(method, headers, context):
@@ -63,12 +59,15 @@ class ObservedPuts:
 
         return note
 
-    def await_leaders(self, do, client):
+    def await_leaders(self, do, client, put_all=None):
         def detours():
             self._direct.clear()
-            for key in KEYS:
-                do("put", client, key, 1)
-            return self._direct.count(False)
+            if put_all:
+                put_all()
+            else:
+                for key in KEYS:
+                    do("put", client, key, 1)
+            return max(len(KEYS), len(self._direct)) - self._direct.count(True)
 
         eventually(detours, 0)
 
@@ -80,10 +79,7 @@ def test_few_calls_are_forwarded_also_after_a_split_and_a_move(do, nodes, name):
     rounds = await_direct_calls(do, client, nodes)
     admin.split_a_shard(name)
     rounds += await_direct_calls(do, client, nodes)
-    shard = admin.shards(name)[0]
-    target = next(each for each in map(id_of, nodes) if each not in shard["placement"])
-    admin.call("concordkv/placement/movereplica", shard=shard["id"], to=target, **{"from": shard["placement"][0]})
-    eventually(lambda: admin.shards(name)[0].get("leader"), target)
+    admin.move_a_shard(name, [node.id() for node in nodes])
     rounds += await_direct_calls(do, client, nodes)
     assert {pair["version"] for pair in keyspace.pairs("k/")} == {str(rounds)}, "each put is applied once"
 
@@ -99,6 +95,13 @@ def test_routes_follow_a_new_leader(do, nodes, stop_later, name, hints):
     admin.call("concordkv/inspection/transferleader", shard=shard["id"], to=heir, **{"from": shard["leader"]})
     eventually(lambda: admin.shards(name)[0].get("leader"), heir)
     puts.await_leaders(do, client)
+
+
+def test_each_of_many_puts_goes_to_its_shard(do, nodes, stop_later, name):
+    nodes[0].create_keyspace(name, 3)
+    puts = ObservedPuts(nodes, stop_later)
+    client = do.open(endpoints(puts.members), keyspace=name)
+    puts.await_leaders(do, client, lambda: do("put_many", client, *(f"{key}=1" for key in KEYS)))
 
 
 def test_a_routed_write_with_an_unknown_outcome_is_not_repeated(do, nodes, stop_later, name):

@@ -2,7 +2,7 @@
 
 import pytest
 
-from driver import ClientError
+from driver import ClientError, eventually
 from members import PassingMember, reject
 from servers import only_concordkv
 
@@ -42,7 +42,7 @@ def test_a_compacted_snapshot_fails(do, server, name):
     snapshot = do.new("snapshot", do.open(server.endpoint, keyspace=name), "k/")
     for keys in GROUPS:
         keyspace.put(keys[-1], 2)
-    server.call("concordkv/keyspaces/compact", name=name)
+    server.compact_shards(name)
     assert do.failure("scan", snapshot).code == "COMPACTED"
     with pytest.raises(ClientError, match=r"^compacted"):
         do.events(do.new("resume", snapshot), 1)
@@ -53,3 +53,31 @@ def test_an_older_member_causes_an_error_instead_of_a_torn_read(do, server, stop
     member = stop_later(PassingMember(server.endpoint))
     member.on_request = lambda method, context: method.endswith("/Snapshot") and reject(context, "UNIMPLEMENTED", "")
     assert do.failure("snapshot", do.open(member.endpoint, keyspace=name), "snapshot", "k/").kind == "refused"
+
+
+def test_a_copy_starts_from_a_snapshot_and_its_cursor(do, server, stop_later, name):
+    keyspace = filled(server, name, 3)
+    member, methods = stop_later(PassingMember(server.endpoint)), []
+
+    def change_before_the_watch(method, _):
+        methods.append(method.rpartition("/")[2])
+        if methods[-1] == "Watch" and methods.count("Watch") == 1:
+            keyspace.delete(GROUPS[0][0])
+            keyspace.put(GROUPS[-1][-1], 2)
+
+    member.on_request = change_before_the_watch
+    copy = do.new("copy", do.open(member.endpoint, keyspace=name), "k/")
+    eventually(lambda: "Watch" in methods)
+    eventually(lambda: do("pairs", copy) == keyspace.contents("k/"))
+    assert "Snapshot" in methods[: methods.index("Watch")]
+
+
+@pytest.mark.parametrize("shards", [0, 2])
+def test_a_copy_also_loads_from_a_member_without_snapshots(do, server, stop_later, name, shards):
+    keyspace = filled(server, name, shards)
+    member = stop_later(PassingMember(server.endpoint))
+    member.on_request = lambda method, context: method.endswith("/Snapshot") and reject(context, "UNIMPLEMENTED", "")
+    copy = do.new("copy", do.open(member.endpoint, keyspace=name), "k/")
+    assert do("pairs", copy) == keyspace.contents("k/")
+    keyspace.delete(GROUPS[0][0])
+    eventually(lambda: do("pairs", copy) == keyspace.contents("k/"))
