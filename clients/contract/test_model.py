@@ -115,13 +115,14 @@ def test_get_many_keeps_the_order_of_its_keys(world):
     assert world("get_many", keys[-1], "absent", *keys, "absent") == [wanted[-1], "-", *wanted, "-"]
 
 
-def test_get_many_has_a_limit(world):
-    limit = 1024 if world.sharded else 128
+def test_get_many_has_a_limit_only_in_an_ordinary_keyspace(world):
     keys = [pair.partition("=")[0] for pair in world.data]
+    limit = len(keys) if world.sharded else 128
     assert world("get_many", *keys[:limit]) == world.data[:limit]
-    error = world.failure("get_many", *keys[: limit + 1])
-    assert error.kind in ("refused", "invalid")
-    assert str(limit) in error.message.replace(",", "")
+    if not world.sharded:
+        error = world.failure("get_many", *keys[: limit + 1])
+        assert error.kind in ("refused", "invalid")
+        assert str(limit) in error.message
 
 
 @pytest.mark.parametrize(

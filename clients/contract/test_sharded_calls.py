@@ -180,3 +180,23 @@ def test_a_split_between_two_pages_loses_no_key(do, server, stop_later, name):
     member.on_request = lambda method, _: method.endswith("/Range") and next(pages) == 2 and server.split_a_shard(name)
     assert do("list", do.open(member.endpoint, keyspace=name), "k/") == [f"{key}=1" for key in keys]
     assert len(server.shards(name)) == 2
+
+
+@pytest.mark.parametrize("command", ["transact", "get_many"])
+def test_a_sharded_keyspace_that_replaces_an_ordinary_one_gives_no_old_values(do, server, name, command):
+    server.create_keyspace(name)
+    client = do.open(server.endpoint, keyspace=name)
+    do("transact", client, "add:k=1")
+    server.drop_keyspace(name)
+    keyspace = server.create_keyspace(name, 2)
+    behind, ahead = (server.word_in_shard(name, place) for place in (0, 1))
+    keyspace.put(behind, 0)
+    for number in range(10):
+        keyspace.put(ahead, number)
+    words = [f"get:{key}" if command == "transact" else key for key in (behind, ahead)]
+    try:
+        found = do(command, client, *words)
+    except ClientError as error:
+        require_refusal(error, "repeat")
+        found = do(command, client, *words)
+    assert found == [f"{behind}=0", f"{ahead}=9"]
