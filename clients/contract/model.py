@@ -109,7 +109,7 @@ class World:
             for number in itertools.count(1):
                 self.write(own, number)
                 acknowledged = number
-                if stop.wait(0.005):
+                if stop.wait(0.003 * number):  # it slows down, so that no optimistic transaction starves
                     return
 
         self.write(keys, 0)

@@ -236,7 +236,6 @@ def test_a_transaction_across_keyspaces(world, server, name):
 @covers("watch", "watch_key", "next")
 def test_watches_from_now(world, do, name):
     keys = world.keys(name)
-    world.write(keys, 0)
     whole, singles = world.new("watch", f"{name}/"), [world.new("watch_key", key) for key in keys]
     with world.writer([*keys, *(f"{key}2" for key in keys)]) as acknowledged:
         eventually(lambda: acknowledged() >= 5)
