@@ -5,12 +5,13 @@ import itertools
 import threading
 import time
 
+import grpc
 import pytest
 
 from driver import LONG, ClientError, eventually
-from members import PassingMember, field, reject
+from members import PassingMember, ScriptedMember, field, plain_answer, reject
 from model import require_refusal
-from servers import only_concordkv
+from servers import free_addresses, only_concordkv
 
 pytestmark = only_concordkv
 KEYS = [f"k/{number:02}" for number in range(20)]
@@ -200,3 +201,26 @@ def test_a_sharded_keyspace_that_replaces_an_ordinary_one_gives_no_old_values(do
         require_refusal(error, "repeat")
         found = do(command, client, *words)
     assert found == [f"{behind}=0", f"{ahead}=9"]
+
+
+@pytest.mark.parametrize("call", [["get", "k"], ["put", "k", 1]], ids=["get", "put"])
+@pytest.mark.parametrize("later", ["silence", "no leader"])
+def test_a_retry_does_not_hide_the_shard_that_a_member_has_named(do, stop_later, call, later):
+    attempts = itertools.count()
+
+    def answers(method, requests, context):
+        if "/etcdserverpb.KV/" not in method:
+            yield plain_answer(method)
+            return
+        first, ended = next(attempts) == 0, threading.Event()
+        if not first and later == "silence" and context.add_callback(ended.set):
+            ended.wait()
+        context.set_trailing_metadata([("concord-error", "NO_LEADER")])
+        context.abort(grpc.StatusCode.UNAVAILABLE, "etcdserver: no leader" + (" in shard 7" if first else ""))
+
+    member = stop_later(ScriptedMember(answers))
+    command, *words = call
+    error = do.failure(command, do.open(f"{member.endpoint},{free_addresses(1)[0]}", timeout=2000), *words)
+    assert "shard 7" in error.message
+    if (command, later) == ("put", "silence") and next(attempts) > 1:
+        assert error.kind == "unknown"
