@@ -1,4 +1,4 @@
-"""Generates the package `concordkv.proto` from the .proto files of the server. Each build runs it."""
+"""Generates the package `concordkv.proto` from the server's .proto files, and copies the license, in each build."""
 
 import re
 import shutil
@@ -9,6 +9,7 @@ from typing import Any
 from google.protobuf.descriptor_pb2 import FileDescriptorProto, FileDescriptorSet
 from grpc_tools import protoc
 from hatchling.builders.hooks.plugin.interface import BuildHookInterface
+from hatchling.metadata.plugin.interface import MetadataHookInterface
 
 ROOT = Path(__file__).resolve().parent
 DEFINITIONS = ROOT / "../../proto/src/main/protobuf"
@@ -84,6 +85,15 @@ class GenerateMessages(BuildHookInterface[Any]):
             generate()
         elif not (SOURCES / PACKAGE).is_dir():  # a source distribution has the generated files
             raise RuntimeError(f"{DEFINITIONS} is missing: build in a complete checkout or archive of ConcordKV")
+
+
+class CopyLicense(MetadataHookInterface):
+    """A package can only name files in its own directory. A source distribution already has the copy."""
+
+    def update(self, metadata: dict[str, Any]) -> None:
+        if DEFINITIONS.is_dir():
+            shutil.copyfile(ROOT / "../../LICENSE", ROOT / "LICENSE")
+        metadata["license-files"] = ["LICENSE"]
 
 
 if __name__ == "__main__":

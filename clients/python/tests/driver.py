@@ -1,11 +1,13 @@
 """The driver of `clients/contract`, for the blocking client."""
 
+import inspect
 import itertools
 import random
 import signal
 import sys
 import threading
 import time
+from collections.abc import Callable, Iterable
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import suppress
 from typing import Any
@@ -31,6 +33,19 @@ class Interrupt(BaseException):
 
 def seconds(millis: str) -> float:
     return int(millis) / 1000
+
+
+def kind_of(error: Exception) -> str:
+    return next((kind for known, kind in KINDS.items() if isinstance(error, known)), "other")
+
+
+def shown(pairs: Iterable[kv.KeyValue]) -> list[str]:
+    return [f"{pair.key.decode()}={pair.text}" for pair in pairs]
+
+
+def parsed(steps: Iterable[str]) -> list[tuple[str, str, str]]:
+    """Returns the verb, the key and the value of each step."""
+    return [(verb, *rest.partition("=")[::2]) for verb, _, rest in (step.partition(":") for step in steps)]
 
 
 class Commands:
@@ -62,18 +77,115 @@ class Commands:
     def put(self, client: str, key: str, value: str, ttl: str | None = None) -> None:
         self.handles[client].put(key, value, ttl=None if ttl is None else int(ttl))
 
-    def get(self, client: str, key: str) -> object:
-        return (pair := self.handles[client].get(key)) and pair.text
+    def calls(self) -> list[str]:
+        """Names the public functions, methods and properties. A class for asyncio shares the rows of its namesake."""
+        names = set()
+        for name in kv.__all__:
+            if inspect.isfunction(public := getattr(kv, name)):
+                names.add(name)
+            elif inspect.isclass(public):
+                for base in (each for each in public.__mro__ if each.__module__.startswith("concordkv.")):
+                    names |= {
+                        f"{name.removeprefix('Async')}.{member}"
+                        for member, value in vars(base).items()
+                        if member[0] != "_" and (callable(value) or isinstance(value, property | classmethod))
+                    }
+        return ["python", *sorted(names)]
+
+    def create(self, client: str, name: str, shards: str, by: str, replicas: str) -> None:
+        partitioning = int(by) if by.isdecimal() else by
+        self.handles[client].create_keyspace(
+            name, shards=int(shards), partitioning=partitioning, replicas=int(replicas)
+        )
+
+    def put_many(self, client: str, *pairs: str) -> list[object]:
+        results = self.handles[client].put_many(pair.split("=") for pair in pairs)
+        return [kind_of(each) if isinstance(each, Exception) else each for each in results]
+
+    def get(self, client: str, key: str, revision: str = "0") -> object:
+        return (pair := self.handles[client].get(key, revision=int(revision))) and pair.text
+
+    def get_many(self, client: str, *keys: str) -> list[str]:
+        return [shown([pair])[0] if pair else "-" for pair in self.handles[client].get_many(keys)]
+
+    def delete(self, client: str, key: str) -> None:
+        self.handles[client].delete(key)
+
+    def delete_range(self, client: str, start: str) -> object:
+        return self.handles[client].delete(prefix(start))
+
+    def count(self, client: str, start: str) -> object:
+        return self.handles[client].count(prefix(start))
+
+    def range(self, client: str, start: str, count: str, revision: str = "0") -> list[str]:
+        return shown(self.handles[client].range(prefix(start), limit=int(count), revision=int(revision)).pairs)
+
+    def revision(self, client: str, start: str) -> object:
+        return self.handles[client].range(prefix(start), limit=1).revision
+
+    def batch(self, client: str, *steps: str) -> list[object]:
+        operations: dict[str, Callable[[str, str], kv.Operation]] = {
+            "get": lambda key, _: kv.Get(key),
+            "scan": lambda key, _: kv.Get(prefix(key)),
+            "put": Put,
+            "delete": lambda key, _: kv.Delete(key),
+        }
+        result = self.handles[client].batch(
+            [operations[verb](key, value) for verb, key, value in parsed(steps) if verb != "if"],
+            when=[kv.value_is(key, value) for verb, key, value in parsed(steps) if verb == "if"],
+        )
+        return [result.succeeded, *shown(itertools.chain(*result.reads))]
+
+    def transact(self, client: str, *steps: str) -> object:
+        return self.handles[client].transact(lambda tx: self._run(lambda _: tx, steps))
+
+    def transact_across(self, client: str, *steps: str) -> object:
+        return self.handles[client].transact_across(lambda parts: self._run(parts.__getitem__, steps))
+
+    def _run(self, part: Callable[[str], kv.Transaction], steps: Iterable[str]) -> list[str]:
+        found, keyspace = [], ""
+        for verb, key, value in parsed(steps):
+            keyspace = key if verb == "in" else keyspace
+            tx = part(keyspace)
+            if verb == "get" and (stored := tx.get(key)) is not None:
+                found.append(f"{key}={stored.decode()}")
+            elif verb == "scan":
+                found += [f"{k.decode()}={v.decode()}" for k, v in tx.scan(prefix(key)).items()]
+            elif verb == "put":
+                tx.put(key, value)
+            elif verb == "add":
+                tx.put(key, str(int(tx.get(key) or 0) + int(value)))
+            elif verb == "delete":
+                tx.delete(key)
+            elif verb == "guard":
+                tx.guard(self.handles[key])
+        return found
+
+    def lease(self, client: str, lease: str, ttl: str) -> None:
+        self.handles[lease] = self.handles[client].lease(int(ttl))
+
+    def attach(self, client: str, lease: str, key: str, value: str) -> None:
+        self.handles[client].put(key, value, lease=self.handles[lease].id)
 
     def watch(self, client: str, watch: str, start: str, first: str | None = None) -> None:
-        self.handles[watch] = self.handles[client].watch(prefix(start), after=None if first is None else int(first) - 1)
+        self.watch_key(client, watch, prefix(start), first)
 
-    def snapshot(self, client: str, snapshot: str, start: str) -> None:
-        self.snapshots[snapshot] = self.handles[client], prefix(start), self.handles[client].snapshot(prefix(start))
+    def watch_key(self, client: str, watch: str, keys: kv.Keys, first: str | None = None) -> None:
+        self.handles[watch] = self.handles[client].watch(keys, after=None if first is None else int(first) - 1)
+
+    def watch_after(self, client: str, watch: str, start: str, cursor: str) -> None:
+        self.handles[watch] = self.handles[client].watch(prefix(start), after=cursor)
+
+    def cursor(self, handle: str) -> object:
+        return self.snapshots[handle][2] if handle in self.snapshots else self.handles[handle].cursor
+
+    def snapshot(self, client: str, snapshot: str, start: str, cursor: str = "") -> None:
+        owner = self.handles[client]
+        self.snapshots[snapshot] = owner, prefix(start), cursor or owner.snapshot(prefix(start))
 
     def scan(self, snapshot: str) -> list[str]:
         client, keys, cursor = self.snapshots[snapshot]
-        return [f"{pair.key.decode()}={pair.text}" for pair in client.scan(keys, snapshot=cursor)]
+        return shown(client.scan(keys, snapshot=cursor))
 
     def resume(self, snapshot: str, watch: str) -> None:
         client, keys, cursor = self.snapshots[snapshot]
@@ -121,6 +233,9 @@ class Commands:
 
     def guarded(self, client: str, lock: str, key: str, value: str) -> object:
         return self.handles[client].batch([Put(key, value)], when=[self.handles[lock].guard]).succeeded
+
+    def proclaim(self, lock: str, value: str) -> None:
+        self.handles[lock].proclaim(value)
 
     def leader(self, client: str, name: str) -> object:
         return (pair := self.handles[client].leader(name)) and pair.text
@@ -179,13 +294,17 @@ class Commands:
         self.handles[copy].add_listener(count)
 
     def pairs(self, copy: str) -> list[str]:
-        return [f"{pair.key.decode()}={pair.text}" for pair in self.handles[copy].pairs()]
+        return shown(self.handles[copy].pairs())
 
     def stale(self, copy: str) -> object:
         return self.handles[copy].stale
 
     def changes(self, copy: str) -> int:
         return self.notifications[copy]
+
+    def list(self, client: str, start: str, revision: str = "0") -> object:
+        """It comes last, because its name hides the type in later annotations."""
+        return shown(self.handles[client].scan(prefix(start), revision=int(revision)))
 
 
 def main() -> None:
@@ -195,9 +314,8 @@ def main() -> None:
         try:
             result = getattr(commands, command)(*words)
         except Exception as error:
-            kind = next((kind for known, kind in KINDS.items() if isinstance(error, known)), "other")
             name = error.name if isinstance(error, kv.ConcordError) else ""
-            print("error", kind, name or "-", *str(error).split(), flush=True)
+            print("error", kind_of(error), name or "-", *str(error).split(), flush=True)
         else:
             results = result if isinstance(result, list) else [] if result is None else [result]
             print("ok", *(str(each).lower() if isinstance(each, bool) else each for each in results), flush=True)

@@ -1,9 +1,10 @@
 import asyncio
+from contextlib import suppress
 
 import pytest
 from servers import PATIENCE
 
-from concordkv import AsyncClient, Client, LeaseLostError, prefix
+from concordkv import AsyncClient, AsyncTransaction, Client, LeaseLostError, prefix
 from concordkv.proto.etcd import rpc, rpc_pb2, v3lock, v3lock_pb2
 
 
@@ -54,3 +55,20 @@ async def test_an_observer_sees_leaders_and_values(client: AsyncClient) -> None:
         assert (await anext(leaders)).text == "c"
     with pytest.raises(LeaseLostError):
         await first.proclaim("late")
+
+
+async def test_a_failed_guard_prevents_the_commit_even_if_it_is_caught(client: AsyncClient) -> None:
+    runs = 0
+
+    async def write(tx: AsyncTransaction) -> None:
+        nonlocal runs
+        runs += 1
+        with suppress(LeaseLostError):
+            await tx.guard(lock)
+        tx.put("caught-guard", str(runs))
+
+    async with client.lock("caught") as lock:
+        await client.transact(write)
+    with pytest.raises(LeaseLostError):
+        await client.transact(write)
+    assert (runs, (await client.range("caught-guard")).pairs[0].text) == (2, "1")

@@ -150,3 +150,19 @@ async def test_a_stream_has_all_answers(client: AsyncClient) -> None:
 def test_the_message_names_of_etcd_stay_free() -> None:
     with pytest.raises(KeyError):
         descriptor_pool.Default().FindMessageTypeByName("etcdserverpb.PutRequest")
+
+
+async def test_many_keys_in_one_call(client: AsyncClient) -> None:
+    async with client.lease(60) as lease:
+        first, empty, last = await client.put_many({"many/a": "1", "": "2", "many/b": b"3"}, lease=lease.id)
+        assert isinstance(empty, kv.RejectedError)
+        pairs = await client.get_many([b"many/b", "many/c", "many/a"])
+        assert [pair and (pair.mod_revision, pair.lease) for pair in pairs] == [
+            (last, lease.id),
+            None,
+            (first, lease.id),
+        ]
+    with pytest.raises(TypeError, match="list of keys"):
+        await client.get_many("many/a")
+    with pytest.raises(TypeError, match="dict"):
+        await client.put_many(["ab"])  # type: ignore[list-item]

@@ -1,10 +1,12 @@
 import asyncio
+from typing import Any
 
 import pytest
 from servers import PATIENCE, only_concordkv, relay_to
 
 from concordkv import ALL_KEYS, AsyncClient, AsyncTransaction, ByKeyspace, Client, RejectedError, Tls
-from concordkv.proto.concord import keyspaces, keyspaces_pb2, placement, placement_pb2
+from concordkv.proto.concord import keyspaces, keyspaces_pb2, placement, placement_pb2, store, store_pb2
+from concordkv.proto.etcd import rpc, rpc_pb2
 
 pytestmark = only_concordkv
 
@@ -92,6 +94,25 @@ async def test_a_watch_and_a_lease_outlive_a_split(client: AsyncClient, endpoint
             while len(types) < 20:
                 types += [event.type for event in await anext(reader)]
             assert sorted(types) == ["delete"] * 10 + ["put"] * 10
+
+
+@pytest.mark.parametrize("shards", [0, 3])
+def test_raw_calls_span_shards(endpoints: list[str], shards: int) -> None:
+    with Client(endpoints, timeout=PATIENCE) as admin:
+        admin.create_keyspace(f"raw-{shards}", shards=shards)
+    with Client(endpoints, keyspace=f"raw-{shards}", timeout=PATIENCE) as client:
+        request = store_pb2.WatchRangeRequest(range=store_pb2.KeyRange(key=b"k", range_end=b"l"))
+        responses = client.stream(store.Store.Watch, request)
+        assert len(next(responses).cursor) == max(shards, 1)
+        for key in (b"k%d" % i for i in range(10)):
+            client.call(rpc.KV.Put, rpc_pb2.PutRequest(key=key))
+            assert next(each for each in responses if each.events).events[0].kv.key == key
+
+
+@pytest.mark.parametrize(("shards", "by"), [(2, "hash"), (2, 0), (2, 128), (0, "tag")])
+async def test_a_wrong_partitioning_is_rejected(client: AsyncClient, shards: int, by: Any) -> None:
+    with pytest.raises(ValueError, match="partitioning"):
+        await client.create_keyspace("wrong", shards=shards, partitioning=by)
 
 
 def test_each_keyspace_checks_its_own_user(secure: str, tls: Tls) -> None:

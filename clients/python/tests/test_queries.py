@@ -1,23 +1,33 @@
 import json
+from collections.abc import AsyncIterator
 from datetime import UTC, date, datetime, timedelta
 
 import pytest
 from servers import PATIENCE, only_concordkv
 
-from concordkv import AsyncClient, Client, Point, Put, RejectedError
+from concordkv import AsyncClient, Client, Point, RejectedError
 from concordkv import query as q
 
 pytestmark = only_concordkv
 
 
-async def test_an_index_filters_highlights_and_groups(client: AsyncClient) -> None:
+@pytest.fixture(params=[0, 3], ids=["ordinary", "sharded"])
+async def documents(
+    request: pytest.FixtureRequest, client: AsyncClient, endpoints: list[str]
+) -> AsyncIterator[AsyncClient]:
+    await client.create_keyspace(name := f"documents-{request.param}", shards=request.param)
+    async with AsyncClient(endpoints, keyspace=name, timeout=PATIENCE) as inside:
+        yield inside
+
+
+async def test_an_index_filters_highlights_and_groups(documents: AsyncClient) -> None:
     values = [
         {"about": "🎂🎂 cakes", "kind": "cafe", "n": 0, "at": "2024-01-05", "place": {"lat": 1, "lon": 2}},
         {"about": "bread", "kind": True, "n": 5, "at": "2024-02-05", "place": {"lat": 20, "lon": 30}},
         {"n": "many"},
     ]
-    await client.batch(Put(f"doc/{i}", json.dumps(value)) for i, value in enumerate(values))
-    index = client.index("docs")
+    await documents.put_many((f"doc/{i}", json.dumps(value)) for i, value in enumerate(values))
+    index = documents.index("docs")
     await index.create(
         {"about": "text:english", "kind": "keyword", "n": "number", "at": "time", "place": "geo"}, prefix="doc/"
     )
@@ -44,12 +54,13 @@ async def test_an_index_filters_highlights_and_groups(client: AsyncClient) -> No
         await index.search()
 
 
-def test_many_points_return_exactly(endpoints: list[str]) -> None:
+@pytest.mark.parametrize(("shards", "count"), [(0, 100), (2, 120_000)])
+def test_many_points_return_exactly(endpoints: list[str], shards: int, count: int) -> None:
     with Client(endpoints, timeout=PATIENCE) as client:
-        client.create_series_keyspace("weather", shards=2)
+        client.create_series_keyspace(f"weather-{shards}", shards=shards)
     start, labels = datetime(1969, 12, 31, tzinfo=UTC), {"room": 'a"}'}
-    points = [Point("wind", i / 7, labels, start + i * timedelta(milliseconds=1001)) for i in range(120_000)]
-    with Client(endpoints, keyspace="weather", timeout=PATIENCE) as client:
+    points = [Point("wind", i / 7, labels, start + i * timedelta(milliseconds=1001)) for i in range(count)]
+    with Client(endpoints, keyspace=f"weather-{shards}", timeout=PATIENCE) as client:
         assert client.series.append([*points, Point("wind", 1)]) == 0
         assert list(client.series.range("wind", labels=labels)) == points
         steps = client.series.range(

@@ -16,6 +16,7 @@ from ._errors import ConcordError, LeaseLostError
 from ._index import AsyncIndex
 from ._keys import Data, KeyRange, Keys, KeyValue
 from ._lease import AsyncLease
+from ._many import Pairs, to_keys, to_pairs
 from ._method import A, Method, Q
 from ._options import Options
 from ._process import T, in_thread
@@ -31,6 +32,10 @@ class Transaction(Blocking[AsyncTransaction]):
 
     get = blocking(AsyncTransaction.get)
     scan = blocking(AsyncTransaction.scan)
+
+    def guard(self, lock: "Lock") -> None:
+        """Commits only while `lock`, of this keyspace, is held. Otherwise it raises `LeaseLostError`."""
+        wait(self._inner.guard(lock._inner))
 
     def put(self, key: Data, value: Data, *, lease: int = 0) -> None:
         self._inner.put(key, value, lease=lease)
@@ -190,6 +195,14 @@ class Client(BlockingResource[AsyncClient]):
         other._inner = self._inner.with_timeout(seconds)
         return other
 
+    def get_many(self, keys: Iterable[Data]) -> list[KeyValue | None]:
+        """Reads keys as of one point in time, also across shards. Returns one result for each, in their order."""
+        return wait(self._inner.get_many(to_keys(keys)))
+
+    def put_many(self, pairs: Pairs, *, lease: int = 0) -> list[int | ConcordError]:
+        """Sends independent puts concurrently. Returns the revision or the error of each, in their order."""
+        return wait(self._inner.put_many(to_pairs(pairs), lease=lease))
+
     def batch(
         self, operations: Iterable[Operation], *, when: Iterable[Condition] = (), otherwise: Iterable[Operation] = ()
     ) -> BatchResult:
@@ -261,5 +274,5 @@ def _run(runs: Runs, block: Callable[[], T]) -> T:
                 if asyncio.iscoroutine(result):
                     result.close()
                     raise TypeError("the block is a coroutine function: use AsyncClient, or a plain function")
-                if not runs.outdated and wait(runs.commit()):
+                if wait(runs.finish()):
                     return result

@@ -13,6 +13,20 @@ def _crc_of_byte(crc: int) -> int:
 _CRC32C = [*map(_crc_of_byte, range(256))]
 
 
+def to_partitioning(by: str | int, shards: int) -> Partitioning | None:
+    if by == "key":
+        return None
+    if by != "tag" and not (isinstance(by, int) and 1 <= by <= 127):
+        raise ValueError(f'partitioning is {by!r}: give "key", "tag", or 1 to 127 path segments')
+    if not shards:
+        raise ValueError("only a sharded keyspace has a partitioning: also give shards")
+    return (
+        Partitioning(input=Partitioning.PATH, path_parts=by)
+        if isinstance(by, int)
+        else Partitioning(input=Partitioning.TAG)
+    )
+
+
 def bucket_of(partitioning: Partitioning, key: bytes, end: bytes = b"") -> int | None:
     """Returns the bucket of a key or a range; `None` if the keys of the range can have different ones."""
     part = _hashed_part(partitioning, key)
@@ -48,5 +62,5 @@ def lock_name_advice(partitioning: Partitioning, name: str) -> str:
             name += "/lock"
         return f'use a name such as "{name}"'
     tag = name.replace("{", "").replace("}", "") or "lock"
-    where = "" if partitioning.input == Partitioning.TAG else " in a keyspace with --by=hash:tag"
+    where = "" if partitioning.input == Partitioning.TAG else ' in a keyspace with partitioning="tag" (--by=hash:tag)'
     return f'use a name such as "{{{tag}}}"{where}'

@@ -3,15 +3,18 @@
 import copy
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable
 from datetime import timedelta
-from typing import Generic, Self, Unpack
+from typing import Generic, Literal, Self, Unpack
 
 from ._batch import BatchResult, Condition, Delete, Operation, Put, execute, to_request
+from ._buckets import to_partitioning
 from ._calls import Calls
 from ._coordination import AsyncLock, acquire, check_name, observe, read_queue
 from ._copy import MAX_COPY_BYTES, AsyncLocalCopy, open_copy
+from ._errors import ConcordError
 from ._index import AsyncIndex
 from ._keys import Data, KeyRange, Keys, KeyValue, Page, scanned_range, to_bytes, to_page, to_range
 from ._lease import AsyncLease, grant, put_expiring
+from ._many import Pairs, get_many, put_many, to_keys, to_pairs
 from ._method import A, Method, Q
 from ._options import Options
 from ._process import T
@@ -68,6 +71,17 @@ class AsyncClient(Resource):
         if ttl is not None:
             return (await put_expiring(self._calls, request, ttl)).header.revision
         return (await self._calls.write(KV.Put, request)).header.revision
+
+    async def get_many(self, keys: Iterable[Data]) -> list[KeyValue | None]:
+        """Reads keys as of one point in time, also across shards. Returns one result for each, in their order."""
+        return await get_many(self._calls, to_keys(keys))
+
+    async def put_many(self, pairs: Pairs, *, lease: int = 0) -> list[int | ConcordError]:
+        """Sends independent puts concurrently. Returns the revision or the error of each, in their order.
+
+        The timeout applies to each put. The puts of one key are sent in their order.
+        """
+        return await put_many(self._calls, to_pairs(pairs), lease)
 
     async def delete(self, keys: Keys) -> int:
         """Deletes a key or a range, and returns the number of keys."""
@@ -172,12 +186,25 @@ class AsyncClient(Resource):
     def series(self) -> AsyncSeries:
         return AsyncSeries(self._calls)
 
-    async def create_keyspace(self, name: str, *, shards: int = 0, transactions: bool | None = None) -> None:
-        """Only a client of `default` creates, lists and drops keyspaces."""
-        settings = keyspaces_pb2.KeyspaceSettings(transactions=transactions)
-        await self.call(
-            Keyspaces.Create, keyspaces_pb2.CreateKeyspaceRequest(name=name, settings=settings, shards=shards)
+    async def create_keyspace(
+        self,
+        name: str,
+        *,
+        shards: int = 0,
+        partitioning: Literal["key", "tag"] | int = "key",
+        replicas: int | None = None,
+        transactions: bool | None = None,
+    ) -> None:
+        """Only a client of `default` creates, lists and drops keyspaces.
+
+        `partitioning` names the part of a key that selects its shard: all of it, its `{tag}`, or a number of leading
+        path segments. Without `replicas`, each member has each shard.
+        """
+        settings = keyspaces_pb2.KeyspaceSettings(replicas=replicas, transactions=transactions)
+        request = keyspaces_pb2.CreateKeyspaceRequest(
+            name=name, settings=settings, shards=shards, partitioning=to_partitioning(partitioning, shards)
         )
+        await self.call(Keyspaces.Create, request)
 
     async def create_series_keyspace(self, name: str, *, retention: timedelta | None = None, shards: int = 0) -> None:
         settings = series_pb2.SeriesSettings(retention_millis=to_millis(retention))

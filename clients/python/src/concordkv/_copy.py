@@ -1,7 +1,8 @@
 """Local copies of a range.
 
-A load opens a watch, and then scans the range. So no change is missed, and the copy skips the events that the scan has
-shown. After each failure of the watch, the copy is loaded again.
+In a sharded keyspace, a load takes a snapshot, opens a watch after it, and scans it. Otherwise, and if the members have
+no snapshots, it opens a watch, scans the range, and skips the events that the scan has shown. After each failure of the
+watch, the copy is loaded again.
 """
 
 import asyncio
@@ -11,13 +12,15 @@ import threading
 from collections.abc import Callable
 from contextlib import suppress
 
+from grpc import StatusCode
+
 from ._backoff import jitter
 from ._calls import Calls
-from ._errors import ClosedError, CompactedError, ConcordError
+from ._errors import ClosedError, CompactedError, ConcordError, RejectedError
 from ._keys import Data, KeyRange, KeyValue, to_bytes
 from ._resource import Resource
 from ._router import abandon
-from ._scan import pages
+from ._scan import pages, take_snapshot
 from ._watch import AsyncWatch, Event, open_watch
 
 MAX_COPY_BYTES = 64 << 20
@@ -107,12 +110,22 @@ class AsyncLocalCopy(Resource):
         self._tasks = [self._router.spawn(self._follow()), self._router.spawn(self._notify())]
         self._tasks[0].add_done_callback(lambda _: self._end("the client is closed"))
 
+    async def _snapshot(self) -> str | None:
+        """An ordinary keyspace needs none: its scan shows one revision."""
+        try:
+            return await take_snapshot(self._calls, self._keys) if await self._calls.sharded() else None
+        except RejectedError as error:
+            if error.code != StatusCode.UNIMPLEMENTED:
+                raise
+            return None
+
     async def _load(self) -> None:
-        watch = await open_watch(self._calls, self._keys, None)
+        snapshot = await self._snapshot()
+        watch = await open_watch(self._calls, self._keys, snapshot)
         pairs: dict[bytes, KeyValue] = {}
         size = scanned = 0
         try:
-            async for page in pages(self._calls, self._keys):
+            async for page in pages(self._calls, self._keys, snapshot=snapshot):
                 scanned = scanned or page.revision
                 pairs.update((pair.key, pair) for pair in page.pairs)
                 self._require_room(size := size + sum(map(_size, page.pairs)))

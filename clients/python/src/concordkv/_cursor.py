@@ -19,5 +19,5 @@ def to_positions(cursor: str) -> Sequence[WatchPosition]:
     """Returns none for any other text."""
     with suppress(ValueError, DecodeError):
         if cursor.startswith(_SHARDS):
-            return WatchRangeRequest.FromString(base64.b64decode(cursor.removeprefix(_SHARDS))).cursor
+            return WatchRangeRequest.FromString(base64.b64decode(cursor.removeprefix(_SHARDS), validate=True)).cursor
     return []

@@ -14,6 +14,7 @@ _TEXTS = {
     "COMPACTED": "etcdserver: mvcc: required revision has been compacted",
     "INVALID_AUTH_TOKEN": "etcdserver: invalid auth token",
     "KEYSPACE_CLOSING": "concordkv: the keyspace is being dropped",
+    "KEYSPACE_IS_SHARDED": "concordkv: a sharded keyspace does not support",
     "KEYSPACE_NOT_FOUND": "concordkv: there is no keyspace of this name",
     "LEASE_EXISTS": "etcdserver: lease already exists",
     "LEASE_NOT_FOUND": "etcdserver: requested lease not found",
@@ -27,6 +28,7 @@ _TEXTS = {
     "NOT_SUPPORTED_FOR_LEARNER": "etcdserver: rpc not supported for learner",
     "NOT_SUPPORTED_FOR_WITNESS": "concordkv: this member is a witness",
     "PERMISSION_DENIED": "etcdserver: permission denied",
+    "TOO_MANY_OPERATIONS": "etcdserver: too many operations",
     "TOO_MANY_REQUESTS": "etcdserver: too many requests",
     "UNHEALTHY": "etcdserver: unhealthy cluster",
     "USER_EMPTY": "etcdserver: user name is empty",
@@ -100,7 +102,7 @@ class OverdueError(ConcordError):
 
 
 class CompactedError(ConcordError):
-    """A read or a watch needs a revision that no longer exists. Read the present keys again."""
+    """A read or a watch needs a revision that no longer exists. Take a snapshot, and watch after it."""
 
 
 class ConflictError(ConcordError):
@@ -126,6 +128,17 @@ def is_unclear(error: RejectedError) -> bool:
 
 def is_network_failure(error: RejectedError) -> bool:
     return is_unclear(error) and not error._from_member
+
+
+def names_shard(error: ConcordError) -> bool:
+    return re.search(r"\bshard \d", str(error)) is not None
+
+
+def with_restart_advice(reason: str) -> str:
+    """Adds the way to replace a watch. It removes the advice of older members, which leaves a gap."""
+    reason = reason.removesuffix(": read the range, and start a new watch without a cursor")
+    advice = "scan a snapshot, and watch after it (with etcd: read the range, and watch after its revision)"
+    return reason if "snapshot" in reason else f"{reason}: {advice}"
 
 
 def refuses_token(error: RejectedError) -> bool:

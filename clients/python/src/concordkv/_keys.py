@@ -101,7 +101,7 @@ class Page:
     """The number of keys in the range, also beyond the limit."""
     more: bool
     revision: int
-    """The present revision of the keyspace; 0 for pairs of several shards."""
+    """The current revision of the range's shard. It is 0 for a range in several shards: use `snapshot` there."""
 
 
 def to_pair(kv: kv_pb2.KeyValue) -> KeyValue:

@@ -50,7 +50,7 @@ class Member:
     ) -> None:
         self.endpoint = endpoint
         self.sharded: bool | None = None
-        """Whether the keyspace of the client is sharded, as of the last successful check."""
+        """Whether the keyspace of the client is sharded, as of the last successful check or a later response."""
         self.id = 0
         """The ID from that check. It is 0 while routes avoid the member, and unless the keyspace is sharded."""
         self.generation = self.datacenter = ""
@@ -80,6 +80,8 @@ class Member:
             raise RejectedError("the call ended without a response", StatusCode.INTERNAL, self.endpoint.text)
         if method is not Health.Check:
             self._fresh_until = time.monotonic() + _FRESH_SECONDS
+        if "concord-member" in stream.call.headers:
+            self.sharded = True
         return answer, stream.call.headers
 
     async def stream(

@@ -31,6 +31,7 @@ from ._errors import (
     UnreachableError,
     is_network_failure,
     is_unclear,
+    names_shard,
 )
 from ._http2 import Headers
 from ._member import Generations, Member
@@ -60,6 +61,26 @@ class Route(Generic[T]):
     """Replaces the preferred member until it fails this call."""
     excluded: set[Member] = field(default_factory=set)
     """The members that have the request now, or whose role excludes it."""
+    response: RejectedError | None = None
+    """The last error from a member. One that names a shard is replaced only by another such error."""
+
+    def note(self, error: RejectedError) -> None:
+        if is_network_failure(error) or error.code == StatusCode.DEADLINE_EXCEEDED:
+            return
+        if not self.response or names_shard(error) or not names_shard(self.response):
+            self.response = error
+
+    def explain(self, error: ConcordError) -> ConcordError:
+        """Returns the final error of the call. A deadline or a dead member must not hide what members have said."""
+        if not (known := self.response) or names_shard(error):
+            return error
+        if isinstance(error, UnreachableError):
+            return known
+        if not names_shard(known):
+            return error
+        if isinstance(error, OutcomeUnknownError):
+            return OutcomeUnknownError(f"{error}. An earlier attempt failed: {known}")._named(error.name)
+        return known if isinstance(error, OverdueError) or error.name in _ASK_ANOTHER else error
 
 
 class Router:
@@ -119,10 +140,18 @@ class Router:
                     with suppress(UnreachableError):
                         return await second
             return await first
+        except ConcordError as error:
+            raise route.explain(error) from None  # the other copy may have learned more
         finally:
             abandon(*copies)
 
     async def send(self, route: Route[T]) -> T:
+        try:
+            return await self._try_members(route)
+        except ConcordError as error:
+            raise route.explain(error) from None
+
+    async def _try_members(self, route: Route[T]) -> T:
         refusal: RejectedError | None = None
         failed = Counter[Member]()
         while True:
@@ -130,13 +159,8 @@ class Router:
             candidates = [member for member in self.members if member not in route.excluded]
             if first := route.first:
                 candidates.sort(key=lambda each: each is not first)
-            try:
-                fresh = candidates and candidates[0].fresh
-                member = candidates[0] if fresh else await self.find(candidates, route.deadline, route.needs_leader)
-            except UnreachableError:
-                if refusal and not is_network_failure(refusal):
-                    raise refusal from None
-                raise
+            fresh = candidates and candidates[0].fresh
+            member = candidates[0] if fresh else await self.find(candidates, route.deadline, route.needs_leader)
             seconds = route.deadline - time.monotonic()
             # An attempt that the deadline interrupts would turn a clear refusal into an unknown outcome.
             if refusal and member in failed and seconds < _HEDGE_SECONDS:
@@ -153,7 +177,7 @@ class Router:
             try:
                 return await route.send(member, seconds)
             except RejectedError as error:
-                refusal = error
+                route.note(refusal := error)
             if not _has_wrong_role(refusal):
                 route.excluded.discard(member)
                 if final := _final_error(route, refusal):

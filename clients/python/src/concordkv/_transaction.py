@@ -5,9 +5,12 @@ import random
 from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable
 
+from grpc import StatusCode
+
 from ._batch import Condition, Delete, Put, compare, execute, missing, unchanged
 from ._calls import Calls
-from ._errors import CompactedError, ConflictError
+from ._coordination import AsyncLock
+from ._errors import CompactedError, ConflictError, LeaseLostError, RejectedError
 from ._keys import Data, KeyRange, KeyValue, scanned_range, to_bytes, to_page
 from ._process import T
 from ._resource import Resource
@@ -41,6 +44,15 @@ class AsyncTransaction:
         values |= {k: to_bytes(w.value) for k, w in self._writes.items() if isinstance(w, Put) and k in keys}
         return dict(sorted(values.items()))
 
+    async def guard(self, lock: AsyncLock) -> None:
+        """Commits only while `lock`, of this keyspace, is held. Otherwise it raises `LeaseLostError`."""
+        try:
+            if [pair.create_revision for pair in await self._read(KeyRange(lock.key))] != [lock.fencing_token]:
+                raise LeaseLostError(f"this client does not hold {lock.key!r} in the keyspace of the transaction")
+        except BaseException as error:
+            self._runs.failed_guard = error
+            raise
+
     def put(self, key: Data, value: Data, *, lease: int = 0) -> None:
         self._require_running()
         self._writes[to_bytes(key)] = Put(key, to_bytes(value), lease)
@@ -73,6 +85,8 @@ class Runs(Resource, ABC):
         self.turn = asyncio.Lock()
         self.outdated = False
         """Whether this run cannot succeed, even if its block has caught the error."""
+        self.failed_guard: BaseException | None = None
+        """It prevents the commit, even if the block has caught it."""
         self._count = 0
 
     @abstractmethod
@@ -106,7 +120,15 @@ class Runs(Resource, ABC):
         async with self.turn:
             await self.prepare()
             self._count += 1
-            self.views, self.outdated = {}, False
+            self.views, self.outdated, self.failed_guard = {}, False, None
+
+    async def finish(self) -> bool:
+        """Ends a run whose block has returned. Returns false if the block must run again."""
+        if self.outdated:
+            return False
+        if self.failed_guard:
+            raise self.failed_guard
+        return await self.commit()
 
     async def run(self, block: Callable[[], Awaitable[T]]) -> T:
         async with self:
@@ -118,7 +140,7 @@ class Runs(Resource, ABC):
                     if not self.outdated:
                         raise
                 else:
-                    if not self.outdated and await self.commit():
+                    if await self.finish():
                         return result
 
     async def close(self) -> None:
@@ -138,6 +160,9 @@ class RevisionRuns(Runs):
             page = to_page(await self.calls.read(KV.Range, request))
         except CompactedError:
             raise self.conflict() from None
+        if await self.calls.sharded():  # the next key can be in a shard with other revisions
+            reason = "a sharded keyspace has replaced the one that this client knew: repeat the transaction"
+            raise RejectedError(reason, StatusCode.ABORTED, name="KEYSPACE_IS_SHARDED")
         self._revision = self._revision or page.revision
         self._conditions += map(unchanged, page.pairs)  # the comparison of a range misses deletions
         if not page.pairs:

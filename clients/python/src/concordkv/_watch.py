@@ -12,7 +12,15 @@ from grpc import StatusCode
 from ._backoff import backoff
 from ._calls import Calls
 from ._cursor import to_cursor, to_positions
-from ._errors import CompactedError, ConcordError, RejectedError, UnreachableError, is_unclear, refuses_token
+from ._errors import (
+    CompactedError,
+    ConcordError,
+    RejectedError,
+    UnreachableError,
+    is_unclear,
+    refuses_token,
+    with_restart_advice,
+)
 from ._history import History
 from ._keys import KeyRange, KeyValue, to_pair
 from ._member import Stream
@@ -26,6 +34,7 @@ from .proto.etcd.rpc_pb2 import RangeRequest, WatchCreateRequest, WatchRequest, 
 
 # The time without a message after which the member is checked.
 _QUIET_SECONDS = 3
+_MAX_REVISION = 2**63 - 1
 
 
 @dataclass(frozen=True, slots=True)
@@ -108,13 +117,23 @@ class AsyncWatch(Resource):
 
     def _restore(self, cursor: str) -> None:
         self._advance(to_positions(cursor))
-        with suppress(ValueError):
+        if cursor.isdecimal() and int(cursor) < _MAX_REVISION:
             self._next_revision = int(cursor) + 1
         if self._next_revision <= 0 and not self._positions:
-            raise ValueError(f"after is {cursor!r}: give a revision, or the cursor of a watch")
+            raise ValueError(f"after is {cursor!r}: give a revision, or the cursor of a snapshot or a watch")
 
     def _advance(self, positions: Sequence[WatchPosition]) -> None:
         self._positions.update((getattr(each, "from"), each) for each in positions)
+
+    async def _locate(self) -> None:
+        """Turns the revision of a range in one shard into a position, which stays valid after a split."""
+        if self._next_revision and self._keys.end and await self._calls.sharded():
+            stream = await self._open_shards()
+            first = stream.peek()
+            stream.close()
+            if first and len(first.cursor) == 1:  # members reject a revision for several shards
+                first.cursor[0].revision = max(1, self._next_revision - 1)
+                self._advance(first.cursor)
 
     async def _connect(self) -> Self:
         try:
@@ -143,21 +162,31 @@ class AsyncWatch(Resource):
     async def _open(self) -> Stream[WatchResponse] | Stream[WatchRangeResponse]:
         start, end = self._keys.start, self._keys.end
         if self._positions or (not self._next_revision and await self._calls.sharded()):
-            span = store_pb2.KeyRange(key=start, range_end=end)
-            request = WatchRangeRequest(range=span, cursor=self._positions.values(), prev_kv=self._previous)
-            return await self._calls.open(Store.Watch, request)
+            return await self._open_shards()
         create = WatchCreateRequest(key=start, range_end=end, start_revision=self._next_revision)
         create.prev_kv, create.progress_notify, create.fragment = self._previous, True, True
         return await self._calls.open(Watch.Watch, WatchRequest(create_request=create), _require_active)
+
+    async def _open_shards(self) -> Stream[WatchRangeResponse]:
+        span = store_pb2.KeyRange(key=self._keys.start, range_end=self._keys.end)
+        request = WatchRangeRequest(range=span, cursor=self._positions.values(), prev_kv=self._previous)
+        try:
+            return await self._calls.open(Store.Watch, request)
+        except CompactedError as error:
+            raise _compacted(str(error), error.name) from None
+        except RejectedError as error:
+            if error.code != StatusCode.OUT_OF_RANGE:
+                raise
+            raise RejectedError(
+                with_restart_advice(error.reason), error.code, error.endpoint, name="FOREIGN_SNAPSHOT"
+            ) from None
 
     async def _require_history(self) -> None:
         """A member that lags looks like another history. A linearizable read tells them apart."""
         request = RangeRequest(key=self._keys.start, count_only=True)
         answer, headers = await self._calls.read_with_headers(KV.Range, request)
         if self._history.differs(headers, None if self._positions or await self._calls.sharded() else answer.header):
-            raise CompactedError(
-                "the keyspace has another history, as after a restore: read the range again, and begin a new watch"
-            )
+            raise _compacted("the keyspace has another history, as after a restore", "")
 
     def _disconnect(self) -> None:
         if self._stream:
@@ -199,7 +228,7 @@ class AsyncWatch(Resource):
         except RejectedError as error:
             self._disconnect()
             if error.code == StatusCode.OUT_OF_RANGE:
-                raise CompactedError(error.reason)._named(error.name) from None
+                raise _compacted(error.reason, error.name) from None
             if not is_unclear(error) and not refuses_token(error):
                 raise
             self._interrupt(error)
@@ -233,13 +262,18 @@ async def open_watch(
     """`reported` is a revision that a member has reported already."""
     watch = AsyncWatch(calls, keys, after, previous)
     watch._history.reach(reported)
+    await watch._locate()
     return await watch._connect()
+
+
+def _compacted(reason: str, name: str) -> CompactedError:
+    return CompactedError(with_restart_advice(reason))._named(name)
 
 
 def _require_active(message: WatchResponse) -> None:
     if message.compact_revision:
         reason = "etcdserver: mvcc: required revision has been compacted"
-        raise CompactedError(f"{reason}; the oldest one is {message.compact_revision}")._named("COMPACTED")
+        raise _compacted(f"{reason}; the oldest one is {message.compact_revision}", "COMPACTED")
     if message.canceled:
         raise RejectedError(message.cancel_reason, StatusCode.CANCELLED)
 
