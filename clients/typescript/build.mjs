@@ -2,12 +2,13 @@
 // wrappers with declarations of their own, since the types of Protobuf differ between the two systems.
 
 import { execSync } from "node:child_process";
-import { readdirSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { posix } from "node:path";
 
 const run = (command) => execSync(command, { stdio: "inherit" });
 
 rmSync("dist", { recursive: true, force: true });
+copyFileSync("../../LICENSE", "LICENSE");
 run("buf generate");
 run("tsc --emitDeclarationOnly");
 run("tsc --module commonjs --moduleResolution bundler --verbatimModuleSyntax false --outDir dist/cjs");

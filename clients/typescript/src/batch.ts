@@ -1,6 +1,6 @@
 import { create } from "@bufbuild/protobuf";
 import type { Calls, Input } from "./calls.js";
-import { toPositions } from "./cursor.js";
+import { toCursor, toPositions } from "./cursor.js";
 import { type Data, type KeyRange, type Keys, KeyValue, toBuffer, toRange, ZERO } from "./keys.js";
 import { type CallOptions, checkNames } from "./options.js";
 import { Store } from "./proto/concord/store_pb.js";
@@ -46,7 +46,7 @@ export interface Page {
   /** The number of keys in the range, also beyond the limit. */
   count: number;
   more: boolean;
-  /** The present revision of the keyspace; 0 for pairs of several shards. */
+  /** The current revision of the range's shard. It is 0 for a range in several shards: use `snapshot` there. */
   revision: bigint;
 }
 
@@ -106,6 +106,11 @@ export async function readPage(
 ): Promise<Page> {
   const kind = request.serializable ? "local read" : "read";
   return toPage(await calls.send(kind, KV.method.range, request, options));
+}
+
+export async function takeSnapshot(calls: Calls, keys: KeyRange, options: CallOptions): Promise<string> {
+  const range = { ...keys, countOnly: true };
+  return toCursor((await calls.send("read", Store.method.snapshot, { range }, options)).cursor);
 }
 
 async function readSnapshot(calls: Calls, range: Input<typeof KV.method.range>, options: ScanOptions): Promise<Page> {

@@ -9,6 +9,18 @@ const CRC32C = Int32Array.from({ length: 256 }, (_, byte) => {
   return crc;
 });
 
+/** The part of a key that selects its shard: all of it, its `{tag}`, or a number of leading path segments. */
+export type PartitionBy = "key" | "tag" | number;
+
+export function toPartitioning(by: PartitionBy, shards = 0): { input: Input; pathParts?: number } | undefined {
+  if (by === "key") return undefined;
+  if (by !== "tag" && !(Number.isInteger(by) && by >= 1 && by <= 127)) {
+    throw new RangeError(`partitioning is ${by}: give "key", "tag", or 1 to 127 path segments`);
+  }
+  if (!shards) throw new RangeError("only a sharded keyspace has a partitioning: also give shards");
+  return by === "tag" ? { input: Input.TAG } : { input: Input.PATH, pathParts: by };
+}
+
 /** Returns the bucket of a key or a range; `undefined` if the keys of the range can have different ones. */
 export function bucketOf(partitioning: Partitioning, { key, rangeEnd }: KeyRange): number | undefined {
   const part = hashedPart(partitioning, key);
@@ -42,6 +54,6 @@ export function lockNameAdvice(partitioning: Partitioning, name: string): string
     while (!works(longer)) longer += "/lock";
     return `use a name such as "${longer}"`;
   }
-  const where = partitioning.input === Input.TAG ? "" : " in a keyspace with --by=hash:tag";
+  const where = partitioning.input === Input.TAG ? "" : ' in a keyspace with partitioning: "tag" (--by=hash:tag)';
   return `use a name such as "{${name.replace(/[{}]/g, "") || "lock"}}"${where}`;
 }

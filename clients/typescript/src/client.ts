@@ -9,18 +9,19 @@ import {
   readPage,
   readPages,
   type ScanOptions,
+  takeSnapshot,
 } from "./batch.js";
+import { type PartitionBy, toPartitioning } from "./buckets.js";
 import { Calls, type Input, type Output } from "./calls.js";
 import { acquire, checkName, type Lock, observe, readQueue, tryAcquire } from "./coordination.js";
 import { LocalCopy, type LocalCopyOptions } from "./copy.js";
-import { toCursor } from "./cursor.js";
 import { ClosedError, RejectedError } from "./errors.js";
 import { type Data, type KeyRange, type Keys, type KeyValue, toBuffer, toRange } from "./keys.js";
 import { grant, grantOnce, type Lease, type LeaseOptions, revoke } from "./lease.js";
+import { getMany, type PutManyOptions, putMany } from "./many.js";
 import { type CallOptions, type ClientOptions, checkCall } from "./options.js";
 import { type Keyspace, Keyspaces } from "./proto/concord/keyspaces_pb.js";
 import { Series as SeriesService } from "./proto/concord/series_pb.js";
-import { Store } from "./proto/concord/store_pb.js";
 import { KV, RangeRequest_SortOrder as Order } from "./proto/etcd/rpc_pb.js";
 import { Index } from "./search.js";
 import { Series } from "./series.js";
@@ -33,6 +34,14 @@ export interface PutOptions extends CallOptions {
   lease?: bigint;
   /** The time after which the cluster deletes the key, instead of a lease. It is rounded up. */
   ttlSeconds?: number;
+}
+
+export interface KeyspaceOptions extends CallOptions {
+  shards?: number;
+  partitioning?: PartitionBy;
+  /** By default, each member has each shard. */
+  replicas?: number;
+  transactions?: boolean;
 }
 
 const READ = ["revision", "keysOnly", "serializable"] as const;
@@ -78,6 +87,21 @@ export class Client implements Disposable {
     });
   }
 
+  /** Reads keys as of one point in time, also across shards. Returns one result for each, in their order. */
+  async getMany(keys: Iterable<Data>, options: CallOptions = {}): Promise<(KeyValue | undefined)[]> {
+    checkCall(options);
+    return getMany(this.#calls, keys, options);
+  }
+
+  /**
+   * Sends independent puts concurrently. Returns the revision or the error of each, in their order, also after an
+   * abort. The timeout applies to each put. The puts of one key are sent in their order.
+   */
+  async putMany(pairs: Iterable<readonly [Data, Data]>, options: PutManyOptions = {}): Promise<(bigint | Error)[]> {
+    checkCall(options, "lease");
+    return putMany(this.#calls, pairs, options);
+  }
+
   /** Deletes a key or a range, and returns the number of keys. */
   async delete(keys: Keys, options: CallOptions = {}): Promise<number> {
     checkCall(options);
@@ -108,8 +132,7 @@ export class Client implements Disposable {
   /** Returns a cursor for one point in time in all shards: for `snapshot` of a scan, then `after` of a watch. */
   async snapshot(keys: KeyRange, options: CallOptions = {}): Promise<string> {
     checkCall(options);
-    const range = { ...toRange(keys), countOnly: true };
-    return toCursor((await this.#calls.send("read", Store.method.snapshot, { range }, options)).cursor);
+    return takeSnapshot(this.#calls, toRange(keys), options);
   }
 
   /** Executes all operations at once, if all conditions hold. */
@@ -186,13 +209,12 @@ export class Client implements Disposable {
   }
 
   /** Only a client of `default` creates, lists and drops keyspaces. */
-  async createKeyspace(
-    name: string,
-    options: CallOptions & { shards?: number; transactions?: boolean } = {},
-  ): Promise<void> {
-    checkCall(options, "shards", "transactions");
-    const { shards, transactions } = options;
-    await this.#calls.send("write", Keyspaces.method.create, { name, shards, settings: { transactions } }, options);
+  async createKeyspace(name: string, options: KeyspaceOptions = {}): Promise<void> {
+    checkCall(options, "shards", "partitioning", "replicas", "transactions");
+    const { shards, replicas, transactions } = options;
+    const partitioning = toPartitioning(options.partitioning ?? "key", shards);
+    const request = { name, shards, partitioning, settings: { replicas, transactions } };
+    await this.#calls.send("write", Keyspaces.method.create, request, options);
   }
 
   async createSeriesKeyspace(

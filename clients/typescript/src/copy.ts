@@ -1,8 +1,9 @@
 import { create } from "@bufbuild/protobuf";
+import { status } from "@grpc/grpc-js";
 import { jitter } from "./backoff.js";
-import { readPages } from "./batch.js";
+import { readPages, takeSnapshot } from "./batch.js";
 import type { Calls } from "./calls.js";
-import { ClosedError, CompactedError } from "./errors.js";
+import { ClosedError, CompactedError, RejectedError } from "./errors.js";
 import { type Data, type KeyRange, KeyValue, toBuffer } from "./keys.js";
 import type { CallOptions } from "./options.js";
 import { KeyValueSchema } from "./proto/etcd/kv_pb.js";
@@ -26,7 +27,8 @@ export type CopyListener = (changes: readonly WatchEvent[]) => unknown;
 /**
  * All pairs of a range in memory. A watch keeps them up to date.
  *
- * A load opens the watch, and then scans the range. So no change is missed, and events up to the scan are skipped.
+ * In a sharded keyspace, a load takes a snapshot, opens the watch after it, and scans it. Otherwise, and if the members
+ * have no snapshots, it opens the watch, scans the range, and skips the events that the scan has shown.
  */
 export class LocalCopy implements Disposable {
   readonly #calls: Calls;
@@ -123,15 +125,25 @@ export class LocalCopy implements Disposable {
     }
   }
 
+  /** An ordinary keyspace needs none: its scan shows one revision. */
+  async #snapshot(): Promise<string | undefined> {
+    if (!(await this.#calls.sharded(this.#options))) return undefined;
+    return takeSnapshot(this.#calls, this.#keys, this.#options).catch((error): undefined => {
+      if (!(error instanceof RejectedError) || error.code !== status.UNIMPLEMENTED) throw error;
+    });
+  }
+
   /** Replaces all pairs at once, and returns the watch of their changes. */
   async #load(): Promise<Watch> {
-    const watch = await Watch.open(this.#calls, this.#keys, this.#options, () => this.#notify([]));
+    const snapshot = await this.#snapshot();
+    const watch = await Watch.open(this.#calls, this.#keys, { ...this.#options, after: snapshot }, () =>
+      this.#notify([]),
+    );
     const pairs = new Map<string, KeyValue>();
     let [bytes, revision] = [0, 0n];
     try {
-      const sharded = await this.#calls.sharded(this.#options);
-      for await (const page of readPages(this.#calls, this.#keys, this.#options)) {
-        if (!sharded) revision ||= page.revision;
+      for await (const page of readPages(this.#calls, this.#keys, { ...this.#options, snapshot })) {
+        if (!snapshot && !(await this.#calls.sharded(this.#options))) revision ||= page.revision;
         for (const pair of page.pairs) {
           bytes += sizeOf(pair);
           this.#requireFit(bytes);

@@ -3,6 +3,7 @@ import { toBuffer } from "./keys.js";
 import { type WatchPosition, WatchRangeRequestSchema } from "./proto/concord/store_pb.js";
 
 const SHARDS = "shards:";
+const MAX_REVISION = 2n ** 63n - 1n;
 
 /** A revision up to which a watch has all events, or such positions of shards. */
 export type Progress = bigint | WatchPosition[];
@@ -17,9 +18,9 @@ export class Cursor {
   constructor(after: bigint | string | undefined) {
     if (after === undefined) return;
     const text = String(after);
-    this.advance(/^\d+$/.test(text) ? BigInt(text) : toPositions(text));
+    this.advance(/^\d+$/.test(text) && BigInt(text) < MAX_REVISION ? BigInt(text) : toPositions(text));
     if (!this.nextRevision && this.#positions.size === 0) {
-      throw new RangeError(`after is "${text}": give a revision, or the cursor of a watch`);
+      throw new RangeError(`after is "${text}": give a revision, or the cursor of a snapshot or a watch`);
     }
   }
 
@@ -45,8 +46,10 @@ export function toCursor(positions: WatchPosition[]): string {
 /** Returns none for a text that does not come from {@link toCursor}. */
 export function toPositions(cursor: string): WatchPosition[] {
   if (!cursor.startsWith(SHARDS)) return [];
+  const bytes = Buffer.from(cursor.slice(SHARDS.length), "base64");
+  if (SHARDS + bytes.toString("base64") !== cursor) return []; // the decoder skips wrong characters
   try {
-    return fromBinary(WatchRangeRequestSchema, Buffer.from(cursor.slice(SHARDS.length), "base64")).cursor;
+    return fromBinary(WatchRangeRequestSchema, bytes).cursor;
   } catch {
     return [];
   }

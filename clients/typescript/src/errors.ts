@@ -49,7 +49,7 @@ export class OverdueError extends ConcordError {
   override readonly temporary = true;
 }
 
-/** A read or a watch needs a revision that no longer exists. Read the present keys again. */
+/** A read or a watch needs a revision that no longer exists. Take a snapshot, and watch after it. */
 export class CompactedError extends ConcordError {}
 
 /** Other clients changed the keys of a transaction, so it has written nothing. */

@@ -2,6 +2,7 @@ import type { Calls } from "./calls.js";
 import { CompactedError } from "./errors.js";
 import type { CallOptions } from "./options.js";
 import { KV, type ResponseHeader } from "./proto/etcd/rpc_pb.js";
+import { withRestartAdvice } from "./texts.js";
 
 /** The history of changes that a watch follows. After a restore, the same revisions mean other changes. */
 export class History {
@@ -29,9 +30,7 @@ export class History {
   async verify(calls: Calls, key: Buffer, options: CallOptions): Promise<void> {
     const { answer, history } = await calls.exchange("read", KV.method.range, { key, countOnly: true }, options);
     if (!this.#differs(history, answer.header)) return;
-    throw new CompactedError(
-      "the keyspace has another history, as after a restore: read the range again, and begin a new watch",
-    );
+    throw new CompactedError(withRestartAdvice("the keyspace has another history, as after a restore"));
   }
 
   #differs(name: string, header: ResponseHeader | undefined): boolean {

@@ -4,7 +4,8 @@
 export { status as Code } from "@grpc/grpc-js";
 export type { BatchOptions, BatchResult, Condition, Operation, Page, ReadOptions, ScanOptions } from "./batch.js";
 export { compare, exists, missing, unchanged, valueIs } from "./batch.js";
-export { Client, type PutOptions } from "./client.js";
+export type { PartitionBy } from "./buckets.js";
+export { Client, type KeyspaceOptions, type PutOptions } from "./client.js";
 export type { Lock } from "./coordination.js";
 export type { CopyListener, LocalCopy, LocalCopyOptions } from "./copy.js";
 export {
@@ -21,6 +22,7 @@ export {
 export type { Data, Entry, KeyRange, Keys, KeyValue } from "./keys.js";
 export { ALL_KEYS, between, prefix } from "./keys.js";
 export type { Lease, LeaseOptions } from "./lease.js";
+export type { PutManyOptions } from "./many.js";
 export type { CallOptions, ClientOptions, User } from "./options.js";
 export * as query from "./query.js";
 export type { Aggregation, FieldType, Hit, Index, Query, Row, Search, SearchPage } from "./search.js";

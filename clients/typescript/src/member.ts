@@ -50,7 +50,7 @@ export class Generations {
 
 /** The connection to one member. Calls fail with their plain status; the router decides what it means for a write. */
 export class Member {
-  /** Whether the keyspace of the client is sharded, as of the last successful check. */
+  /** Whether the keyspace of the client is sharded, as of the last successful check or a later response. */
   sharded?: boolean;
   /** The ID from that check. It is 0 while routes avoid the member, and unless the keyspace is sharded. */
   id = 0n;
@@ -117,7 +117,10 @@ export class Member {
         },
       );
       this.#track(call, signal);
-      if (onHeaders) call.on("metadata", onHeaders);
+      call.on("metadata", (received) => {
+        if (received.get("concord-member").length > 0) this.sharded = true;
+        onHeaders?.(received);
+      });
     });
   }
 

@@ -2,7 +2,7 @@ import { status } from "@grpc/grpc-js";
 import { backoff } from "./backoff.js";
 import {
   CompactedError,
-  type ConcordError,
+  ConcordError,
   isNamed,
   isNetworkFailure,
   isTemporary,
@@ -13,7 +13,7 @@ import {
   UnreachableError,
 } from "./errors.js";
 import type { Member } from "./member.js";
-import { wasNotSent } from "./texts.js";
+import { namesShard, wasNotSent } from "./texts.js";
 import { Scope, settles, sleep } from "./waiting.js";
 
 const PATIENCE_MILLIS = 100;
@@ -39,6 +39,8 @@ export interface Route<T> extends Limits {
   kind: CallKind;
   /** Replaces the preferred member until it fails this call. */
   first?: Member;
+  /** The last error from a member. One that names a shard is replaced only by another such error. */
+  response?: RejectedError;
   send: (member: Member, millis: number, signal: AbortSignal) => Promise<T>;
 }
 
@@ -65,12 +67,16 @@ export class Router {
     const copies = [first, this.send(route, excluded)];
     return Promise.race(copies).catch((error) => {
       if (!isTemporary(error) && !hasWrongRole(error)) throw error;
-      return Promise.any(copies).catch(() => first);
+      return Promise.any(copies).catch(() => first.catch((error) => Promise.reject(explain(route, error))));
     });
   }
 
   /** @param excluded the members that have the request now, or whose role excludes it */
-  async send<T>(route: Route<T>, excluded = new Set<Member>()): Promise<T> {
+  send<T>(route: Route<T>, excluded = new Set<Member>()): Promise<T> {
+    return this.#tryMembers(route, excluded).catch((error) => Promise.reject(explain(route, error)));
+  }
+
+  async #tryMembers<T>(route: Route<T>, excluded: Set<Member>): Promise<T> {
     const failed = new Map<Member, number>();
     let refusal: RejectedError | undefined;
     for (;;) {
@@ -78,9 +84,7 @@ export class Router {
       const candidates = (first ? this.withFirst(first) : this.members).filter((member) => !excluded.has(member));
       const member = candidates[0]?.fresh
         ? candidates[0]
-        : await this.find(candidates, route, route.kind !== "local read").catch((error) => {
-            throw error instanceof UnreachableError && refusal && !isNetworkFailure(refusal) ? refusal : error;
-          });
+        : await this.find(candidates, route, route.kind !== "local read");
       route.signal.throwIfAborted();
       const millis = route.deadline - performance.now();
       // An attempt that the deadline interrupts would turn a clear refusal into an unknown outcome.
@@ -95,6 +99,7 @@ export class Router {
       } catch (error) {
         if (!(error instanceof RejectedError)) throw error;
         refusal = error;
+        note(route, error);
       }
       if (route.kind !== "write") route.signal.throwIfAborted();
       if (!hasWrongRole(refusal)) {
@@ -155,6 +160,28 @@ export class Router {
       .join("; ");
     throw new UnreachableError(`cannot reach ${reasons}. Check the endpoints, and whether they need https://`);
   }
+}
+
+function note(route: Route<unknown>, error: RejectedError): void {
+  if (isNetworkFailure(error) || error.code === status.DEADLINE_EXCEEDED) return;
+  if (!route.response || namesShard(error.message) || !namesShard(route.response.message)) route.response = error;
+}
+
+/** Returns the final error of a call. A deadline or a dead member must not hide what members have said. */
+function explain({ response, signal }: Route<unknown>, error: unknown): unknown {
+  if (!response || !(error instanceof ConcordError) || error === signal.reason || namesShard(error.message))
+    return error;
+  if (error instanceof UnreachableError) return response;
+  if (!namesShard(response.message)) return error;
+  if (error instanceof OutcomeUnknownError) {
+    const { cause, errorName } = error;
+    return new OutcomeUnknownError(`${error.message}. An earlier attempt failed: ${response.message}`, {
+      cause,
+      errorName,
+    });
+  }
+  const silent = error instanceof OverdueError || (error instanceof RejectedError && isNetworkFailure(error));
+  return silent || isNamed(error, ...ASK_ANOTHER) ? response : error;
 }
 
 function hasWrongRole(error: unknown): boolean {

@@ -23,6 +23,8 @@ const NAMES: [string, RegExp][] = Object.entries({
   AUTH_NOT_ENABLED: "etcdserver: authentication is not enabled",
   KEYSPACE_NOT_FOUND: "concordkv: there is no keyspace of this name",
   KEYSPACE_CLOSING: "concordkv: the keyspace is being dropped",
+  KEYSPACE_IS_SHARDED: "concordkv: a sharded keyspace does not support",
+  TOO_MANY_OPERATIONS: "etcdserver: too many operations",
   LOCK_TIMEOUT: "concordkv: other transactions held the keys",
 }).map(([name, start]) => [name, new RegExp(`^${start}`)]);
 
@@ -52,4 +54,15 @@ export function isOfMember(text: string): boolean {
 
 export function wasNotSent(text: string): boolean {
   return text.startsWith(NOT_SENT);
+}
+
+export function namesShard(text: string): boolean {
+  return /\bshard \d/.test(text);
+}
+
+/** Adds the way to replace a watch. It removes the advice of older members, which leaves a gap. */
+export function withRestartAdvice(text: string): string {
+  const reason = text.replace(/: read the range, and start a new watch without a cursor$/, "");
+  const advice = "scan a snapshot, and watch after it (with etcd: read the range, and watch after its revision)";
+  return reason.includes("snapshot") ? reason : `${reason}: ${advice}`;
 }

@@ -1,9 +1,11 @@
 // Optimistic transactions: reads go to the cluster, writes wait for the commit, and a conflict repeats the block.
 
+import { status } from "@grpc/grpc-js";
 import { type Condition, compare, execute, missing, type Page, readPage, unchanged } from "./batch.js";
 import type { Calls } from "./calls.js";
-import { CompactedError, ConflictError } from "./errors.js";
-import { contains, type Data, Entry, identify, type KeyRange, toBuffer, toRange } from "./keys.js";
+import type { Lock } from "./coordination.js";
+import { CompactedError, ConflictError, LeaseLostError, RejectedError } from "./errors.js";
+import { contains, type Data, Entry, identify, type KeyRange, type KeyValue, toBuffer, toRange } from "./keys.js";
 import { type CallOptions, checkNames } from "./options.js";
 import { sleep } from "./waiting.js";
 
@@ -15,6 +17,8 @@ export interface Transaction {
   get(key: Data): Promise<Entry | undefined>;
   /** Returns a small range in the order of its keys. */
   scan(keys: KeyRange): Promise<Entry[]>;
+  /** Commits only while `lock`, of this keyspace, is held. Otherwise the transaction fails with a `LeaseLostError`. */
+  guard(lock: Lock): Promise<void>;
   put(key: Data, value: Data, options?: { lease?: bigint }): void;
   delete(key: Data): void;
 }
@@ -58,6 +62,7 @@ export async function transact<T>(
       writes = await run.end();
       if (run.outdated) continue;
       if (outcome.status === "rejected") throw outcome.reason;
+      await Promise.all(run.guards);
       if (await protocol.commit(writes)) return outcome.value;
     }
     throw new ConflictError(`other clients changed the keys in each of ${MAX_RUNS} runs: use fewer common keys`);
@@ -69,7 +74,9 @@ export async function transact<T>(
 class Run {
   /** Whether this run cannot succeed, even if its block has caught the error. */
   outdated = false;
-  readonly #reads = new Map<string, Promise<Entry[]>>();
+  /** A failed one prevents the commit, even if the block has caught its error or has not awaited it. */
+  readonly guards: Promise<void>[] = [];
+  readonly #reads = new Map<string, Promise<KeyValue[]>>();
   readonly #writes = new Map<string, Write>();
   #lastRead: Promise<unknown> = Promise.resolve();
   #ended = false;
@@ -88,6 +95,12 @@ class Run {
         return own ? own.value && new Entry(own.key, own.value) : (await this.#read(keyspace, single))[0];
       },
       scan: (keys) => this.#scan(keyspace, toRange(keys)),
+      guard: (lock) => {
+        const check = this.#requireHeld(keyspace, lock);
+        check.catch(() => {}); // the commit reports it
+        this.guards.push(check);
+        return check;
+      },
       put: (key, value, options = {}) => {
         checkNames(options, "lease");
         write(key, Buffer.from(toBuffer(value)), options.lease);
@@ -103,9 +116,16 @@ class Run {
     return [...this.#writes.values()];
   }
 
+  async #requireHeld(keyspace: string, lock: Lock): Promise<void> {
+    if (typeof lock?.fencingToken !== "bigint") throw new TypeError("guard takes the result of lock or campaign");
+    const [pair] = await this.#read(keyspace, toRange(lock.key));
+    if (pair?.createRevision === lock.fencingToken) return;
+    throw new LeaseLostError(`this client does not hold ${lock.key} in the keyspace of the transaction`);
+  }
+
   async #scan(keyspace: string, keys: KeyRange): Promise<Entry[]> {
     const stored = await this.#read(keyspace, keys);
-    const entries = stored.filter((entry) => !this.#writes.has(identify(toRange(entry.key), keyspace)));
+    const entries: Entry[] = stored.filter((entry) => !this.#writes.has(identify(toRange(entry.key), keyspace)));
     for (const own of this.#writes.values()) {
       if (own.value && own.keyspace === keyspace && contains(keys, own.key))
         entries.push(new Entry(own.key, own.value));
@@ -113,7 +133,7 @@ class Run {
     return entries.sort((a, b) => a.key.compare(b.key));
   }
 
-  #read(keyspace: string, keys: KeyRange): Promise<Entry[]> {
+  #read(keyspace: string, keys: KeyRange): Promise<KeyValue[]> {
     this.#requireRunning();
     const id = identify(keys, keyspace);
     let read = this.#reads.get(id);
@@ -125,7 +145,7 @@ class Run {
     return read;
   }
 
-  async #load(keyspace: string, keys: KeyRange): Promise<Entry[]> {
+  async #load(keyspace: string, keys: KeyRange): Promise<KeyValue[]> {
     const found = !this.outdated && (await this.protocol.read(keyspace, keys));
     if (!found) {
       this.outdated = true;
@@ -163,6 +183,11 @@ export class RevisionProtocol implements Protocol {
       if (!(error instanceof CompactedError)) throw error;
     });
     if (!page) return undefined;
+    // In a sharded keyspace, the next key can be in a shard with other revisions.
+    if (await this.calls.sharded(this.options)) {
+      const reason = "a sharded keyspace has replaced the one that this client knew: repeat the transaction";
+      throw new RejectedError(reason, status.ABORTED, "", "", "KEYSPACE_IS_SHARDED");
+    }
     this.#revision ||= page.revision;
     this.#conditions.push(...page.pairs.map(unchanged)); // the comparison of a range misses deletions
     if (page.pairs.length === 0) this.#conditions.push(missing(keys));

@@ -18,6 +18,7 @@ import { type CallOptions, checkCall } from "./options.js";
 import { Store, type WatchRangeResponse } from "./proto/concord/store_pb.js";
 import { type Event, Event_EventType } from "./proto/etcd/kv_pb.js";
 import { Watch as Watches, type WatchResponse } from "./proto/etcd/rpc_pb.js";
+import { withRestartAdvice } from "./texts.js";
 import { Notifier, notNegative, Scope, sleep } from "./waiting.js";
 
 /** The time without a message after which the member is checked. */
@@ -26,7 +27,7 @@ const PATIENCE_MILLIS = 1000;
 const CLOSED = Symbol("the watch is closed");
 
 export interface WatchOptions extends CallOptions {
-  /** A revision, or the cursor of a watch. By default, the watch begins with its opening. */
+  /** A revision, or the cursor of a snapshot or a watch. By default, the watch begins with its opening. */
   after?: bigint | string;
   /** Whether events have the pair before the change. */
   previous?: boolean;
@@ -81,6 +82,7 @@ export class Watch implements AsyncIterable<WatchEvent[]>, Disposable {
     const watch = new Watch(calls, keys, options, onInterruption);
     try {
       watch.#history.sharded = await calls.sharded(options);
+      await watch.#locate();
       await watch.#connect();
     } catch (error) {
       watch.close();
@@ -156,13 +158,32 @@ export class Watch implements AsyncIterable<WatchEvent[]>, Disposable {
     if (changed) this.#onInterruption();
   }
 
+  /** Turns the revision of a range in one shard into a position, which stays valid after a split. */
+  async #locate(): Promise<void> {
+    const { nextRevision } = this.#cursor;
+    if (!nextRevision || !this.#history.sharded || this.#keys.rangeEnd.length === 0) return;
+    const stream = await this.#openShards();
+    const [only, ...others] = (await stream.next)?.cursor ?? [];
+    stream.close();
+    // Members reject a revision for several shards.
+    if (only && others.length === 0) this.#cursor.advance([{ ...only, revision: nextRevision - 1n || 1n }]);
+  }
+
+  #openShards(): Promise<Stream<WatchRangeResponse>> {
+    const request = { range: this.#keys, cursor: this.#cursor.positions, prevKv: this.#options.previous };
+    return this.#calls.open(Store.method.watch, request, this.#options, this.#life.signal).catch((error) => {
+      if (error instanceof CompactedError) throw compacted(error.message, error.errorName);
+      if (!(error instanceof RejectedError) || error.code !== status.OUT_OF_RANGE) throw error;
+      throw new RejectedError(withRestartAdvice(error.reason), error.code, error.endpoint, "", "FOREIGN_SNAPSHOT");
+    });
+  }
+
   /** Returns false if the first answer shows another history. */
   async #connect(): Promise<boolean> {
     const [options, { signal }, prevKv] = [this.#options, this.#life, this.#options.previous];
     const { positions, nextRevision: startRevision } = this.#cursor;
     if (positions.length > 0 || (!startRevision && this.#history.sharded)) {
-      const request = { range: this.#keys, cursor: positions, prevKv };
-      this.#stream = await this.#calls.open(Store.method.watch, request, options, signal);
+      this.#stream = await this.#openShards();
     } else {
       const value = { ...this.#keys, startRevision, prevKv, progressNotify: true, fragment: true };
       const requestUnion = { case: "createRequest", value } as const;
@@ -222,7 +243,7 @@ export class Watch implements AsyncIterable<WatchEvent[]>, Disposable {
   async #receive(): Promise<void> {
     let reason: ConcordError | undefined;
     const message = await this.#stream?.take().catch((error: RejectedError) => {
-      if (error.code === status.OUT_OF_RANGE) throw new CompactedError(error.reason, { errorName: error.errorName });
+      if (error.code === status.OUT_OF_RANGE) throw compacted(error.reason, error.errorName);
       if (!isUnclear(error) && !refusesToken(error)) throw error;
       reason = error;
     });
@@ -256,10 +277,14 @@ export class Watch implements AsyncIterable<WatchEvent[]>, Disposable {
   }
 }
 
+function compacted(reason: string, errorName: string | undefined): CompactedError {
+  return new CompactedError(withRestartAdvice(reason), { errorName });
+}
+
 function requireActive({ compactRevision, canceled, cancelReason }: WatchResponse): void {
   if (compactRevision) {
     const text = `etcdserver: mvcc: required revision has been compacted; the oldest one is ${compactRevision}`;
-    throw new CompactedError(text, { errorName: "COMPACTED" });
+    throw compacted(text, "COMPACTED");
   }
   if (canceled) throw new RejectedError(cancelReason, status.CANCELLED);
 }

@@ -52,3 +52,21 @@ test("an observer sees leaders and values", async () => {
   await assert.rejects(first.proclaim("late"), LeaseLostError);
   await assert.rejects(client.observe("nobody", { signal: AbortSignal.timeout(50) }).next(), { name: "TimeoutError" });
 });
+
+test("a failed guard prevents the commit even if it is not awaited", async () => {
+  const lock = await client.lock("unawaited");
+  let runs = 0;
+  const write = () =>
+    client.transact((tx) => {
+      void tx.guard(lock);
+      tx.put("unawaited-guard", String(++runs));
+    });
+  await write();
+  await lock.close();
+  await assert.rejects(write(), LeaseLostError);
+  assert.deepEqual([runs, (await client.get("unawaited-guard"))?.text], [2, "1"]);
+  await assert.rejects(
+    client.transact((tx) => tx.guard(lock.guard as never)),
+    /result of lock/,
+  );
+});

@@ -1,6 +1,7 @@
 // The driver of clients/contract: one command in each line of the input, one answer in each line of the output.
 
 import { once } from "node:events";
+import { readdirSync, readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { setTimeout } from "node:timers/promises";
 import * as concord from "@concordkv/client";
@@ -35,6 +36,57 @@ function handle<T = Client>(name: string): T {
 const optional = (word?: string) => (word === undefined ? undefined : Number(word));
 const limits = (ttl: string, limit?: string) => ({ ttlSeconds: Number(ttl), timeoutMillis: optional(limit) });
 
+const kindOf = (error: unknown) => KINDS.find(([type]) => error instanceof type)?.[1] ?? "other";
+const show = (pair: concord.Entry) => `${pair.key}=${pair.text}`;
+const before = (first?: string) => ({ after: first ? BigInt(first) - 1n : undefined });
+
+async function showAll(pairs: AsyncIterable<concord.Entry>): Promise<string[]> {
+  const shown = [];
+  for await (const pair of pairs) shown.push(show(pair));
+  return shown;
+}
+
+function parse(step: string): { verb: string; key: string; value: string } {
+  const [verb = "", key = "", value = ""] = step.split(/[:=]/);
+  return { verb, key, value };
+}
+
+async function run(part: concord.InKeyspace, steps: string[]): Promise<string[]> {
+  const found: (concord.Entry | undefined)[] = [];
+  let tx = part("");
+  for (const { verb, key, value } of steps.map(parse)) {
+    if (verb === "in") tx = part(key);
+    if (verb === "get") found.push(await tx.get(key));
+    if (verb === "scan") found.push(...(await tx.scan(prefix(key))));
+    if (verb === "put") tx.put(key, value);
+    if (verb === "add") tx.put(key, String(Number((await tx.get(key))?.text ?? 0) + Number(value)));
+    if (verb === "delete") tx.delete(key);
+    if (verb === "guard") await tx.guard(handle<Lock>(key));
+  }
+  return found.flatMap((pair) => (pair ? show(pair) : []));
+}
+
+/** Names the exported functions, and the methods and getters in the declarations of the exported types. */
+function publicCalls(): string[] {
+  const directory = new URL("../dist/esm/", import.meta.url);
+  const read = (file: string) => readFileSync(new URL(file, directory), "utf8");
+  const exported = new Set(read("index.d.ts").match(/\w+/g));
+  const functions = Object.entries(concord).filter(([name, value]) => /^[a-z]/.test(name) && value instanceof Function);
+  const names = new Set(functions.map(([name]) => name));
+  for (const file of readdirSync(directory).filter((each) => each.endsWith(".d.ts"))) {
+    for (const [, type = "", body = ""] of read(file).matchAll(
+      /^export [\w ]*?(?:class|interface) (\w+)[^\n]*\{\n(.*?)^\}/gms,
+    )) {
+      for (const [, member] of exported.has(type)
+        ? body.matchAll(/^ {4}(?:get |readonly )?(\w+)\??(?:: )?[(<]/gm)
+        : []) {
+        if (member !== "constructor") names.add(`${type}.${member}`);
+      }
+    }
+  }
+  return [...names].sort();
+}
+
 async function within(work: Promise<unknown> | undefined, limit: string): Promise<boolean> {
   const timer = new AbortController();
   const late = setTimeout(Number(limit), false, { signal: timer.signal });
@@ -55,19 +107,63 @@ const commands: Record<string, (...words: string[]) => unknown> = {
   async put(client, key, value, ttl) {
     await handle(client).put(key, value, { ttlSeconds: optional(ttl) });
   },
-  get: async (client, key) => (await handle(client).get(key))?.text,
+  calls: () => ["typescript", ...publicCalls()],
+  create(client, name, shards, by, replicas) {
+    const partitioning = by === "key" || by === "tag" ? by : Number(by);
+    return handle(client).createKeyspace(name, { shards: Number(shards), partitioning, replicas: Number(replicas) });
+  },
+  async put_many(client, ...pairs) {
+    const results = await handle(client).putMany(pairs.map((pair) => pair.split("=") as [string, string]));
+    return results.map((each) => (each instanceof Error ? kindOf(each) : each));
+  },
+  get: async (client, key, revision = "0") => (await handle(client).get(key, { revision: BigInt(revision) }))?.text,
+  get_many: async (client, ...keys) => (await handle(client).getMany(keys)).map((pair) => (pair ? show(pair) : "-")),
+  async delete(client, key) {
+    await handle(client).delete(key);
+  },
+  delete_range: (client, start) => handle(client).delete(prefix(start)),
+  count: (client, start) => handle(client).count(prefix(start)),
+  async range(client, start, count, revision = "0") {
+    const page = await handle(client).range(prefix(start), { limit: Number(count), revision: BigInt(revision) });
+    return page.pairs.map(show);
+  },
+  list: (client, start, revision = "0") => showAll(handle(client).scan(prefix(start), { revision: BigInt(revision) })),
+  revision: async (client, start) => (await handle(client).range(prefix(start), { limit: 1 })).revision,
+  async batch(client, ...steps) {
+    const [operations, when]: [concord.Operation[], concord.Condition[]] = [[], []];
+    for (const { verb, key, value } of steps.map(parse)) {
+      if (verb === "if") when.push(concord.valueIs(key, value));
+      else if (verb === "put") operations.push({ put: key, value });
+      else operations.push(verb === "delete" ? { delete: key } : { get: verb === "scan" ? prefix(key) : key });
+    }
+    const { succeeded, reads } = await handle(client).batch(operations, { when });
+    return [succeeded, ...reads.flat().map(show)];
+  },
+  transact: (client, ...steps) => handle(client).transact((tx) => run(() => tx, steps)),
+  transact_across: (client, ...steps) => handle(client).transactAcross((part) => run(part, steps)),
+  async lease(client, name, ttl) {
+    handles.set(name, await handle(client).lease(limits(ttl)));
+  },
+  async attach(client, lease, key, value) {
+    await handle(client).put(key, value, { lease: handle<concord.Lease>(lease).id });
+  },
   async watch(client, name, start, first) {
-    handles.set(name, await handle(client).watch(prefix(start), { after: first ? BigInt(first) - 1n : undefined }));
+    handles.set(name, await handle(client).watch(prefix(start), before(first)));
   },
-  async snapshot(owner, name, start) {
+  async watch_key(client, name, key, first) {
+    handles.set(name, await handle(client).watch(key, before(first)));
+  },
+  async watch_after(client, name, start, after) {
+    handles.set(name, await handle(client).watch(prefix(start), { after }));
+  },
+  cursor: (name) => handle<Snapshot>(name).snapshot ?? handle<Watch>(name).cursor,
+  async snapshot(owner, name, start, cursor) {
     const [client, keys] = [handle(owner), prefix(start)];
-    handles.set(name, { client, keys, snapshot: await client.snapshot(keys) });
+    handles.set(name, { client, keys, snapshot: cursor ?? (await client.snapshot(keys)) });
   },
-  async scan(name) {
+  scan(name) {
     const { client, keys, snapshot } = handle<Snapshot>(name);
-    const pairs = [];
-    for await (const pair of client.scan(keys, { snapshot })) pairs.push(`${pair.key}=${pair.text}`);
-    return pairs;
+    return showAll(client.scan(keys, { snapshot }));
   },
   async resume(name, watch) {
     const { client, keys, snapshot } = handle<Snapshot>(name);
@@ -107,6 +203,7 @@ const commands: Record<string, (...words: string[]) => unknown> = {
   async guarded(client, name, put, value) {
     return (await handle(client).batch([{ put, value }], { when: [handle<Lock>(name).guard] })).succeeded;
   },
+  proclaim: (name, value) => handle<Lock>(name).proclaim(value),
   leader: async (client, name) => (await handle(client).leader(name))?.text,
   async observe(client, name, value) {
     for await (const leader of handle(client).observe(name)) if (leader.text === value) return;
@@ -147,10 +244,7 @@ const commands: Record<string, (...words: string[]) => unknown> = {
     copy.onChange((events) => changes.set(name, (changes.get(name) ?? 0) + Math.sign(events.length)));
     handles.set(name, copy);
   },
-  pairs(name) {
-    const pairs = handle<LocalCopy>(name).pairs();
-    return pairs.map((pair) => `${pair.key}=${pair.text}`);
-  },
+  pairs: (name) => handle<LocalCopy>(name).pairs().map(show),
   stale: (name) => handle<LocalCopy>(name).stale,
   changes: (name) => changes.get(name) ?? 0,
 };
@@ -162,8 +256,7 @@ for await (const line of createInterface(process.stdin)) {
     if (!command) throw new Error(`there is no command ${name}`);
     console.log(["ok", (await command(...words)) ?? []].flat().join(" "));
   } catch (error) {
-    const kind = KINDS.find(([type]) => error instanceof type)?.[1] ?? "other";
     const code = (error instanceof concord.ConcordError && error.errorName) || "-";
-    console.log(`error ${kind} ${code} ${String(error).replaceAll("\n", " ")}`);
+    console.log(`error ${kindOf(error)} ${code} ${String(error).replaceAll("\n", " ")}`);
   }
 }

@@ -8,6 +8,7 @@ import {
   missing,
   OverdueError,
   prefix,
+  RejectedError,
   type Transaction,
   unchanged,
   valueIs,
@@ -129,4 +130,20 @@ test("a compacted revision has its own error", async () => {
 
 test("a stream has all answers, up to the checksum", async () => {
   assert.equal((await collect(client.stream(Maintenance.method.snapshot, {}))).at(-1)?.blob.length, 32);
+});
+
+test("many keys in one call", async () => {
+  await using lease = await client.lease({ ttlSeconds: 60 });
+  const pairs = Object.entries({ "many/a": "1", "": "2", "many/b": "3" });
+  const [first, empty, last] = await client.putMany(pairs, { lease: lease.id });
+  assert(empty instanceof RejectedError);
+  const found = await client.getMany([Buffer.from("many/b"), "many/c", "many/a"]);
+  assert.deepEqual(
+    found.map((pair) => pair && [pair.modRevision, pair.lease]),
+    [[last, lease.id], undefined, [first, lease.id]],
+  );
+  const signal = AbortSignal.abort();
+  assert.deepEqual(await client.putMany([["many/c", ""]], { signal }), [signal.reason]);
+  await assert.rejects(client.getMany("many/a"), /list of keys/);
+  for (const wrong of [{ a: "1" }, ["ab"]]) await assert.rejects(client.putMany(wrong as never), /takes a Map/);
 });

@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ALL_KEYS, type InKeyspace } from "@concordkv/client";
 import { Keyspaces } from "@concordkv/client/proto/concord/keyspaces";
+import { Store } from "@concordkv/client/proto/concord/store";
+import { KV } from "@concordkv/client/proto/etcd/rpc";
 import { client, collect, onlyConcordKv, open, relayTo, secure } from "./servers.js";
 
 test("readers see no half of a transaction", onlyConcordKv, async () => {
@@ -55,6 +57,29 @@ test("scans, watches and transactions span shards", onlyConcordKv, async () => {
   const scanned = (await collect(wide.scan(ALL_KEYS, { pageSize: 7 }))).map((pair) => pair.text);
   assert.deepEqual(scanned, keys);
   await assert.rejects(wide.lock("jobs"), /hash:tag/);
+});
+
+test("raw calls span shards", onlyConcordKv, async () => {
+  for (const shards of [0, 3]) {
+    await client.createKeyspace(`raw-${shards}`, { shards });
+    using raw = open({ keyspace: `raw-${shards}` });
+    const responses = raw.stream(Store.method.watch, { range: ALL_KEYS });
+    assert.equal((await responses.next()).value.cursor.length, shards || 1);
+    const keys = Array.from({ length: 10 }, (_, i) => `k${i}`);
+    for (const key of keys) await raw.call(KV.method.put, { key: Buffer.from(key) });
+    const seen: string[] = [];
+    for await (const { events } of responses) {
+      if (seen.push(...events.map(({ kv }) => Buffer.from(kv?.key ?? []).toString())) === keys.length) break;
+    }
+    assert.deepEqual(seen.sort(), keys);
+  }
+});
+
+test("a wrong partitioning is rejected", async () => {
+  for (const partitioning of ["hash" as "key", 0, 1.5, 128]) {
+    await assert.rejects(client.createKeyspace("wrong", { shards: 2, partitioning }), /partitioning is/);
+  }
+  await assert.rejects(client.createKeyspace("wrong", { partitioning: "tag" }), /also give shards/);
 });
 
 test("each keyspace checks its own user", onlyConcordKv, async () => {

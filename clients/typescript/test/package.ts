@@ -37,6 +37,10 @@ describe("the packed package", onlyConcordKv, () => {
     await run(`npm install --ignore-scripts --prefer-offline --no-audit --no-fund ./*.tgz ${TOOLS}`);
   });
 
+  test("it has the license text", async () => {
+    assert.match(await run("cat node_modules/@concordkv/client/LICENSE"), /Permission is hereby granted/);
+  });
+
   test("`require` and `import` share the classes", async () => {
     const script = `
       const required = require("@concordkv/client");

@@ -3,14 +3,23 @@ import { test } from "node:test";
 import { query as q } from "@concordkv/client";
 import { client, collect, onlyConcordKv, open } from "./servers.js";
 
-test("an index filters, highlights and groups", onlyConcordKv, async () => {
+for (const shards of [0, 3]) {
+  test(`an index filters, highlights and groups (${shards} shards)`, onlyConcordKv, () => checkIndex(shards));
+  test(`many points return exactly (${shards} shards)`, onlyConcordKv, () =>
+    checkSeries(shards, shards ? 120_000 : 100),
+  );
+}
+
+async function checkIndex(shards: number): Promise<void> {
+  await client.createKeyspace(`documents-${shards}`, { shards });
+  using documents = open({ keyspace: `documents-${shards}` });
   const values = [
     { about: "🎂🎂 cakes", kind: "cafe", n: 0, at: "2024-01-05", place: { lat: 1, lon: 2 } },
     { about: "bread", kind: true, n: 5, at: "2024-02-05", place: { lat: 20, lon: 30 } },
     { n: "many" },
   ];
-  await client.batch(values.map((value, i) => ({ put: `doc/${i}`, value: JSON.stringify(value) })));
-  const index = client.index("docs");
+  await documents.putMany(values.map((value, i) => [`doc/${i}`, JSON.stringify(value)]));
+  const index = documents.index("docs");
   await index.create(
     { about: "text:english", kind: "keyword", n: "number", at: "time", place: "geo" },
     { prefix: "doc/" },
@@ -37,13 +46,13 @@ test("an index filters, highlights and groups", onlyConcordKv, async () => {
   assert.deepEqual([rows[0], rows[1]?.values.n], [{ group: [null], values: { n: 1 } }, 2]);
   await index.drop();
   await assert.rejects(index.search(), /docs/);
-});
+}
 
-test("many points return exactly", onlyConcordKv, async () => {
-  await client.createSeriesKeyspace("weather", { shards: 2 });
-  using weather = open({ keyspace: "weather" });
+async function checkSeries(shards: number, length: number): Promise<void> {
+  await client.createSeriesKeyspace(`weather-${shards}`, { shards });
+  using weather = open({ keyspace: `weather-${shards}` });
   const labels = { room: 'a"}' };
-  const points = Array.from({ length: 120_000 }, (_, i) => ({ name: "wind", value: i / 7, labels, time: new Date(i) }));
+  const points = Array.from({ length }, (_, i) => ({ name: "wind", value: i / 7, labels, time: new Date(i) }));
   assert.equal(await weather.series.append([...points, { name: "wind", value: 1 }]), 0);
   assert.deepEqual(await collect(weather.series.range("wind", { labels })), points);
   const steps = weather.series.range("wind", {
@@ -55,4 +64,4 @@ test("many points return exactly", onlyConcordKv, async () => {
   assert.deepEqual(await collect(steps), [{ ...points[0], value: 3 }]);
   assert.equal(await weather.series.delete("wind", { labels }), 1);
   assert.deepEqual(await collect(weather.series.list()), [{ name: "wind", labels: {} }]);
-});
+}
