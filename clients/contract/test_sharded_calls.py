@@ -19,7 +19,7 @@ TTL = 120
 
 
 class PutObserver(PassingMember):
-    """Fails the puts of the keys `refused` and `unknown`, and counts concurrent puts."""
+    """Fails the puts that contain `refused` or `unknown`, and counts concurrent puts."""
 
     def __init__(self, target):
         super().__init__(target)
@@ -51,6 +51,9 @@ def test_a_failed_put_stops_no_other_one(do, server, stop_later, name, shards):
     assert [each if each.isalpha() else "" for each in results] == ["refused", "", "unknown", *[""] * 149]
     assert keyspace.contents("k/") == others
     assert 1 < member.peak <= 64
+    first, second = do("put_many", client, "twice=unknown", "twice=2")
+    assert (first, keyspace.contents("twice")) == ("unknown", []), "the first put could still overwrite the second"
+    assert second in ("refused", "other")
 
 
 @pytest.mark.parametrize("shards", [0, 2])

@@ -95,7 +95,8 @@ export class Client implements Disposable {
 
   /**
    * Sends independent puts concurrently. Returns the revision or the error of each, in their order, also after an
-   * abort. The timeout applies to each put. The puts of one key are sent in their order.
+   * abort. The timeout applies to each put. The puts of one key apply in their order, so none follows an unknown
+   * outcome.
    */
   async putMany(pairs: Iterable<readonly [Data, Data]>, options: PutManyOptions = {}): Promise<(bigint | Error)[]> {
     checkCall(options, "lease");

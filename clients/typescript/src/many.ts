@@ -1,14 +1,17 @@
 // Reads and writes of many single keys.
 
+import { status } from "@grpc/grpc-js";
 import { execute } from "./batch.js";
 import type { Calls } from "./calls.js";
-import { isNamed, RejectedError } from "./errors.js";
+import { isNamed, OutcomeUnknownError, RejectedError } from "./errors.js";
 import { type Data, KeyValue, toBuffer } from "./keys.js";
 import type { CallOptions } from "./options.js";
 import { Store } from "./proto/concord/store_pb.js";
 import { KV } from "./proto/etcd/rpc_pb.js";
 
 const MAX_CONCURRENT_PUTS = 32;
+const UNSENT =
+  "the put was not sent, since an earlier put of this key could still overwrite it: retry with a condition";
 
 export interface PutManyOptions extends CallOptions {
   lease?: bigint;
@@ -63,14 +66,18 @@ export async function putMany(
     own.push({ place: results.push(0n) - 1, key, value });
     byKey.set(key.toString("latin1"), own);
   }
+  const put = (key: Buffer, value: Buffer) =>
+    calls.send("write", KV.method.put, { key, value, lease: options.lease }, options).then(
+      (answer) => answer.header?.revision ?? 0n,
+      (cause) => (cause instanceof Error ? cause : new Error(String(cause), { cause })),
+    );
   const pending = byKey.values();
   const work = async () => {
     for (const own of pending) {
+      let unsent: Error | undefined;
       for (const { place, key, value } of own) {
-        results[place] = await calls.send("write", KV.method.put, { key, value, lease: options.lease }, options).then(
-          (answer) => answer.header?.revision ?? 0n,
-          (cause) => (cause instanceof Error ? cause : new Error(String(cause), { cause })),
-        );
+        results[place] = unsent ?? (await put(key, value));
+        if (results[place] instanceof OutcomeUnknownError) unsent = new RejectedError(UNSENT, status.ABORTED);
       }
     }
   };

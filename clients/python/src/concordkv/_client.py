@@ -79,7 +79,7 @@ class AsyncClient(Resource):
     async def put_many(self, pairs: Pairs, *, lease: int = 0) -> list[int | ConcordError]:
         """Sends independent puts concurrently. Returns the revision or the error of each, in their order.
 
-        The timeout applies to each put. The puts of one key are sent in their order.
+        The timeout applies to each put. The puts of one key apply in their order, so none follows an unknown outcome.
         """
         return await put_many(self._calls, to_pairs(pairs), lease)
 

@@ -4,9 +4,11 @@ import asyncio
 from collections.abc import Iterable, Mapping
 from typing import Any, TypeAlias
 
+from grpc import StatusCode
+
 from ._batch import Get, execute
 from ._calls import Calls
-from ._errors import ConcordError, RejectedError
+from ._errors import ConcordError, OutcomeUnknownError, RejectedError
 from ._keys import Data, KeyValue, to_bytes, to_pair
 from ._router import abandon
 from .proto.concord import store_pb2
@@ -15,6 +17,7 @@ from .proto.etcd.rpc import KV
 from .proto.etcd.rpc_pb2 import PutRequest
 
 MAX_CONCURRENT_PUTS = 32
+_UNSENT = "the put was not sent, since an earlier put of this key could still overwrite it: retry with a condition"
 
 Pairs: TypeAlias = Mapping[Any, Data] | Iterable[tuple[Data, Data]]
 
@@ -61,12 +64,18 @@ async def put_many(calls: Calls, pairs: list[tuple[bytes, bytes]], lease: int) -
 
     async def work() -> None:
         for key, own in pending:
+            unsent = None
             for place in own:
+                if unsent:
+                    results[place] = unsent
+                    continue
                 try:
                     request = PutRequest(key=key, value=pairs[place][1], lease=lease)
                     results[place] = (await calls.write(KV.Put, request)).header.revision
                 except ConcordError as error:
                     results[place] = error
+                    if isinstance(error, OutcomeUnknownError):
+                        unsent = RejectedError(_UNSENT, StatusCode.ABORTED)
 
     workers = [asyncio.create_task(work()) for _ in range(min(MAX_CONCURRENT_PUTS, len(places)))]
     try:
