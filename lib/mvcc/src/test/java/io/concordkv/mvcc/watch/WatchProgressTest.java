@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// A request for progress that waits for a lagging watch.
+/// Progress notifications around a compaction.
 final class WatchProgressTest {
   private final Simulation simulation = new Simulation(1).withoutFaultSites();
   private final MapEngine engine = new MapEngine();
@@ -39,8 +39,62 @@ final class WatchProgressTest {
     hub.publish(applied.revisions());
   }
 
+  private static WatchRequest quiet(long id, boolean progressNotify) {
+    return new WatchRequest(
+        Span.of(Bytes.of("idle")), 0, id, false, progressNotify, false, false, false);
+  }
+
+  private void writeAndCompact() {
+    for (int i = 0; i < 3; i++) {
+      apply(new Operation.Put(Bytes.of("busy"), Bytes.EMPTY, 0, false, false, false));
+    }
+    apply(new Mutation.Compact(store.revision()));
+  }
+
   @Test
-  void it_is_answered_when_a_compaction_ends_that_watch() {
+  void a_compaction_reports_the_position_to_a_watch_that_wants_it_once_its_sink_has_room() {
+    var answers = new ArrayList<WatchAnswer>();
+    var sink = new BoundedSink(2, answers::add);
+    var stream = hub.open(sink);
+    sink.serve(stream);
+    stream.create(quiet(1, true));
+    stream.create(quiet(2, false));
+
+    writeAndCompact();
+    assertThat(sink.held()).isEqualTo(2);
+    sink.drain(2);
+    sink.drain(2);
+
+    assertThat(answers.subList(2, answers.size()))
+        .extracting(WatchAnswer::watchId, WatchAnswer::revision, WatchAnswer::compactRevision)
+        .containsExactly(tuple(1L, store.revision(), 0L));
+  }
+
+  @Test
+  void the_end_of_a_stream_reports_only_positions_that_clients_need() {
+    var answers = new ArrayList<WatchAnswer>();
+    var sink = new BoundedSink(100, answers::add);
+    var stream = hub.open(sink);
+    stream.create(quiet(1, false));
+    writeAndCompact();
+    stream.create(quiet(3, false));
+    stream.create(quiet(4, true));
+    apply(new Operation.Put(Bytes.of("other"), Bytes.EMPTY, 0, false, false, false));
+    // The watch 5 lacks an event.
+    stream.create(
+        new WatchRequest(
+            Span.of(Bytes.of("other")), store.revision(), 5, false, true, false, false, false));
+    sink.drain(100);
+    answers.clear();
+
+    stream.reportPositions();
+    sink.drain(100);
+
+    assertThat(answers).extracting(WatchAnswer::watchId).containsExactly(1L, 4L);
+  }
+
+  @Test
+  void a_request_is_answered_when_a_compaction_ends_a_lagging_watch() {
     var answers = new ArrayList<WatchAnswer>();
     var sink = new BoundedSink(2, answers::add);
     var stream = hub.open(sink);

@@ -36,6 +36,7 @@ public final class SplitWorkload {
 
   static final String WRITES = "split.writes";
   static final String EVENTS = "split.events";
+  static final String POSITIONS = "split.watch-positions";
   static final String COMMITS = "split.commits";
   static final String SNAPSHOTS = "split.snapshots";
   static final String COMPLETE = "split.complete";
@@ -46,6 +47,7 @@ public final class SplitWorkload {
       List.of("split/advanced", "split/piece", "split/frozen", "split/filled", "split/committed");
   private static final int MAX_SHARDS = 6;
   private static final int COUNTERS = 6;
+  private static final int QUIET_KEYS = 3;
   private static final Span ALL = Span.prefix(Bytes.EMPTY);
 
   private final GrowingKeyspace keyspace;
@@ -69,6 +71,9 @@ public final class SplitWorkload {
       counters.add(new WatchedCounter(keyspace, Bytes.of("counter/" + i)));
     }
     counters.forEach(WatchedCounter::start);
+    for (int i = 0; i < QUIET_KEYS; i++) {
+      new QuietWatcher(keyspace, "quiet/" + i).move();
+    }
     snapshots.start();
     act();
   }
