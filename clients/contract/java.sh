@@ -7,8 +7,8 @@ etcd=${1:-$(command -v etcd || true)}
 jdk=$(bin/find-jdk)/bin
 classes=target/contract/java
 libraries=$(find cli/target/lib/ -name '*.jar' ! -name '*slf4j*' ! -name '*logback*' | tr '\n' :)
-"$jdk/javac" -proc:none -d $classes -cp "$libraries" clients/java/src/test/java/io/concordkv/client/contract/ContractDriver.java
+"$jdk/javac" -proc:none -d $classes -cp "$libraries" clients/java/src/test/java/io/concordkv/client/contract/*.java
 driver="'$jdk/java' -XX:TieredStopAtLevel=1 --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow"
-driver="$driver -cp $libraries$classes io.concordkv.client.contract.ContractDriver"
+driver="$driver '-Dconcord.root=$PWD' -cp $libraries$classes io.concordkv.client.contract.ContractDriver"
 CONCORD_TEST_SERVER='' clients/contract/check.sh "$driver"
 [ -z "$etcd" ] || CONCORD_TEST_SERVER=$etcd clients/contract/check.sh "$driver"

@@ -214,7 +214,7 @@ final class ShardedKeyspaceIT {
     var code = Status.Code.FAILED_PRECONDITION;
     refused(
         code,
-        "Read without a revision",
+        "use a snapshot",
         () -> kv(to).range(everything().toBuilder().setRevision(2).build()));
     refused(
         code,
@@ -462,7 +462,9 @@ final class ShardedKeyspaceIT {
             .drop(DropKeyspaceRequest.newBuilder().setName("again").build());
     create("again", 2, Partitioning.Input.KEY);
     refused(
-        Status.Code.OUT_OF_RANGE, "without a cursor", () -> new CursorWatch("again", old).close());
+        Status.Code.OUT_OF_RANGE,
+        "take a new snapshot",
+        () -> new CursorWatch("again", old).close());
   }
 
   @Test

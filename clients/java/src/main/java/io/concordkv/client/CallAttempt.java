@@ -23,6 +23,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Routes one call to a member that can serve it.
@@ -46,6 +47,8 @@ final class CallAttempt<Q, A> {
   /// A member that cannot pass a call on gets it again only with this time left.
   private static final long LAST_ATTEMPT_MILLIS = 500;
 
+  private static final Pattern SHARD = Pattern.compile("\\bshard \\d");
+
   private final CallRouter calls;
   private final MethodDescriptor<Q, A> method;
   private final Q request;
@@ -68,7 +71,7 @@ final class CallAttempt<Q, A> {
 
   private @Nullable ClientException refusal;
 
-  /// The latest refusal that a member has sent, unlike a failure of the connection.
+  /// The most useful refusal of a member: the latest one that names a shard, or else the latest.
   private @Nullable ClientException reported;
 
   private long sentNanos;
@@ -278,7 +281,9 @@ final class CallAttempt<Q, A> {
       fail(notExecuted ? reportedOr(answer, trace) : late(member, status, cause));
     } else if (notExecuted || (kind.repeatable() && unavailable(status, trace))) {
       synchronized (this) {
-        reported = trace.answered() ? answer : reported;
+        if (trace.answered() && (reported == null || namesShard(answer) || !namesShard(reported))) {
+          reported = answer;
+        }
       }
       searchAfter(member, wrongMember, answer);
     } else if (kind.repeatable() || failure.notExecuted()) {
@@ -290,7 +295,13 @@ final class CallAttempt<Q, A> {
   }
 
   private synchronized ClientException reportedOr(ClientException failure, CallTrace trace) {
-    return reported == null || trace.answered() ? failure : reported;
+    return reported != null && (!trace.answered() || (namesShard(reported) && !namesShard(failure)))
+        ? reported
+        : failure;
+  }
+
+  private static boolean namesShard(ClientException failure) {
+    return SHARD.matcher(String.valueOf(failure.getMessage())).find();
   }
 
   private synchronized boolean hasFailed(MemberConnection member) {

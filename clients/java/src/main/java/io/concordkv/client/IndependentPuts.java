@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 final class IndependentPuts {
   private static final int MAX_IN_FLIGHT = 32;
 
+  private static final String NOT_SENT =
+      "the put was not sent, because an earlier put of its key has an unknown outcome";
+
   private IndependentPuts() {}
 
   static List<PutResult> send(KvClient kv, List<PutRequest> puts) {
@@ -26,13 +29,25 @@ final class IndependentPuts {
     for (var put : puts) {
       acquire(slots);
       var earlier = latest.get(put.getKey());
-      var sent = earlier == null ? kv.putAsync(put) : earlier.thenCompose(any -> kv.putAsync(put));
+      var sent =
+          earlier == null ? kv.putAsync(put) : earlier.thenCompose(last -> after(last, kv, put));
       var result =
           sent.handle(IndependentPuts::result).whenComplete((any, broken) -> slots.release());
       latest.put(put.getKey(), result);
       results.add(result);
     }
     return results.stream().map(CallRouter::await).toList();
+  }
+
+  /// A put with an unknown outcome could still overwrite the next one.
+  private static CompletableFuture<PutResponse> after(PutResult last, KvClient kv, PutRequest put) {
+    var failure = last.failure().orElse(null);
+    if (failure instanceof ClientException.OutcomeUnknown) {
+      return CompletableFuture.failedFuture(kv.aborted(NOT_SENT));
+    }
+    return failure != null && NOT_SENT.equals(failure.getMessage())
+        ? CompletableFuture.failedFuture(failure)
+        : kv.putAsync(put);
   }
 
   private static void acquire(Semaphore slots) {

@@ -114,7 +114,7 @@ public final class KvClient {
       }
     } catch (ClientException.Rejected refused) {
       // The answer to the first call shows that the keyspace is sharded.
-      if (!calls.shards().sharded()) {
+      if (!calls.shards().sharded() && !refused.errorName().equals("KEYSPACE_IS_SHARDED")) {
         throw refused.errorName().equals("TOO_MANY_OPERATIONS")
             ? refused.withAdvice("read at most 128 keys at once, or raise --max-txn-ops")
             : refused;
@@ -219,7 +219,8 @@ public final class KvClient {
   }
 
   /// Sends independent puts, up to 32 at a time, each to the shard of its key. They are not atomic:
-  /// a failed put stops no other. The puts of one key are sent in their order.
+  /// a failed put stops no other. The puts of one key are sent in their order, and no longer after
+  /// one with an unknown outcome.
   ///
   /// @return one result for each put, in the same order. Check them: a failed put throws nothing
   public List<PutResult> putAll(List<PutRequest> puts) {
@@ -235,6 +236,10 @@ public final class KvClient {
     var byKey = new LinkedHashMap<String, PutResult>();
     puts.keySet().forEach(key -> byKey.put(key, results.next()));
     return byKey;
+  }
+
+  ClientException aborted(String reason) {
+    return calls.aborted(reason);
   }
 
   /// Sets a key that the cluster deletes after `timeToLive`, unless another put replaces it. This

@@ -9,13 +9,7 @@ import java.util.Optional;
 record TransactionRoute(CallRouter calls) implements TransactionLoop.Route {
   @Override
   public String keyspace() {
-    var name = calls.options().keyspace();
-    return name.isEmpty() ? "default" : name;
-  }
-
-  @Override
-  public boolean sharded() {
-    return calls.shards().sharded();
+    return calls.options().keyspace();
   }
 
   @Override
@@ -25,7 +19,9 @@ record TransactionRoute(CallRouter calls) implements TransactionLoop.Route {
           ? Optional.empty()
           : Optional.of(new KvClient(calls).txn(request));
     } catch (ClientException.Rejected refused) {
-      if (refused.errorName().equals("KEYSPACE_IS_SHARDED")) {
+      // A member counts the operations before it looks for their shards.
+      boolean large = refused.errorName().equals("TOO_MANY_OPERATIONS") && calls.shards().sharded();
+      if (large || refused.errorName().equals("KEYSPACE_IS_SHARDED")) {
         return Optional.empty();
       }
       throw refused;

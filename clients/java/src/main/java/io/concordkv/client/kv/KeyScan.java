@@ -69,7 +69,7 @@ public final class KeyScan implements Iterable<KeyValue> {
     var first = calls.apply(ScanPages.request(range, range.key(), 0, PAGE));
     shards = List.of(new ScanPages(calls, range, PAGE, first));
     positions = List.copyOf(cursor);
-    this.cursor = sharded.getAsBoolean() ? positions : List.of();
+    this.cursor = sharded.getAsBoolean() || revision() == 0 ? positions : List.of();
   }
 
   /// Internal: reads the first page of all shards concurrently.

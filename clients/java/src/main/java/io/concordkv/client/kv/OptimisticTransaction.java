@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -115,6 +116,7 @@ public final class OptimisticTransaction {
           ? Optional.of(write.getRequestPut().getValue())
           : Optional.empty();
     }
+    requireOneName(key::equals);
     var pair = read(key);
     return exists(pair) ? Optional.of(pair.getValue()) : Optional.empty();
   }
@@ -152,6 +154,7 @@ public final class OptimisticTransaction {
   /// @param end a zero byte: the range has no end
   public List<KeyValue> scan(ByteString key, ByteString end) {
     var range = new PrefixRange(key, end);
+    requireOneName(range::contains);
     var answer = call(TxnRequest.newBuilder().addSuccess(range(range, snapshot())), key);
     var stored =
         answer == null
@@ -219,6 +222,16 @@ public final class OptimisticTransaction {
     delete(ByteString.copyFromUtf8(key));
   }
 
+  /// A client without a keyspace cannot know whether its address selects `default`.
+  private void requireOneName(Predicate<ByteString> read) {
+    var alias = run.alias(keyspace);
+    if (alias != null && alias.writes.keySet().stream().anyMatch(read)) {
+      throw new IllegalStateException(
+          "the block uses a key both with and without in(\"default\"): use one of the two forms, or"
+              + " give the client a keyspace");
+    }
+  }
+
   private static boolean exists(KeyValue pair) {
     return pair.getModRevision() > 0;
   }
@@ -263,7 +276,7 @@ public final class OptimisticTransaction {
     if (run.spans()) {
       return null;
     }
-    if (anchor != null && run.route.sharded()) {
+    if (anchor != null && run.maySpan()) {
       // This branch never runs. With it, no other shard accepts the revision of the first read.
       request.addFailure(range(anchor, 0));
     }

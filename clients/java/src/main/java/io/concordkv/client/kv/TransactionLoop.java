@@ -18,13 +18,9 @@ public final class TransactionLoop {
     /// several shards: the request was not executed.
     Optional<TxnResponse> send(TxnRequest request);
 
+    /// The name of the keyspace; empty: the address or the certificate selects it.
     default String keyspace() {
       return "";
-    }
-
-    /// Whether the responses so far have come from a sharded keyspace.
-    default boolean sharded() {
-      return false;
     }
   }
 

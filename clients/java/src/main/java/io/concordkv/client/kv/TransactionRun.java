@@ -10,6 +10,8 @@ import org.jspecify.annotations.Nullable;
 /// needs a second shard or keyspace, or a lock, it *spans*: it continues with a [SpanningRun], as
 /// do its later runs.
 final class TransactionRun {
+  private static final String DEFAULT = "default";
+
   final IsolationLevel level;
   final TransactionLoop.Route route;
   private final @Nullable SpanningRun spanning;
@@ -38,6 +40,18 @@ final class TransactionRun {
 
   boolean spans() {
     return spans;
+  }
+
+  boolean maySpan() {
+    return spanning != null;
+  }
+
+  /// The part that may have the same keyspace under another name; null: there is none.
+  @Nullable OptimisticTransaction alias(String keyspace) {
+    if (!route.keyspace().isEmpty() || !(keyspace.isEmpty() || keyspace.equals(DEFAULT))) {
+      return null;
+    }
+    return parts.get(keyspace.isEmpty() ? DEFAULT : "");
   }
 
   /// Continues with the spanning run, and returns it.

@@ -13,8 +13,10 @@ import io.concordkv.client.coordination.Elections;
 import io.concordkv.client.coordination.HeldLock;
 import io.concordkv.client.coordination.Leadership;
 import io.concordkv.client.coordination.Locks;
+import io.concordkv.client.kv.Guarded;
 import io.concordkv.client.kv.KeyScan;
 import io.concordkv.client.kv.KvBatch;
+import io.concordkv.client.kv.LockLostException;
 import io.concordkv.client.kv.PrefixRange;
 import io.concordkv.proto.etcdserverpb.Compare;
 import io.concordkv.proto.mvccpb.Event;
@@ -42,6 +44,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /// The driver of the Java client for `clients/contract`, whose README has the commands.
@@ -55,14 +58,21 @@ public final class ContractDriver {
       CompletableFuture<Throwable> lost,
       long token,
       Compare guard,
+      Consumer<ByteString> proclaim,
       Runnable release)
-      implements AutoCloseable {
+      implements Guarded, AutoCloseable {
     Hold(HeldLock lock) {
-      this(lock::held, lock.lost(), lock.fencingToken(), lock.guard(), lock::close);
+      this(lock::held, lock.lost(), lock.fencingToken(), lock.guard(), value -> {}, lock::close);
     }
 
     Hold(Leadership leader) {
-      this(leader::held, leader.lost(), leader.fencingToken(), leader.guard(), leader::close);
+      this(
+          leader::held,
+          leader.lost(),
+          leader.fencingToken(),
+          leader.guard(),
+          leader::proclaim,
+          leader::close);
     }
 
     @Override
@@ -87,7 +97,7 @@ public final class ContractDriver {
     }
   }
 
-  private static String describe(Throwable failure) {
+  static String describe(Throwable failure) {
     if (failure instanceof ExecutionException && failure.getCause() != null) {
       return describe(failure.getCause());
     }
@@ -101,13 +111,15 @@ public final class ContractDriver {
       code = unknown.errorName();
     } else if (failure instanceof ClientException.Unreachable) {
       kind = "unreachable";
-    } else if (failure instanceof ClientException.Compacted) {
+    } else if (failure instanceof ClientException.Compacted compacted) {
       kind = "compacted";
+      code = compacted.errorName();
     } else if (failure instanceof ClientException.Overdue || failure instanceof TimeoutException) {
       kind = "timeout";
     } else if (failure instanceof IllegalArgumentException) {
       kind = "invalid";
-    } else if (String.valueOf(failure.getMessage()).endsWith("was deleted while it waited")) {
+    } else if (failure instanceof LockLostException
+        || String.valueOf(failure.getMessage()).endsWith("was deleted while it waited")) {
       kind = "lost";
     }
     return kind + " " + (code.isEmpty() ? "-" : code) + " " + failure;
@@ -116,6 +128,8 @@ public final class ContractDriver {
   private Object run(String[] words) throws Exception {
     if (words[0].equals("open")) {
       return keep(words[1], open(words));
+    } else if (words[0].equals("calls")) {
+      return "java " + String.join(" ", PublicCalls.names());
     }
     var handle = Objects.requireNonNull(handles.get(words[1]));
     return switch (words[0]) {
@@ -133,6 +147,14 @@ public final class ContractDriver {
       case "resume" -> {
         var snapshot = (Snapshot) handle;
         yield keep(words[2], snapshot.client().watch().after(snapshot.scan()));
+      }
+      case "cursor" ->
+          handle instanceof Snapshot snapshot
+              ? snapshot.scan().cursorText()
+              : ((Watcher) handle).cursorText();
+      case "proclaim" -> {
+        ((Hold) handle).proclaim().accept(ByteString.copyFromUtf8(words[2]));
+        yield "";
       }
       case "granted" -> keep(words[1], await((FutureTask<?>) handle, millis(words[2])));
       case "held" -> ((Hold) handle).held().getAsBoolean();
@@ -155,16 +177,15 @@ public final class ContractDriver {
   private Object run(ConcordClient client, String[] words) throws Exception {
     var locks = new Locks(client);
     return switch (words[0]) {
-      case "put" -> {
-        if (words.length > 4) {
-          client.kv().put(words[2], words[3], seconds(words[4]));
-        } else {
-          client.kv().put(words[2], words[3]);
-        }
-        yield "";
-      }
-      case "get" ->
-          client.kv().get(words[2]).map(pair -> pair.getValue().toStringUtf8()).orElse("");
+      case "lease" -> keep(words[2], client.lease().open(seconds(words[3])));
+      case "watch_key" ->
+          keep(
+              words[2],
+              words.length > 4
+                  ? client.watch().key(words[3], Long.parseLong(words[4]))
+                  : client.watch().key(words[3]));
+      case "watch_after" ->
+          keep(words[2], client.watch().resume(PrefixRange.of(words[3]), words[4]));
       case "watch" ->
           keep(
               words[2],
@@ -173,7 +194,11 @@ public final class ContractDriver {
                   : client.watch().prefix(words[3]));
       case "snapshot" -> {
         var range = PrefixRange.of(ByteString.copyFromUtf8(words[3]));
-        yield keep(words[2], new Snapshot(client, client.kv().scanSnapshot(range)));
+        var scan =
+            words.length > 4
+                ? client.kv().scanSnapshot(range, words[4])
+                : client.kv().scanSnapshot(range);
+        yield keep(words[2], new Snapshot(client, scan));
       }
       case "lock" ->
           keep(
@@ -226,7 +251,9 @@ public final class ContractDriver {
         changes.put(words[2], count);
         yield keep(words[2], copy);
       }
-      default -> throw new IllegalStateException("unknown command " + words[0]);
+      default ->
+          new DataCommands(client, handles::get)
+              .run(words[0], List.of(words).subList(2, words.length));
     };
   }
 
@@ -343,7 +370,7 @@ public final class ContractDriver {
     return "";
   }
 
-  private static String text(KeyValue pair) {
+  static String text(KeyValue pair) {
     return pair.getKey().toStringUtf8() + "=" + pair.getValue().toStringUtf8();
   }
 
@@ -351,7 +378,7 @@ public final class ContractDriver {
     return Duration.ofMillis(Long.parseLong(number));
   }
 
-  private static Duration seconds(String number) {
+  static Duration seconds(String number) {
     return Duration.ofSeconds(Long.parseLong(number));
   }
 }

@@ -34,7 +34,8 @@ public final class ShardOutages {
   /// Ends the text that names a shard. A forwarded error keeps the one of the first member.
   private static final String ADVICE = ": `concord shard list` shows its members)";
 
-  /// The time before a deadline at which a call ends. It covers a tick and the way to the client.
+  /// A call ends this long before its deadline, or a tenth of its timeout if that is more, but at
+  /// most a second. The margin covers a tick and the way to the client.
   static final long MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /// Calls with a shorter timeout keep all of it.
@@ -80,9 +81,11 @@ public final class ShardOutages {
   /// no deadline, or too short a one.
   private static @Nullable Deadline cutoff() {
     var deadline = Context.current().getDeadline();
-    return deadline == null || deadline.timeRemaining(TimeUnit.NANOSECONDS) < SHORTEST_NANOS
+    long timeout = deadline == null ? 0 : deadline.timeRemaining(TimeUnit.NANOSECONDS);
+    long margin = Math.clamp(timeout / 10, MARGIN_NANOS, TimeUnit.SECONDS.toNanos(1));
+    return deadline == null || timeout < SHORTEST_NANOS
         ? null
-        : deadline.offset(-MARGIN_NANOS, TimeUnit.NANOSECONDS);
+        : deadline.offset(-margin, TimeUnit.NANOSECONDS);
   }
 
   /// Whether an error names a shard that is unavailable.

@@ -99,11 +99,13 @@ public final class SplitRetries {
     startNanos = 0;
   }
 
-  /// False if the failures have lasted for too long, or the client must now learn of an outage.
+  /// False if the failures have lasted for too long, or if a shard is unavailable and the client
+  /// has only a quarter of its time left.
   private boolean pause(Duration pause, Status failure) throws StatusException {
     long now = System.nanoTime();
     startNanos = startNanos == 0 ? now : startNanos;
-    boolean due = remainingNanos.getAsLong() < pause.toNanos() + ShardOutages.MARGIN_NANOS;
+    long margin = Math.max((now - startNanos) / 3, ShardOutages.MARGIN_NANOS);
+    boolean due = remainingNanos.getAsLong() < pause.toNanos() + margin;
     if (now - startNanos > PATIENCE.toNanos() || (due && ShardOutages.namesShard(failure))) {
       return false;
     }

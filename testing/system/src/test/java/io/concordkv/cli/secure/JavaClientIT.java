@@ -110,7 +110,7 @@ final class JavaClientIT {
   void example_of_a_first_program() {
     try (var client = ConcordClient.open(plain(1), plain(2), plain(3))) {
       client.kv().put("greeting", "hello");
-      IO.println(client.kv().get("greeting").orElseThrow().getValue().toStringUtf8());
+      IO.println(client.kv().getText("greeting").orElseThrow());
     }
     assertThat(client.kv().get("greeting").orElseThrow().getValue().toStringUtf8())
         .isEqualTo("hello");
@@ -121,9 +121,7 @@ final class JavaClientIT {
     var kv = client.kv();
     kv.put("app/a", "1");
     kv.put("app/b", "2");
-    for (var pair : kv.scanPrefix("app/")) {
-      IO.println(pair.getKey().toStringUtf8() + " = " + pair.getValue().toStringUtf8());
-    }
+    kv.scanPrefix("app/").texts().forEach((key, value) -> IO.println(key + " = " + value));
     kv.put("app/session", "open", Duration.ofMinutes(30));
     kv.delete("app/a");
     kv.deletePrefix("app/");
@@ -164,10 +162,10 @@ final class JavaClientIT {
     client.kv().put("seats/2", "taken");
     var seat =
         client.transact(tx -> {
-          for (var pair : tx.scanPrefix("seats/")) {
-            if (pair.getValue().toStringUtf8().equals("free")) {
-              tx.put(pair.getKey().toStringUtf8(), "taken");
-              return pair.getKey().toStringUtf8();
+          for (var entry : tx.scanTexts("seats/").entrySet()) {
+            if (entry.getValue().equals("free")) {
+              tx.put(entry.getKey(), "taken");
+              return entry.getKey();
             }
           }
           return "none";

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /// The errors of calls that need a shard on a member that is down.
 final class UnavailableShardIT {
-  private static final Duration TIMEOUT = Duration.ofSeconds(4);
+  private static final Duration TIMEOUT = Duration.ofSeconds(8);
   private static final PrefixRange ALL = PrefixRange.of("");
 
   /// Each call gets a key of the shard.

@@ -77,16 +77,15 @@ final class TransactionsIT {
     run("--keyspace=orders put stock/apples 5");
     try (var client = ConcordClient.open(plain(1), plain(2), plain(3))) {
       int left =
-          client.transact(
-              TransactionIsolation.SERIALIZABLE,
-              tx -> {
-                int stock = Integer.parseInt(tx.get("orders", "stock/apples").orElse("0"));
-                if (stock > 0) {
-                  tx.put("orders", "stock/apples", Integer.toString(stock - 1));
-                  tx.put("shipping", "parcel/17", "apples");
-                }
-                return stock - 1;
-              });
+          client.transact(tx -> {
+            var orders = tx.in("orders");
+            int stock = Integer.parseInt(orders.get("stock/apples").orElse("0"));
+            if (stock > 0) {
+              orders.put("stock/apples", Integer.toString(stock - 1));
+              tx.in("shipping").put("parcel/17", "apples");
+            }
+            return stock - 1;
+          });
       IO.println("apples left: " + left);
     }
     assertThat(run("--keyspace=orders get stock/apples")).isEqualTo("stock/apples\n4\n");
@@ -159,11 +158,11 @@ final class TransactionsIT {
   private void exampleOfLocks() {
     try (var client = ConcordClient.open(plain(1))) {
       client.transact(
-          TransactionIsolation.SERIALIZABLE,
           TransactionPriority.HIGH,
           tx -> {
-            int stock = Integer.parseInt(tx.getForUpdate("orders", "stock/apples").orElse("0"));
-            tx.put("orders", "stock/apples", Integer.toString(stock - 1));
+            var orders = tx.in("orders");
+            int stock = Integer.parseInt(orders.getForUpdate("stock/apples").orElse("0"));
+            orders.put("stock/apples", Integer.toString(stock - 1));
             return stock;
           });
     }

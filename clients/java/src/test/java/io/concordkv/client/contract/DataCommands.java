@@ -1,0 +1,180 @@
+package io.concordkv.client.contract;
+
+import com.google.protobuf.ByteString;
+import io.concordkv.client.ConcordClient;
+import io.concordkv.client.Lease;
+import io.concordkv.client.PutResult;
+import io.concordkv.client.kv.Guarded;
+import io.concordkv.client.kv.KvBatch;
+import io.concordkv.client.kv.OptimisticTransaction;
+import io.concordkv.client.kv.PrefixRange;
+import io.concordkv.proto.etcdserverpb.PutRequest;
+import io.concordkv.proto.etcdserverpb.RangeRequest;
+import io.concordkv.proto.etcdserverpb.RequestOp;
+import io.concordkv.proto.mvccpb.KeyValue;
+import io.concordkv.proto.v1.KeyspaceSettings;
+import io.concordkv.proto.v1.Partitioning;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// The commands of the contract that read and write keys, and create no handle.
+record DataCommands(ConcordClient client, Function<String, @Nullable Object> handles) {
+  Object run(String command, List<String> words) {
+    var kv = client.kv();
+    return switch (command) {
+      case "create" -> create(words);
+      case "put" ->
+          none(
+              words.size() > 2
+                  ? kv.put(words.get(0), words.get(1), ContractDriver.seconds(words.get(2)))
+                  : kv.put(words.get(0), words.get(1)));
+      case "attach" -> {
+        long lease = ((Lease) handle(words.get(0))).id();
+        yield none(
+            kv.put(put(words.get(1) + "=" + words.get(2)).toBuilder().setLease(lease).build()));
+      }
+      case "put_many" ->
+          joined(
+              kv.putAll(words.stream().map(DataCommands::put).toList()).stream()
+                  .map(DataCommands::result));
+      case "get" -> {
+        if (words.size() == 1) {
+          yield kv.getText(words.get(0)).orElse("");
+        }
+        var key = RangeRequest.newBuilder().setKey(bytes(words.get(0)));
+        yield joined(read(key, words, 1).map(pair -> pair.getValue().toStringUtf8()));
+      }
+      case "get_many" -> {
+        var found = kv.getTexts(words);
+        yield joined(
+            words.stream().map(key -> found.containsKey(key) ? key + "=" + found.get(key) : "-"));
+      }
+      case "delete" -> none(kv.delete(words.get(0)));
+      case "delete_range" -> kv.deletePrefix(words.get(0)).getDeleted();
+      case "count" -> kv.range(prefix(words.get(0)).setCountOnly(true).build()).getCount();
+      case "range" ->
+          pairs(read(prefix(words.get(0)).setLimit(Long.parseLong(words.get(1))), words, 2));
+      // The client has no scan at a revision.
+      case "list" ->
+          words.size() > 1
+              ? pairs(read(prefix(words.get(0)), words, 1))
+              : joined(
+                  kv.scanPrefix(words.get(0)).texts().entrySet().stream().map(Object::toString));
+      case "revision" -> kv.scanPrefix(words.get(0)).revision();
+      case "batch" -> batch(words);
+      case "transact", "transact_across" -> client.transact(tx -> steps(tx, words));
+      default -> throw new IllegalStateException("unknown command " + command);
+    };
+  }
+
+  private String create(List<String> words) {
+    var settings = KeyspaceSettings.newBuilder();
+    if (!words.get(3).equals("0")) {
+      settings.setReplicas(Integer.parseInt(words.get(3)));
+    }
+    var by =
+        switch (words.get(2)) {
+          case "key" -> Partitioning.newBuilder();
+          case "tag" -> Partitioning.newBuilder().setInput(Partitioning.Input.TAG);
+          default ->
+              Partitioning.newBuilder()
+                  .setInput(Partitioning.Input.PATH)
+                  .setPathParts(Integer.parseInt(words.get(2)));
+        };
+    int shards = Integer.parseInt(words.get(1));
+    return none(
+        shards == 0
+            ? client.keyspaces().create(words.get(0), settings.build())
+            : client.keyspaces().createSharded(words.get(0), settings.build(), shards, by.build()));
+  }
+
+  private String batch(List<String> steps) {
+    var batch = new KvBatch();
+    for (var step : steps) {
+      var parts = step.split("[:=]", 3);
+      switch (parts[0]) {
+        case "if" -> batch.ifValue(parts[1], parts[2]);
+        case "get" -> batch.get(parts[1]);
+        case "scan" -> batch.add(RequestOp.newBuilder().setRequestRange(prefix(parts[1])).build());
+        case "put" -> batch.put(parts[1], parts[2]);
+        case "delete" -> batch.delete(parts[1]);
+        default -> throw new IllegalStateException("unknown step " + step);
+      }
+    }
+    var response = client.kv().txn(batch);
+    var read =
+        response.getResponsesList().stream()
+            .flatMap(each -> each.getResponseRange().getKvsList().stream());
+    return response.getSucceeded() + " " + pairs(read);
+  }
+
+  private String steps(OptimisticTransaction first, List<String> steps) {
+    var read = new ArrayList<String>();
+    var tx = first;
+    for (var step : steps) {
+      var parts = step.split("[:=]", 3);
+      switch (parts[0]) {
+        case "in" -> tx = first.in(parts[1]);
+        case "guard" -> tx.guard((Guarded) handle(parts[1]));
+        case "get" -> tx.get(parts[1]).ifPresent(value -> read.add(parts[1] + "=" + value));
+        case "scan" -> tx.scanTexts(parts[1]).forEach((key, value) -> read.add(key + "=" + value));
+        case "put" -> tx.put(parts[1], parts[2]);
+        case "delete" -> tx.delete(parts[1]);
+        case "add" -> {
+          long sum = Long.parseLong(tx.get(parts[1]).orElse("0")) + Long.parseLong(parts[2]);
+          tx.put(parts[1], Long.toString(sum));
+        }
+        default -> throw new IllegalStateException("unknown step " + step);
+      }
+    }
+    return joined(read.stream());
+  }
+
+  /// Reads at the revision in the word with this index, if there is one.
+  private Stream<KeyValue> read(RangeRequest.Builder request, List<String> words, int index) {
+    request.setRevision(words.size() > index ? Long.parseLong(words.get(index)) : 0);
+    return client.kv().range(request.build()).getKvsList().stream();
+  }
+
+  private Object handle(String name) {
+    return Objects.requireNonNull(handles.apply(name));
+  }
+
+  private static RangeRequest.Builder prefix(String text) {
+    var range = PrefixRange.of(text);
+    return RangeRequest.newBuilder().setKey(range.key()).setRangeEnd(range.end());
+  }
+
+  private static PutRequest put(String pair) {
+    var parts = pair.split("=", 2);
+    return PutRequest.newBuilder().setKey(bytes(parts[0])).setValue(bytes(parts[1])).build();
+  }
+
+  private static String result(PutResult result) {
+    return result.succeeded()
+        ? Long.toString(result.revision())
+        : ContractDriver.describe(result.failure().orElseThrow()).split(" ", 2)[0];
+  }
+
+  private static String pairs(Stream<KeyValue> pairs) {
+    return joined(pairs.map(ContractDriver::text));
+  }
+
+  private static String joined(Stream<String> words) {
+    return words.collect(Collectors.joining(" "));
+  }
+
+  private static String none(Object response) {
+    Objects.requireNonNull(response);
+    return "";
+  }
+
+  private static ByteString bytes(String text) {
+    return ByteString.copyFromUtf8(text);
+  }
+}

@@ -1,0 +1,294 @@
+package io.concordkv.cli.transaction;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.concordkv.cli.cluster.TestCluster;
+import io.concordkv.client.ClientException;
+import io.concordkv.client.ConcordClient;
+import io.concordkv.client.coordination.Locks;
+import io.concordkv.client.kv.IsolationLevel;
+import io.concordkv.client.kv.LockLostException;
+import io.concordkv.client.kv.OptimisticTransaction;
+import io.concordkv.client.kv.TransactionLoop;
+import io.concordkv.client.transaction.TransactionIsolation;
+import io.concordkv.client.transaction.TransactionPriority;
+import io.concordkv.proto.etcdserverpb.CompactionRequest;
+import io.concordkv.proto.etcdserverpb.PutRequest;
+import io.concordkv.proto.etcdserverpb.RangeRequest;
+import io.concordkv.proto.etcdserverpb.RequestOp;
+import io.concordkv.proto.etcdserverpb.TxnRequest;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// The calls of the Java client that the contract has no command for, and those of older clients.
+/// In the keyspace `sharded`, the shard of [#AHEAD] has far higher revisions than that of
+/// [#behind].
+final class SkewedShardsIT {
+  @RegisterExtension static final TestCluster NODE = TestCluster.of("skewed-shards", 1);
+
+  private static final String AHEAD = "{0}/";
+  private static String behind = "";
+
+  private final AtomicInteger runs = new AtomicInteger();
+
+  @BeforeAll
+  static void createKeyspaces() {
+    NODE.ok("keyspace create ordinary --transactions");
+    NODE.ok("keyspace create other --transactions");
+    NODE.ok("keyspace create sharded --shards=2 --by=hash:tag");
+    var kv = client("sharded").kv();
+    IntStream.range(0, 300).forEach(_ -> kv.put(AHEAD + "filler", ""));
+    behind =
+        IntStream.range(1, 100)
+            .mapToObj(tag -> "{" + tag + "}/")
+            .filter(tag -> kv.put(tag + "filler", "").getHeader().getRevision() < 300)
+            .findFirst()
+            .orElseThrow();
+  }
+
+  private static ConcordClient client(String keyspace) {
+    return NODE.client(NODE.options(0).withKeyspace(keyspace));
+  }
+
+  /// Writes the values 1 to 3 to a key in each shard, the one that is behind first.
+  private static List<String> keys(ConcordClient client, String name) {
+    var keys = List.of(behind + name, AHEAD + name);
+    IntStream.rangeClosed(1, 3).forEach(i -> keys.forEach(key -> client.kv().put(key, "" + i)));
+    return keys;
+  }
+
+  private static ByteString bytes(String text) {
+    return ByteString.copyFromUtf8(text);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void each_level_reads_the_latest_values_in_one_run(IsolationLevel level) {
+    var keys = keys(client("sharded"), "level");
+    for (var order : List.of(keys, keys.reversed())) {
+      var found =
+          client("sharded")
+              .transact(
+                  level,
+                  tx -> {
+                    runs.incrementAndGet();
+                    return order.stream().map(key -> tx.get(key).orElse("none")).toList();
+                  });
+      assertThat(found).containsExactly("3", "3");
+    }
+    assertThat(runs).hasValue(2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ordinary", "sharded"})
+  void a_block_runs_again_if_its_first_read_changes_before_it_spans(String keyspace) {
+    var client = client(keyspace);
+    var keys = keys(client, "changed");
+    for (boolean readsSecond : List.of(true, false)) {
+      runs.set(0);
+      client.kv().put(keys.get(0), "1");
+      client.transact(tx -> {
+        var first = tx.get(keys.get(0)).orElseThrow();
+        if (runs.incrementAndGet() == 1) {
+          client.kv().put(keys.get(0), "2");
+        }
+        if (readsSecond) {
+          tx.in("other").get("key");
+        }
+        tx.put(keys.get(1), first);
+        return true;
+      });
+      assertThat(client.kv().getText(keys.get(1))).hasValue("2");
+      assertThat(runs).hasValue(2);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ordinary", "sharded"})
+  void a_block_fetches_locks_and_names_its_own_keyspace(String keyspace) {
+    var client = client(keyspace);
+    var keys = keys(client, "fetch");
+    var stored = client.kv().get(keys.get(1)).orElseThrow();
+    Function<OptimisticTransaction, String> block =
+        tx -> {
+          tx.fetch(keys.get(0), keys.get(1));
+          assertThat(tx.modRevision(stored.getKey())).isEqualTo(stored.getModRevision());
+          tx.put(keys.get(0), tx.getForUpdate(keys.get(1)).orElseThrow() + "!");
+          tx.in("other").put(keyspace, "done");
+          return tx.in(keyspace).get(keys.get(0)).orElseThrow();
+        };
+
+    assertThat(client.transact(block)).isEqualTo("3!");
+    assertThat(client.transact(TransactionPriority.HIGH, block)).isEqualTo("3!");
+    assertThat(client.kv().getTexts(keys)).isEqualTo(Map.of(keys.get(0), "3!", keys.get(1), "3"));
+    assertThat(client("other").kv().getText(keyspace)).hasValue("done");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ordinary", "sharded"})
+  void the_older_form_reads_and_writes_all_shards(String keyspace) {
+    var client = client(keyspace);
+    var keys = keys(client, "older");
+    var found =
+        client.transact(
+            TransactionIsolation.SERIALIZABLE,
+            tx -> {
+              tx.fetch("", keys.get(0), keys.get(1));
+              tx.fetchPrefixes(Map.of("", keys));
+              tx.put("", keys.get(0), tx.getForUpdate("", keys.get(1)).orElseThrow() + "!");
+              tx.deletePrefix("", keys.get(1));
+              return List.of(tx.get("", keys.get(0)).orElseThrow(), tx.scanPrefix("", keys.get(1)));
+            });
+    assertThat(found).containsExactly("3!", Map.of());
+    assertThat(client.kv().getTexts(keys)).isEqualTo(Map.of(keys.get(0), "3!"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ordinary", "sharded"})
+  void a_guard_also_holds_without_checked_reads(String keyspace) throws InterruptedException {
+    var client = client(keyspace);
+    try (var lock = new Locks(client).acquire(AHEAD + "lock", Duration.ofMinutes(1))) {
+      assertThatThrownBy(() ->
+              client.transact(
+                  IsolationLevel.READ_COMMITTED,
+                  tx -> {
+                    tx.guard(lock);
+                    client.kv().delete(lock.key());
+                    tx.put(behind + "guarded", "");
+                    return true;
+                  }))
+          .isInstanceOf(LockLostException.class);
+    }
+    assertThat(client.kv().get(behind + "guarded")).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ordinary", "sharded"})
+  void a_lease_lists_its_keys_in_all_shards(String keyspace) {
+    var client = client(keyspace);
+    long id = client.lease().grant(60).getID();
+    var keys = List.of(bytes(behind + "leased"), bytes(AHEAD + "leased"));
+    keys.forEach(key -> client.kv().put(PutRequest.newBuilder().setKey(key).setLease(id).build()));
+
+    assertThat(client.lease().keepAliveOnce(id).getTTL()).isEqualTo(60);
+    assertThat(client.lease().timeToLive(id, true).getKeysList()).hasSameElementsAs(keys);
+    assertThat(client.lease().list().getLeasesList()).anyMatch(lease -> lease.getID() == id);
+    client.lease().revoke(id);
+    assertThat(client.kv().getAll(keys)).isEmpty();
+  }
+
+  @Test
+  void a_key_under_two_names_of_its_keyspace_is_refused() {
+    assertThatThrownBy(() ->
+            NODE.client()
+                .transact(tx -> {
+                  tx.put("key", "1");
+                  return tx.in("default").get("key");
+                }))
+        .hasMessageContaining("use one of the two forms");
+  }
+
+  @Test
+  void a_compaction_at_a_revision_names_the_call_that_works() {
+    var request = CompactionRequest.newBuilder().setRevision(2).build();
+    assertThatThrownBy(() -> client("sharded").kv().compact(request))
+        .hasMessageContaining("keyspace compact");
+  }
+
+  @Test
+  void a_block_within_one_shard_needs_no_setting() {
+    NODE.ok("keyspace create plain --shards=2 --by=hash:tag --transactions=false");
+    var client = client("plain");
+    for (int i = 0; i < 2; i++) {
+      client.transact(tx -> {
+        tx.put(AHEAD + "c", tx.get(AHEAD + "a").orElse("") + tx.get(AHEAD + "c").orElse("") + "x");
+        return true;
+      });
+    }
+    assertThat(client.kv().getText(AHEAD + "c")).hasValue("xx");
+  }
+
+  @Test
+  void a_transaction_with_writes_in_all_shards_still_commits_after_a_split() {
+    NODE.ok("keyspace create wide --shards=16");
+    var client = client("wide");
+    for (var value : List.of("before", "after")) {
+      client.transact(tx -> {
+        IntStream.range(0, 200).forEach(i -> tx.put("key/" + i, value));
+        return true;
+      });
+      assertThat(client.kv().scanPrefix("key/").texts().values()).hasSize(200).containsOnly(value);
+      NODE.ok("shard split " + NODE.client().keyspaces().describe("wide").getShards(0).getId());
+    }
+  }
+
+  /// Runs a block as the Java client of 1.0.0 does.
+  private <T> T olderTransact(Function<OptimisticTransaction, T> block) {
+    try (var older = olderClient("grpc-java-netty/1")) {
+      return new TransactionLoop(older.kv()::txn)
+          .run(IsolationLevel.SERIALIZABLE_SNAPSHOT, block, IllegalStateException::new);
+    }
+  }
+
+  private static ConcordClient olderClient(String agent) {
+    return ConcordClient.open(
+        NODE.options(0).withKeyspace("sharded"), channel -> channel.userAgent(agent));
+  }
+
+  @Test
+  void an_older_java_client_gets_no_value_at_the_revision_of_another_shard() {
+    var keys = keys(client("sharded"), "foreign");
+    for (var order : List.of(keys, keys.reversed())) {
+      assertThatThrownBy(() -> olderTransact(tx -> order.stream().map(tx::get).toList()))
+          .isInstanceOfSatisfying(
+              ClientException.Rejected.class,
+              refused -> assertThat(refused.errorName()).isEqualTo("KEYSPACE_IS_SHARDED"))
+          .hasMessageContaining("Upgrade the Java client");
+    }
+  }
+
+  @Test
+  void a_writer_does_not_starve_an_older_java_client_within_one_shard() {
+    var kv = client("sharded").kv();
+    var found =
+        olderTransact(tx -> {
+          kv.put(AHEAD + "second", "" + runs.incrementAndGet());
+          tx.get(AHEAD + "first");
+          kv.put(AHEAD + "second", "later");
+          return tx.get(AHEAD + "second");
+        });
+    assertThat(found).hasValue("2");
+  }
+
+  @Test
+  void a_current_client_reads_an_old_value_in_a_batch() {
+    var kv = client("sharded").kv();
+    long revision = kv.put(AHEAD + "old", "1").getHeader().getRevision();
+    kv.put(AHEAD + "old", "2");
+    var read = RangeRequest.newBuilder().setKey(bytes(AHEAD + "old")).setRevision(revision);
+    var batch = TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestRange(read));
+    assertThat(kv.txn(batch.build()).getResponses(0).getResponseRange().getKvs(0).getValue())
+        .isEqualTo(bytes("1"));
+  }
+
+  @Test
+  void an_older_go_client_gets_no_revision_of_an_arbitrary_shard() {
+    var count = RangeRequest.newBuilder().setKey(bytes("\0")).setCountOnly(true).build();
+    try (var older = olderClient("grpc-go/1")) {
+      assertThatThrownBy(() -> older.kv().range(count)).hasMessageContaining("Use Snapshot");
+    }
+    assertThat(client("sharded").kv().range(count).getCount()).isZero();
+  }
+}
