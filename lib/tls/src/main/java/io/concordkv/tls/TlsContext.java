@@ -33,8 +33,10 @@ import org.jspecify.annotations.Nullable;
 /// Creates the TLS engines of one side, with the certificates that its files have at that moment.
 ///
 /// Each connection reads the files again, which takes some 10 µs each. If their content has
-/// changed, a new context replaces the old one, so that no old session can be resumed. While the
-/// new files are unusable, the previous certificates stay in use and the problem is reported once.
+/// changed, it replaces the old one. While the new files are unusable, the previous certificates
+/// stay in use and the problem is reported once.
+///
+/// No session is resumed, because that would skip the check of the other side's certificate.
 ///
 /// The engines are those of the JDK, unless the program calls [#preferNative].
 ///
@@ -46,9 +48,6 @@ public final class TlsContext extends SslContext {
 
   private static final String HTTP_2 = "h2";
   private static final String HTTP_1 = "http/1.1";
-
-  /// A resumed session skips the check of the client's certificate, so its lifetime is short.
-  private static final int SESSION_SECONDS = 600;
 
   /// The same limit as in etcd.
   private static final long HANDSHAKE_MILLIS = 10_000;
@@ -89,7 +88,13 @@ public final class TlsContext extends SslContext {
       this.check = check;
     }
 
-    /// Built at its first use: most members never need it.
+    /// The JDK cannot turn resumption off for one context. But session caches and ticket keys
+    /// belong to a context, so a connection with a new one has nothing to resume.
+    JdkSslContext jdkForConnection() {
+      return jdkContext(identity, check);
+    }
+
+    /// Describes the settings, and serves no connection. Most members never need it.
     synchronized JdkSslContext jdk() {
       if (jdk == null) {
         jdk = jdkContext(identity, check);
@@ -194,7 +199,7 @@ public final class TlsContext extends SslContext {
     nativeEngines = new NativeEngines(side, signatures, log);
     loadNative(current);
     if (!isNative()) {
-      // Spares the connection thread this work.
+      // Spares the connection thread the loading of the classes.
       current.jdk();
     }
     return this;
@@ -309,7 +314,6 @@ public final class TlsContext extends SslContext {
           identity == null ? new KeyManager[0] : new KeyManager[] {identity},
           new TrustManager[] {check},
           null);
-      java.getServerSessionContext().setSessionTimeout(SESSION_SECONDS);
       var suites = settings.protocols().cipherSuites();
       return new JdkSslContext(
           java,
@@ -388,7 +392,7 @@ public final class TlsContext extends SslContext {
     var loaded = latest();
     var engines = nativeEngines;
     var engine = engines == null ? null : engines.engine(memory, peer, port, protocols);
-    return engine != null ? engine : loaded.jdk().newEngine(memory, peer, port);
+    return engine != null ? engine : loaded.jdkForConnection().newEngine(memory, peer, port);
   }
 
   /// Returns the handler of one connection. It closes the connection if the handshake takes more
@@ -415,7 +419,7 @@ public final class TlsContext extends SslContext {
     var alpn = http2 ? protocols : List.of(HTTP_1);
     var handler = engines == null ? null : engines.handler(channel.alloc(), peer, port, alpn);
     if (handler == null) {
-      var engine = loaded.jdk().newEngine(channel.alloc(), peer, port);
+      var engine = loaded.jdkForConnection().newEngine(channel.alloc(), peer, port);
       handler = new SslHandler(engine, HandshakeThreads.THREAD_POOL);
       if (!http2) {
         withoutHttp2(handler);
@@ -435,9 +439,10 @@ public final class TlsContext extends SslContext {
     return handler;
   }
 
-  /// Returns the Java context for clients that do not use Netty, with the current certificates.
+  /// Returns a new Java context for clients that do not use Netty, with the current certificates.
+  /// Its connections can resume each other's sessions.
   public SSLContext java() {
-    return latest().jdk().context();
+    return latest().jdkForConnection().context();
   }
 
   @Override

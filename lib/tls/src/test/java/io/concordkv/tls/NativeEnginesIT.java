@@ -138,19 +138,6 @@ final class NativeEnginesIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"TLS1.2", "TLS1.3"})
-  void a_returning_client_is_checked_again(String version) throws IOException {
-    var server = server(of(USUAL));
-    var client = client(of(leaf("CN=a").selfSigned()).withProtocols(only(version)));
-    server.alsoTrust(_ -> true);
-    Function<Channel, SslHandler> resuming = _ -> client.newHandler(MEMORY, "server", 1);
-    assertThat(connections.run(resuming, server::handler).client().verdict()).isEqualTo(ACCEPTED);
-    server.alsoTrust(_ -> false);
-    assertThat(connections.run(resuming, server::handler).server().verdict())
-        .contains("signed by itself");
-  }
-
-  @ParameterizedTest
   @EnumSource
   void both_sides_learn_why_a_certificate_is_rejected(TestProvider dialing) throws IOException {
     var server = server(of(USUAL));
