@@ -10,6 +10,8 @@ close-new-keyspaces: true
 keyspace-listen-exclusive: true
 # Watches end when their user is deleted or loses the permission.
 end-revoked-streams: true
+# A failed TLS handshake changes nothing for other clients.
+tls-provider-fallback: false
 # A primary and its standby never serve together.
 strict-detach: true
 strict-peer-cluster: true

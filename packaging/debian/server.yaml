@@ -12,6 +12,9 @@ keyspace-listen-exclusive: true
 # Watches end when their user is deleted or loses the permission.
 end-revoked-streams: true
 
+# A failed TLS handshake changes nothing for other clients.
+tls-provider-fallback: false
+
 # A primary keeps its fence while its standby may take over.
 strict-detach: true
 # An unused cluster serves nobody while its peer-cluster is silent or has data.

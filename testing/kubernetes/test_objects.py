@@ -114,6 +114,8 @@ def the_quota_follows_a_volume_expansion(release, _):
     release.apply("upgrade", storage={"size": "25G"})
     quota = {"name": "CONCORD_QUOTA_BACKEND_BYTES", "value": "4000000000"}
     assert quota in specification(release)["template"]["spec"]["containers"][0]["env"]
+    fallback = {"name": "CONCORD_TLS_PROVIDER_FALLBACK", "value": "false"}
+    assert fallback in specification(release)["template"]["spec"]["containers"][0]["env"]
 
 
 @scenario
@@ -125,6 +127,8 @@ def a_rollback_does_not_restore_a_ca_of_the_last_release(release, directory):
     assert specification(release)["volumeClaimTemplates"] == volumes
     quota = {"name": "CONCORD_QUOTA_BACKEND_BYTES", "value": str(8 << 30)}
     assert quota in specification(release)["template"]["spec"]["containers"][0]["env"]
+    fallback = {"name": "CONCORD_TLS_PROVIDER_FALLBACK", "value": "true"}
+    assert fallback in specification(release)["template"]["spec"]["containers"][0]["env"]
     release.helm("rollback", NAME, "1")
     assert release.secrets() == first
 

@@ -163,6 +163,11 @@ def test_unknown_data_gets_the_largest_quota(bootstrap):
     assert variables(render({"bootstrap": bootstrap}))["CONCORD_QUOTA_BACKEND_BYTES"] == str(8 << 30)
 
 
+@pytest.mark.parametrize(("settings", "value"), [({}, "false"), ({"tls-provider-fallback": True}, "true")])
+def test_a_new_installation_has_no_provider_fallback(settings, value):
+    assert variables(render({"settings": settings}))["CONCORD_TLS_PROVIDER_FALLBACK"] == value
+
+
 def test_the_chart_knows_the_settings_of_the_server():
     documented = re.findall(r"(?m)^\| `--([-\w]+)`", (ROOT / "docs/reference/settings.md").read_text())
     source = ROOT / "cli/src/main/java/io/concordkv/cli/config/UnsupportedFlags.java"

@@ -76,6 +76,7 @@ settings:
   quota-backend-bytes: auto
   # A removed member whose pod stays joins again after this time. It must exceed the duration of a scale-down.
   rejoin-after: 10m
+  # Unless it is set here, tls-provider-fallback is false in a new installation, and `helm upgrade` keeps its value.
 
 spread:
   # required: each member has a node of its own. preferred: members may share one, as in a trial.

@@ -77,6 +77,8 @@ spec:
               value: "true"
             - name: CONCORD_END_REVOKED_STREAMS
               value: "true"
+            - name: CONCORD_TLS_PROVIDER_FALLBACK
+              value: "false"
             - name: CONCORD_CORS
               value: none
             # The rest of the memory is for the page cache, threads and buffers.

@@ -7,11 +7,7 @@
 {{- $quota := maxf (divf (subf $bytes 3e9) 5.5) (divf $bytes 10) | int64 | min $most -}}
 
 {{- /* A lower quota could stop the writes of existing data. */ -}}
-{{- $pod := dig "spec" "template" dict .installed.statefulSet -}}
-{{- range .installed.claims -}}
-{{- /* A volume expansion deletes the StatefulSet, and keeps its pods. */ -}}
-{{- $pod = or $pod (lookup "v1" "Pod" $.Release.Namespace (trimPrefix "data-" .)) -}}
-{{- end -}}
+{{- $pod := .installed.pod -}}
 {{- if $pod -}}
 {{- $current := $most -}}
 {{- range $pod.spec.containers -}}

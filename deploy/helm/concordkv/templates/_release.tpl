@@ -4,6 +4,7 @@ Looks up the installed objects once, and stores these facts in .installed:
   position      the path of this dependency below the root chart; empty for the root chart
   name          the name of the StatefulSet
   statefulSet   the installed one, or an empty map
+  pod           its pod template, or else one of its pods, or an empty map
   claims, jobs  the names of its volumes, and its Jobs
   others        the position of each other cluster of the release, by name
   checksum      identifies the values of a rendering; empty if visible
@@ -70,7 +71,12 @@ Looks up the installed objects once, and stores these facts in .installed:
 {{- $jobs = append $jobs . -}}
 {{- end -}}
 {{- end -}}
-{{- $_ := set . "installed" (dict "visible" (not (empty $sets)) "position" $position "name" $name "jobs" $jobs "others" $others
+{{- $pod := dig $name "spec" "template" dict $setsByName -}}
+{{- range get $claims $name | default list -}}
+{{- /* A volume expansion deletes the StatefulSet, and keeps its pods. */ -}}
+{{- $pod = or $pod (lookup "v1" "Pod" $.Release.Namespace (trimPrefix "data-" .)) -}}
+{{- end -}}
+{{- $_ := set . "installed" (dict "pod" $pod "visible" (not (empty $sets)) "position" $position "name" $name "jobs" $jobs "others" $others
   "checksum" (empty $sets | ternary (list .Chart.Version .Values | toJson | sha256sum) "")
   "statefulSet" (get $setsByName $name | default dict) "claims" (get $claims $name | default list)) -}}
 {{- end -}}

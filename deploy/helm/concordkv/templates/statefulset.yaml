@@ -24,6 +24,17 @@
 {{- if eq "auto" (get .Values.settings "quota-backend-bytes" | toString) }}
 {{- $_ := include "concordkv.quota" . | set $fixed "quota-backend-bytes" }}
 {{- end }}
+{{- if not (hasKey .Values.settings "tls-provider-fallback") }}
+{{- /* An installed cluster keeps its value, and its unusual clients. Without the variable, it had the fallback. */}}
+{{- $_ := set $fixed "tls-provider-fallback" (not (empty .installed.pod)) }}
+{{- range dig "spec" "containers" list .installed.pod }}
+{{- range .env }}
+{{- if eq .name "CONCORD_TLS_PROVIDER_FALLBACK" }}
+{{- $_ := set $fixed "tls-provider-fallback" .value }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- $annotations := dict "concordkv/storage" (toJson .Values.storage) "concordkv/replicas" (toString (int .Values.replicas)) }}
 {{- with .installed.checksum }}
 {{- $_ := set $annotations "concordkv/values" . }}

@@ -26,6 +26,7 @@ final class MemberConnections implements AutoCloseable {
   private static final long PING_TIMEOUT_SECONDS = 3;
 
   private final IoLoop loop;
+  private final boolean providerFallback;
   private final KnownMembers members;
   private final NodeChannels channels;
   private final MemberTrust trust;
@@ -36,6 +37,7 @@ final class MemberConnections implements AutoCloseable {
 
   MemberConnections(Node node, ServerConfig config, IoLoop loop) {
     this.loop = loop;
+    providerFallback = config.memberTls().providerFallback();
     members = new KnownMembers(node.defaultShard().membership());
     node.observeMembers(members::refresh);
     channels = new NodeChannels(members, this::dial);
@@ -75,7 +77,7 @@ final class MemberConnections implements AutoCloseable {
             .keepAliveTimeout(PING_TIMEOUT_SECONDS, TimeUnit.SECONDS)
             .idleTimeout(IDLE_MINUTES, TimeUnit.MINUTES);
     if (url.scheme().equals("https")) {
-      builder.sslContext(trust.dialing(url.host()));
+      builder.sslContext(trust.dialing(url.host(), providerFallback));
     } else {
       builder.usePlaintext();
     }

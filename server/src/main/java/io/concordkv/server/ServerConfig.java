@@ -4,6 +4,7 @@ import io.concordkv.base.Check;
 import io.concordkv.plugin.host.PluginDirectory;
 import io.concordkv.server.auth.AuthOptions;
 import io.concordkv.server.keyspace.KeyspaceRules;
+import io.concordkv.server.secure.MemberTls;
 import io.concordkv.server.secure.ServerTls;
 import io.concordkv.server.trace.TracingRules;
 import io.concordkv.server.wire.RequestLimits;
@@ -31,6 +32,7 @@ import org.jspecify.annotations.Nullable;
 /// @param settings all settings that the server was started with, for display
 /// @param plugins the plugins that validators may name
 /// @param tracing the export of traces; null: none
+/// @param memberTls the TLS of connections to other members and clusters
 public record ServerConfig(
     List<ListenAddress> listen,
     List<ListenAddress> http,
@@ -45,7 +47,8 @@ public record ServerConfig(
     SlowCallRules slowCalls,
     List<SettingValue> settings,
     PluginDirectory plugins,
-    @Nullable TracingRules tracing) {
+    @Nullable TracingRules tracing,
+    MemberTls memberTls) {
   public ServerConfig {
     listen = List.copyOf(listen);
     http = List.copyOf(http);
@@ -55,6 +58,44 @@ public record ServerConfig(
             || Stream.concat(listen.stream(), http.stream()).allMatch(each -> !each.secure()),
         "a secure address needs a certificate");
     Check.that(electionTimeout.isPositive(), "the election timeout must be positive");
+  }
+
+  /// With [MemberTls#DEFAULT].
+  ///
+  /// @deprecated use the builder
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
+  public ServerConfig(
+      List<ListenAddress> listen,
+      List<ListenAddress> http,
+      RequestLimits limits,
+      ConnectionRules connections,
+      Duration electionTimeout,
+      Duration drain,
+      @Nullable ServerTls tls,
+      AuthOptions auth,
+      HttpRules httpRules,
+      KeyspaceRules keyspaces,
+      SlowCallRules slowCalls,
+      List<SettingValue> settings,
+      PluginDirectory plugins,
+      @Nullable TracingRules tracing) {
+    this(
+        listen,
+        http,
+        limits,
+        connections,
+        electionTimeout,
+        drain,
+        tls,
+        auth,
+        httpRules,
+        keyspaces,
+        slowCalls,
+        settings,
+        plugins,
+        tracing,
+        MemberTls.DEFAULT);
   }
 
   /// Without traces.
@@ -149,6 +190,7 @@ public record ServerConfig(
     copy.settings = settings;
     copy.plugins = plugins;
     copy.tracing = tracing;
+    copy.memberTls = memberTls;
     return copy;
   }
 
@@ -168,6 +210,7 @@ public record ServerConfig(
     private List<SettingValue> settings = List.of();
     private PluginDirectory plugins = PluginDirectory.of("");
     private @Nullable TracingRules tracing;
+    private MemberTls memberTls = MemberTls.DEFAULT;
 
     private Builder() {}
 
@@ -241,6 +284,11 @@ public record ServerConfig(
       return this;
     }
 
+    public Builder memberTls(MemberTls memberTls) {
+      this.memberTls = memberTls;
+      return this;
+    }
+
     public ServerConfig build() {
       return new ServerConfig(
           listen,
@@ -256,7 +304,8 @@ public record ServerConfig(
           slowCalls,
           settings,
           plugins,
-          tracing);
+          tracing,
+          memberTls);
     }
   }
 }

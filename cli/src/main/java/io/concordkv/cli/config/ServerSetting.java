@@ -155,6 +155,8 @@ public enum ServerSetting {
   CIPHER_SUITES("", "allowed TLS 1.2 cipher suites, by their Go names (default: Java's defaults)"),
   TLS_MIN_VERSION("TLS1.2", "minimum TLS version: TLS1.2 or TLS1.3"),
   TLS_MAX_VERSION("", "maximum TLS version: TLS1.2 or TLS1.3 (default: TLS1.3)"),
+  TLS_PROVIDER_FALLBACK(
+      "true", "after a failed handshake with BoringSSL, use the JDK's TLS for a limited time"),
   WAL_DIR(
       "",
       "write-ahead log directory, for example on a dedicated disk (default: wal in --data-dir)"),

@@ -168,6 +168,9 @@ public final class LocalCluster {
       if (System.getenv("CONCORD_CORS") == null) {
         command.add("--cors=none");
       }
+      if (System.getenv("CONCORD_TLS_PROVIDER_FALLBACK") == null) {
+        command.add("--tls-provider-fallback=false");
+      }
       if (System.getenv("CONCORD_AUTO_FINALIZE_UPGRADES") == null) {
         command.add("--auto-finalize-upgrades=false");
       }

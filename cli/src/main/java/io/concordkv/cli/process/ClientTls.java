@@ -49,7 +49,9 @@ final class ClientTls {
         TlsContext.server(
                 complete.files(), complete.authenticated(), problem -> LOG.warn("tls {}", problem))
             .preferNative(
-                NativeSignatures::configure, provider -> LOG.info("clients tls {}", provider)),
+                NativeSignatures::configure,
+                tls.providerFallback(),
+                provider -> LOG.info("clients tls {}", provider)),
         complete.logins());
   }
 }

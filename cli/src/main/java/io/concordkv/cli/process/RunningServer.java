@@ -34,6 +34,7 @@ import io.concordkv.server.ServerConfig;
 import io.concordkv.server.audit.AuditLog;
 import io.concordkv.server.memory.MemoryMonitor;
 import io.concordkv.server.metrics.MeasuredEnv;
+import io.concordkv.server.secure.MemberTls;
 import io.concordkv.server.secure.ServerTls;
 import io.concordkv.server.wire.ProgramBuild;
 import io.concordkv.server.wire.RequestLimits;
@@ -369,6 +370,7 @@ public final class RunningServer implements AutoCloseable {
     return options.server().toBuilder()
         .listen(ListenAddresses.ofClients(options))
         .tls(tls)
+        .memberTls(new MemberTls(options.clientTls().providerFallback()))
         .http(ListenAddresses.ofClients(probes))
         .limits(limits)
         .httpRules(options.server().httpRules().withListen(ListenAddresses.ofClients(gateway)))

@@ -6,14 +6,16 @@ import io.netty.handler.ssl.ReferenceCountedOpenSslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -23,9 +25,10 @@ import org.jspecify.annotations.Nullable;
 /// | event | connections that use the JDK |
 /// |---|---|
 /// | the library, the files or the settings have an obstacle | all, until the files change |
-/// | the other side sends no certificate or ends the handshake, perhaps because of its key type | the next few of that address |
-/// | BoringSSL rejects a message that the JDK might accept | all of that address |
-/// | a trusted certificate of the other side has an obstacle | all, until the restart |
+/// | a handshake fails that the JDK might complete | those of that address, for [#AFTER_FAILURE] |
+/// | a completed handshake proves the key of a certificate with an obstacle | all, for [#AFTER_PROOF] |
+///
+/// The last two rows apply only with `fallback`.
 ///
 /// An engine retains its context, and its `SslHandler` releases it. A server keeps its contexts
 /// until the files change or it closes. A client dials rarely and builds a context for each
@@ -33,14 +36,22 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 final class NativeEngines {
-  /// Other clients at the same address may connect before the failed one retries.
-  static final int ACCEPTS_AFTER_FAILURE = 32;
+  /// Longer than the longest pause between two attempts of a gRPC client, 144 s.
+  static final Duration AFTER_FAILURE = Duration.ofMinutes(5);
 
-  private static final int DIALS_AFTER_FAILURE = 2;
+  static final Duration AFTER_PROOF = Duration.ofDays(1);
   private static final int MAX_ADDRESSES = 1024;
+  private static final String ALL = "all";
+
+  private static final String UNSUPPORTED =
+      "a handshake with BoringSSL failed. If the other side has a certificate, it needs the key"
+          + " usage digitalSignature and a key of type P-256, P-384, P-521, Ed25519 or RSA. Reissue"
+          + " it, or force the JDK with CONCORD_JAVA_OPTS=-Dio.netty.handler.ssl.noOpenSsl=true";
 
   private final Side side;
   private final LongConsumer signatures;
+  private final boolean fallback;
+  private final LongSupplier nanos;
   private final Consumer<String> log;
   private final RefusalLog failures;
 
@@ -52,8 +63,8 @@ final class NativeEngines {
   /// A server's contexts by their application protocols.
   private final Map<List<String>, ReferenceCountedOpenSslContext> contexts = new HashMap<>();
 
-  /// The remaining JDK connections of each address, oldest failure first.
-  private final Map<String, Integer> retries = new LinkedHashMap<>();
+  /// The end of each fallback, by its address or [#ALL].
+  private final Map<String, Long> endNanos = new HashMap<>();
 
   /// Null while all connections use the JDK.
   private @Nullable BoringSsl provider;
@@ -63,7 +74,14 @@ final class NativeEngines {
 
   private String logged = "";
 
-  NativeEngines(Side side, LongConsumer signatures, Consumer<String> log) {
+  NativeEngines(
+      Side side,
+      LongConsumer signatures,
+      boolean fallback,
+      LongSupplier nanos,
+      Consumer<String> log) {
+    this.fallback = fallback;
+    this.nanos = nanos;
     this.signatures = signatures;
     this.side = side;
     this.log = log;
@@ -105,7 +123,7 @@ final class NativeEngines {
   /// Returns the handler of a connection, or null if it must use the JDK.
   @Nullable SslHandler handler(
       ByteBufAllocator memory, @Nullable String peer, int port, List<String> alpn) {
-    if (consumeRetry(peer)) {
+    if (needsJdk(peer)) {
       return null;
     }
     var handler =
@@ -118,7 +136,7 @@ final class NativeEngines {
           .handshakeFuture()
           .addListener(done -> {
             if (!done.isSuccess() && TlsFailure.mayDependOnProvider(done.cause())) {
-              retryWithJdk(peer, TlsFailure.isUnsupportedInput(done.cause()));
+              failed(peer);
             }
           });
     }
@@ -129,13 +147,12 @@ final class NativeEngines {
   /// socket is connected, and does not report the handshake's result.
   @Nullable SSLEngine engine(
       ByteBufAllocator memory, @Nullable String peer, int port, List<String> alpn) {
-    // Outside the lock: an engine holds its own lock while it calls `trusted`.
     var previous = unobserved;
     if (previous != null && BoringSsl.hasFailed(previous)) {
-      retryWithJdk(previous.getPeerHost(), false);
+      failed(previous.getPeerHost());
     }
     var engine =
-        consumeRetry(peer)
+        needsJdk(peer)
             ? null
             : create(alpn, each -> each.newEngine(memory, peer, port), each -> each);
     unobserved = side == Side.CLIENT ? engine : null;
@@ -174,38 +191,45 @@ final class NativeEngines {
     }
   }
 
-  private synchronized void retryWithJdk(@Nullable String peer, boolean permanent) {
-    var address = String.valueOf(peer);
-    int count = side == Side.CLIENT ? DIALS_AFTER_FAILURE : ACCEPTS_AFTER_FAILURE;
-    if (!retries.containsKey(address)) {
+  private void failed(@Nullable String peer) {
+    if (fallback) {
+      useJdk(String.valueOf(peer), AFTER_FAILURE, "a handshake with BoringSSL failed");
+    } else {
+      failures.report("address=" + peer + " " + UNSUPPORTED);
+    }
+  }
+
+  /// Observes a JDK handshake. Anybody can present a certificate; only success proves its key.
+  void awaitProof(SslHandler handler) {
+    handler
+        .handshakeFuture()
+        .addListener(done -> {
+          if (done.isSuccess() && fallback && isActive()) {
+            var leaf = handler.engine().getSession().getPeerCertificates()[0];
+            var obstacle = BoringSsl.obstacle((X509Certificate) leaf);
+            if (obstacle != null) {
+              useJdk(ALL, AFTER_PROOF, obstacle.replace('"', '\''));
+            }
+          }
+        });
+  }
+
+  private synchronized void useJdk(String address, Duration time, String reason) {
+    if (!needsJdk(address)) {
       failures.report(
-          "provider=JDK address=%s connections=%s reason=\"a handshake with BoringSSL failed\""
-              .formatted(peer == null ? "local" : peer, permanent ? "all" : count));
+          "provider=JDK address=%s minutes=%d reason=\"%s\""
+              .formatted(address, time.toMinutes(), reason));
     }
-    retries.merge(address, permanent ? Integer.MAX_VALUE : count, Math::max);
-    if (retries.size() > MAX_ADDRESSES) {
-      retries.remove(retries.keySet().iterator().next());
+    endNanos.put(address, nanos.getAsLong() + time.toNanos());
+    if (endNanos.size() > MAX_ADDRESSES) {
+      endNanos.values().remove(Collections.min(endNanos.values()));
     }
   }
 
-  private synchronized boolean consumeRetry(@Nullable String peer) {
-    var address = String.valueOf(peer);
-    boolean found = retries.containsKey(address);
-    retries.computeIfPresent(address, (ignored, left) -> left == 1 ? null : left - 1);
-    return found;
-  }
-
-  /// Takes note of a certificate that has passed the [PeerCheck].
-  void trusted(X509Certificate leaf) {
-    var obstacle = BoringSsl.obstacle(leaf);
-    if (obstacle != null) {
-      synchronized (this) {
-        if (provider != null) {
-          closed = true;
-          fallBack(obstacle);
-        }
-      }
-    }
+  private synchronized boolean needsJdk(@Nullable String peer) {
+    long now = nanos.getAsLong();
+    return endNanos.getOrDefault(ALL, now) - now > 0
+        || endNanos.getOrDefault(String.valueOf(peer), now) - now > 0;
   }
 
   synchronized boolean isActive() {

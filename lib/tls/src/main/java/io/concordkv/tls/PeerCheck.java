@@ -7,7 +7,6 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
@@ -25,27 +24,22 @@ final class PeerCheck extends X509ExtendedTrustManager {
           RevocationList.EMPTY,
           TlsSettings.DEFAULT.withoutVerification(),
           "",
-          ignored -> false,
-          ignored -> {});
+          ignored -> false);
 
   private final TrustedAuthorities authorities;
   private final RevocationList revoked;
   private final TlsSettings settings;
   private final String host;
   private final Predicate<X509Certificate> known;
-  private final Consumer<X509Certificate> trusted;
 
   /// @param host name or address that the certificate of a server must have; empty: any
   /// @param known whether a certificate needs no authority, names or uses
-  /// @param trusted receives the other side's certificate once it has passed
   PeerCheck(
       TrustedAuthorities authorities,
       RevocationList revoked,
       TlsSettings settings,
       String host,
-      Predicate<X509Certificate> known,
-      Consumer<X509Certificate> trusted) {
-    this.trusted = trusted;
+      Predicate<X509Certificate> known) {
     this.known = known;
     this.authorities = authorities;
     this.revoked = revoked;
@@ -116,7 +110,6 @@ final class PeerCheck extends X509ExtendedTrustManager {
               .formatted(
                   CertificateNames.describe(chain[0]), CertificateNames.of(chain[0]), address));
     }
-    trusted.accept(chain[0]);
   }
 
   @Override
@@ -130,7 +123,6 @@ final class PeerCheck extends X509ExtendedTrustManager {
     if (settings.verified() && !isKnown(chain)) {
       checkServer(chain);
     }
-    trusted.accept(chain[0]);
   }
 
   @Override

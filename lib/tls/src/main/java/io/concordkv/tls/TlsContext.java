@@ -21,6 +21,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
@@ -194,9 +195,20 @@ public final class TlsContext extends SslContext {
   ///
   /// @param signatures sets the signature algorithms of an `SSL*`, which Java 17 cannot do. Its
   ///   [IllegalStateException] selects the JDK
+  /// @param fallback whether handshakes can select the JDK. Otherwise only the files do
   /// @param log receives the provider whenever it changes, with the reason for a fallback
-  public synchronized TlsContext preferNative(LongConsumer signatures, Consumer<String> log) {
-    nativeEngines = new NativeEngines(side, signatures, log);
+  public TlsContext preferNative(LongConsumer signatures, boolean fallback, Consumer<String> log) {
+    return preferNative(signatures, fallback, System::nanoTime, log);
+  }
+
+  /// As [#preferNative(LongConsumer, boolean, Consumer)], with the fallback.
+  public TlsContext preferNative(LongConsumer signatures, Consumer<String> log) {
+    return preferNative(signatures, true, log);
+  }
+
+  synchronized TlsContext preferNative(
+      LongConsumer signatures, boolean fallback, LongSupplier nanos, Consumer<String> log) {
+    nativeEngines = new NativeEngines(side, signatures, fallback, nanos, log);
     loadNative(current);
     if (!isNative()) {
       // Spares the connection thread the loading of the classes.
@@ -228,13 +240,6 @@ public final class TlsContext extends SslContext {
           loaded.check,
           ownAuthorities ? List.of(loaded.check.getAcceptedIssuers()) : List.of(),
           protocols);
-    }
-  }
-
-  private void trusted(X509Certificate peer) {
-    var engines = nativeEngines;
-    if (engines != null) {
-      engines.trusted(peer);
     }
   }
 
@@ -301,9 +306,7 @@ public final class TlsContext extends SslContext {
         settings.revocationFile().isEmpty()
             ? RevocationList.EMPTY
             : RevocationList.parse(files.get(files.size() - 1));
-    var check =
-        new PeerCheck(
-            authorities, revoked, settings, host, each -> known.test(each), this::trusted);
+    var check = new PeerCheck(authorities, revoked, settings, host, each -> known.test(each));
     return new Loaded(files, identity, check);
   }
 
@@ -423,6 +426,9 @@ public final class TlsContext extends SslContext {
       handler = new SslHandler(engine, HandshakeThreads.THREAD_POOL);
       if (!http2) {
         withoutHttp2(handler);
+      }
+      if (engines != null && side != Side.OPEN_SERVER) {
+        engines.awaitProof(handler);
       }
     }
     handler.setHandshakeTimeoutMillis(HANDSHAKE_MILLIS);

@@ -72,13 +72,6 @@ public final class TlsFailure {
     return error.find() && !CONCLUSIVE.matcher(error.group(1)).find();
   }
 
-  /// Whether BoringSSL rejected a message itself. Otherwise, the other side sent an alert or no
-  /// certificate.
-  static boolean isUnsupportedInput(Throwable failure) {
-    return !reason(failure).equals(NO_CERTIFICATE)
-        && !ALERT.matcher(String.valueOf(failure.getMessage())).find();
-  }
-
   private static String words(String constant) {
     return constant.toLowerCase(Locale.ROOT).replace('_', ' ');
   }
@@ -98,6 +91,8 @@ public final class TlsFailure {
         case "WRONG_VERSION_NUMBER", "HTTP_REQUEST" -> MISSING_TLS;
         case "UNSUPPORTED_PROTOCOL" ->
             "no TLS version in common: the other side uses TLSv1.1 or older, or a version that --tls-min-version or --tls-max-version excludes";
+        case "KEY_USAGE_BIT_INCORRECT" ->
+            "the certificate of the other side lacks the key usage digitalSignature";
         case "NO_SHARED_CIPHER" -> "no cipher suites in common";
         default -> "TLS error: " + words(error.group(1));
       };

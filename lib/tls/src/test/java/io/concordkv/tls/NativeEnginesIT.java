@@ -26,6 +26,7 @@ import java.security.spec.RSAKeyGenParameterSpec;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 import javax.net.ssl.SSLEngine;
@@ -56,6 +57,7 @@ final class NativeEnginesIT {
 
   @AutoClose private final PipelineHandshake connections = new PipelineHandshake();
   private final List<String> log = new CopyOnWriteArrayList<>();
+  private final AtomicLong nanos = new AtomicLong(-1);
   private final MemoryHandshake files;
 
   NativeEnginesIT(@TempDir Path directory) {
@@ -67,7 +69,12 @@ final class NativeEnginesIT {
   }
 
   private TlsContext server(TlsSettings settings) {
-    return TlsContext.server(settings, true, _ -> {}).preferNative(DEFAULT_SIGNATURES, log::add);
+    return server(settings, true);
+  }
+
+  private TlsContext server(TlsSettings settings, boolean fallback) {
+    return TlsContext.server(settings, true, _ -> {})
+        .preferNative(DEFAULT_SIGNATURES, fallback, nanos::get, log::add);
   }
 
   private static TlsContext client(TlsSettings settings) {
@@ -154,8 +161,7 @@ final class NativeEnginesIT {
   }
 
   @Test
-  void a_client_without_a_certificate_affects_only_a_few_connections_of_its_address()
-      throws IOException {
+  void a_client_without_a_certificate_affects_only_its_address_for_a_while() throws IOException {
     var server = server(of(USUAL));
     var anonymous =
         client(TlsSettings.DEFAULT.withoutVerification()).preferNative(DEFAULT_SIGNATURES, _ -> {});
@@ -163,9 +169,10 @@ final class NativeEnginesIT {
     assertThat(outcome.server().verdict()).isEqualTo("the other side has no certificate");
     assertThat(outcome.client().verdict()).endsWith("(certificate required)");
     assertThat(servesNatively(server, "127.0.0.2")).isTrue();
-    for (int i = 0; i < NativeEngines.ACCEPTS_AFTER_FAILURE; i++) {
-      assertThat(servesNatively(server, "127.0.0.1")).isFalse();
-    }
+    nanos.addAndGet(NativeEngines.AFTER_FAILURE.toNanos() - 1);
+    assertThat(connections.run(anonymous, server).server().isNative()).isFalse();
+    assertConnects(client(of(USUAL)), server);
+    nanos.incrementAndGet();
     assertThat(servesNatively(server, "127.0.0.1")).isTrue();
   }
 
@@ -199,10 +206,65 @@ final class NativeEnginesIT {
     assertThat(connections.run(client, server).server().isNative()).isTrue();
     assertConnects(client, server);
     Files.writeString(Path.of(settings.certFile()), USUAL.pem() + ROOT.pem());
-    for (int i = 0; i <= NativeEngines.ACCEPTS_AFTER_FAILURE; i++) {
-      assertThat(servesNatively(server, "127.0.0.1")).isFalse();
-    }
+    assertThat(servesNatively(server, "127.0.0.1")).isFalse();
     assertThat(servesNatively(server, "127.0.0.2")).isNotEqualTo(wholePort);
+    nanos.addAndGet(NativeEngines.AFTER_PROOF.toNanos());
+    assertThat(servesNatively(server, "127.0.0.1")).isTrue();
+    assertThat(servesNatively(server, "127.0.0.2")).isTrue();
+  }
+
+  @Test
+  void an_unusual_client_keeps_the_jdk_by_connecting() throws IOException {
+    var server = server(of(USUAL));
+    var client = client(of(unusual("EdDSA")));
+    connections.run(client, server);
+    for (int i = 0; i < 3; i++) {
+      assertConnects(client, server);
+      nanos.addAndGet(NativeEngines.AFTER_PROOF.toNanos() - 1);
+    }
+    assertThat(log).filteredOn(line -> line.contains("Ed448")).hasSize(1);
+  }
+
+  @Test
+  void a_copied_certificate_without_its_key_affects_no_other_address() throws Exception {
+    var server = server(of(USUAL));
+    var copy = unusual("digitalSignature");
+    var certificate = IssuedCertificate.parse("", copy.pem(), USUAL.keyPem());
+    var client = TlsContext.client(of(USUAL), "", certificate, _ -> {});
+    for (boolean isNative : List.of(true, false)) {
+      var end = connections.run(client, server).server();
+      assertThat(end.isNative()).isEqualTo(isNative);
+      assertThat(end.verdict()).isNotEqualTo(ACCEPTED);
+    }
+    assertThat(servesNatively(server, "127.0.0.2")).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"EdDSA", "digitalSignature", "exponent"})
+  void without_the_fallback_a_failed_handshake_changes_nothing_and_is_explained(String kind)
+      throws IOException {
+    var server = server(of(USUAL), false);
+    var client = client(of(unusual(kind)));
+    for (int i = 0; i < 2; i++) {
+      assertThat(connections.run(client, server).server().verdict()).isNotEqualTo(ACCEPTED);
+      assertThat(servesNatively(server, "127.0.0.1")).isTrue();
+    }
+    assertThat(log.getLast()).contains("127.0.0.1", "digitalSignature", "noOpenSsl=true");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void without_the_fallback_only_the_own_files_select_the_provider(boolean likeGrpc)
+      throws IOException {
+    var server = server(of(unusual("EdDSA")), false);
+    assertConnects(client(of(USUAL)), server);
+    var client = client(of(USUAL)).preferNative(DEFAULT_SIGNATURES, false, log::add);
+    Function<Channel, SslHandler> dial =
+        likeGrpc ? _ -> new SslHandler(client.newEngine(MEMORY, "server", 1)) : client::handler;
+    for (int i = 0; i < 2; i++) {
+      assertThat(connections.run(dial, server::handler).client().isNative()).isTrue();
+    }
+    assertThat(log.getLast()).contains("noOpenSsl=true");
   }
 
   @ParameterizedTest
