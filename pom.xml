@@ -61,8 +61,8 @@
     <grpc.generator.version>1.83.1</grpc.generator.version>
     <protobuf.version>4.36.2</protobuf.version>
     <netty.version>4.2.17.Final</netty.version>
-    <!-- The version in netty-bom. -->
-    <tcnative.version>2.0.81.Final</tcnative.version>
+    <!-- At least the version in netty-bom. Before 2.0.82, the library crashes with musl on arm64. -->
+    <tcnative.version>2.0.82.Final</tcnative.version>
     <gson.version>2.14.0</gson.version>
     <lz4.version>1.13.0</lz4.version>
     <aircompressor.version>3.6</aircompressor.version>
@@ -139,6 +139,7 @@
 
       <dependency><groupId>io.grpc</groupId><artifactId>grpc-bom</artifactId><version>${grpc.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>io.netty</groupId><artifactId>netty-bom</artifactId><version>${netty.version}</version><type>pom</type><scope>import</scope></dependency>
+      <dependency><groupId>io.netty</groupId><artifactId>netty-tcnative-classes</artifactId><version>${tcnative.version}</version></dependency>
       <!-- Without the exclusion, each of these jars brings those of all other platforms. -->
       <dependency>
         <groupId>io.netty</groupId><artifactId>netty-tcnative-boringssl-static</artifactId><version>${tcnative.version}</version><classifier>linux-x86_64</classifier>

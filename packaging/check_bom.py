@@ -4,19 +4,36 @@ import hashlib
 import json
 import re
 import sys
+import zipfile
 from pathlib import Path
 
 # The build rewrites the classes of this library, so its jar differs from the published one.
 REWRITTEN = "picocli"
 # These packages are in the bundle of the console, or build it.
 NPM_GROUPS = ("org.webjars.npm", "org.mvnpm")
+# The libraries inside netty-tcnative, with the keys of their versions in its manifest.
+LINKED = {"BoringSSL": "BoringSSL-Revision", "APR": "Apr-Version"}
+
+
+def unlisted_libraries(home: Path, versions: dict[str, str]) -> list[str]:
+    found = []
+    for jar in sorted(home.glob("lib/netty-tcnative-boringssl-static-*.jar")):
+        with zipfile.ZipFile(jar) as archive:
+            manifest = archive.read("META-INF/MANIFEST.MF").decode().splitlines()
+        for name, key in LINKED.items():
+            if f"{key}: {versions.get(name)}" not in manifest:
+                found.append(f"the version of {name} in {jar.name} is not listed")
+    return found
 
 
 def differences(home: Path) -> list[str]:
     components = json.loads((home / "bom.cdx.json").read_text(encoding="utf-8"))["components"]
     shipped = {jar.name: jar for jar in [*home.glob("lib/*.jar"), *home.glob("plugins/*/*.jar")]}
     found = [] if shipped else ["the archive has no jars"]
+    found += unlisted_libraries(home, {component["name"]: component["version"] for component in components})
     for component in components:
+        if component["name"] in LINKED:
+            continue
         name, group = component["name"], component["group"]
         if group.startswith(NPM_GROUPS) or component["purl"].endswith("type=pom"):
             continue

@@ -102,8 +102,8 @@ fi
 
 packaging/maven.sh "$tree/maven"
 packaging/javadoc.sh "$tree/javadoc"
-install -m 644 target/bom.json "$tree/bom.cdx.json"
-cp target/bom.json "target/$name.cdx.json"
+packaging/bom.sh target/bom.json "$tree"/lib/netty-tcnative-boringssl-static-*-linux-x86_64.jar >"target/$name.cdx.json"
+install -m 644 "target/$name.cdx.json" "$tree/bom.cdx.json"
 
 # Equal input gives an equal archive: sorted names, the time of the commit, no user names.
 time=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || date +%s)}
