@@ -12,8 +12,15 @@
   <licenses>
     <license>
       <name>MIT</name>
+      <distribution>repo</distribution>
+      <comments>Each jar has the text in META-INF/LICENSE.</comments>
     </license>
   </licenses>
+  <developers>
+    <developer>
+      <name>The ConcordKV authors</name>
+    </developer>
+  </developers>
 
   <modules>
     <module>proto</module>
@@ -201,6 +208,15 @@
   </dependencies>
 
   <build>
+    <!-- A module with its own list must repeat the licence. -->
+    <resources>
+      <resource><directory>src/main/resources</directory></resource>
+      <resource>
+        <directory>${maven.multiModuleProjectDirectory}</directory>
+        <includes><include>LICENSE</include></includes>
+        <targetPath>META-INF</targetPath>
+      </resource>
+    </resources>
     <pluginManagement>
       <plugins>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-clean-plugin</artifactId><version>3.5.0</version></plugin>

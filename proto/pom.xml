@@ -9,6 +9,8 @@
     <version>1.0.0</version>
   </parent>
   <artifactId>proto</artifactId>
+  <name>ConcordKV API</name>
+  <description>The messages and gRPC services of ConcordKV and etcd.</description>
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>

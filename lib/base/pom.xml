@@ -10,6 +10,8 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>base</artifactId>
+  <name>ConcordKV base</name>
+  <description>Bytes, codecs, errors, and the interfaces to clock, files and threads.</description>
 
   <dependencies>
 

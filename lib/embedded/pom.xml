@@ -10,6 +10,8 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>embedded</artifactId>
+  <name>ConcordKV embedded</name>
+  <description>A transactional key-value store inside one Java process.</description>
 
   <dependencies>
     <dependency><groupId>io.concordkv</groupId><artifactId>base</artifactId></dependency>

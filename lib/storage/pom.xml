@@ -10,6 +10,8 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>storage</artifactId>
+  <name>ConcordKV storage</name>
+  <description>The storage engines and the write-ahead log.</description>
 
   <dependencies>
     <dependency><groupId>io.concordkv</groupId><artifactId>base</artifactId></dependency>

@@ -10,6 +10,8 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>tls</artifactId>
+  <name>ConcordKV TLS</name>
+  <description>Certificates, keys and TLS settings of servers and clients.</description>
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
