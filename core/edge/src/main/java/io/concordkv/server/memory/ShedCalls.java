@@ -18,7 +18,8 @@ public final class ShedCalls {
 
   private ShedCalls() {}
 
-  /// Clients continue a stream after `UNAVAILABLE`, and repeat a read after `too many requests`.
+  /// Clients continue a stream after `UNAVAILABLE`. Other calls get `too many requests`, which
+  /// etcd's Go client returns to its caller without a retry.
   public static void shed(ServerCall<?, ?> call, ConcordException why) {
     var trailers = new Metadata();
     trailers.put(MARK, "1");
