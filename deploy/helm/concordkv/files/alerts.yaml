@@ -326,8 +326,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The certificate in --{{ $labels.setting }} of {{ $labels.instance }} is valid for less than 21 days."
-          description: "Renew it. The member reloads it without a restart."
+          summary: "A certificate in the chain of --{{ $labels.setting }} of {{ $labels.instance }} is valid for less than 21 days."
+          description: "Renew it; the member reloads it without a restart. For a CA, see docs/operate/security.md."
 
       - alert: ConcordCertificateNearlyExpired
         expr: concordkv_certificate_expiry_timestamp_seconds - time() < 3 * 86400
@@ -335,8 +335,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "The certificate in --{{ $labels.setting }} of {{ $labels.instance }} is valid for less than 3 days."
-          description: "Renew it. The member reloads it without a restart."
+          summary: "A certificate in the chain of --{{ $labels.setting }} of {{ $labels.instance }} is valid for less than 3 days."
+          description: "Renew it; the member reloads it without a restart. For a CA, see docs/operate/security.md."
 
       - alert: ConcordJobNotCovered
         expr: count by (job) (concord_build_info{job!~".*concord.*"}) > 0

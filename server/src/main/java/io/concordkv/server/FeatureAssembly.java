@@ -8,6 +8,7 @@ import io.concordkv.server.feature.ServerFeature;
 import io.concordkv.server.index.IndexService;
 import io.concordkv.server.index.LocalIndexes;
 import io.concordkv.server.inspection.cluster.CertificateMetrics;
+import io.concordkv.server.inspection.cluster.PeerRulesTimer;
 import io.concordkv.server.inspection.load.Hotspots;
 import io.concordkv.server.inspection.load.LoadRecorder;
 import io.concordkv.server.keyspace.RequestProxy;
@@ -53,6 +54,7 @@ record FeatureAssembly(
         new RequestProxy(
             others.channels(), node.memory(), others.clients()::describe, (service, _) -> service);
     var shadows = new ShadowService(server);
+    var certificates = InspectionAssembly.certificates(config);
     var tracing = config.tracing() == null ? null : new OtlpTracing(config.tracing());
     return new FeatureAssembly(
         List.of(
@@ -67,8 +69,9 @@ record FeatureAssembly(
                 queries),
             load,
             tracing == null ? new ServerFeature() {} : tracing,
-            InspectionAssembly.of(server, config, others, load, hotspots, shadows),
-            new CertificateMetrics(InspectionAssembly.certificates(config)),
+            InspectionAssembly.of(server, config, others, load, hotspots, shadows, certificates),
+            new CertificateMetrics(certificates),
+            new PeerRulesTimer(certificates),
             new TenantService(node, server.keyspaces(), config.tls()),
             new BackupService(node),
             new JournalService(node),

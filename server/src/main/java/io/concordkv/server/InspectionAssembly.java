@@ -39,7 +39,8 @@ final class InspectionAssembly {
       MemberConnections others,
       LoadRecorder load,
       Hotspots hotspots,
-      ShadowService shadows) {
+      ShadowService shadows,
+      OwnCertificates certificates) {
     var node = server.node();
     var keyspaces = server.keyspaces();
     var clients = server.clients();
@@ -53,7 +54,8 @@ final class InspectionAssembly {
     subjects.add(new WatcherCalls(node, survey, others.members(), clients.watches()));
     subjects.add(new ConnectionCalls(node.id(), survey, others.members(), clients.connections()));
     subjects.add(new LeadershipCalls(node, survey));
-    subjects.add(new DescriptionCalls(node, survey, localReport(node, config, load, shadows)));
+    subjects.add(
+        new DescriptionCalls(node, survey, localReport(node, config, load, shadows, certificates)));
     subjects.add(new UpgradeCalls(node));
     subjects.add(new LoadCalls(survey, load));
     subjects.add(new HotspotCalls(survey, hotspots, config.slowCalls()));
@@ -65,16 +67,20 @@ final class InspectionAssembly {
 
   static OwnCertificates certificates(ServerConfig config) {
     var tls = config.tls();
-    return new OwnCertificates(tls == null ? null : tls.context(), config.settings());
+    return new OwnCertificates(tls == null ? null : tls.context(), config.memberTls());
   }
 
   private static LocalReport localReport(
-      Node node, ServerConfig config, LoadRecorder load, ShadowService shadows) {
+      Node node,
+      ServerConfig config,
+      LoadRecorder load,
+      ShadowService shadows,
+      OwnCertificates certificates) {
     boolean open = isOpenToWebPages(config);
     return new LocalReport(
         node,
         config.settings(),
-        certificates(config),
+        certificates,
         report -> {
           var syncs = load.recentLogSyncs();
           report

@@ -4,12 +4,17 @@ import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.GoText;
 import io.concordkv.cli.print.ShownText;
+import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.etcdserverpb.Member;
+import io.concordkv.proto.v1.DescribeRequest;
+import io.concordkv.proto.v1.MemberDescription;
 import io.concordkv.proto.v1.ShardState;
+import io.concordkv.server.secure.MemberTls;
 import java.util.List;
 
-/// Checks whether each keyspace keeps its quorum without some members.
+/// Checks whether each keyspace keeps its quorum without some members, and whether their
+/// certificates would let them return.
 public record StopCheck(ConcordClient client) {
   private static final int MAX_NAMED = 10;
 
@@ -34,6 +39,36 @@ public record StopCheck(ConcordClient client) {
                   who,
                   String.join(", ", endangered.subList(0, Math.min(MAX_NAMED, endangered.size()))),
                   endangered.size() > MAX_NAMED ? " and more" : ""));
+    }
+    requireReturn(stopped, who);
+  }
+
+  /// A restarted member needs new connections to all others, so each member's certificate counts.
+  private void requireReturn(List<Long> stopped, String who) {
+    for (var member : descriptions()) {
+      for (var condition : member.getReport().getConditionsList()) {
+        var kind = condition.getKind();
+        if (kind.equals(MemberTls.REJECTED)
+            || (kind.equals(MemberTls.UNUSABLE) && stopped.contains(member.getId()))) {
+          throw new CommandFailure(
+              ExitCode.ERROR,
+              "%s may be unable to return after a stop. Fix the TLS files of %s first: %s"
+                  .formatted(
+                      who, ShownText.of(member.getName()), ShownText.of(condition.getText())));
+        }
+      }
+    }
+  }
+
+  private List<MemberDescription> descriptions() {
+    try {
+      var request = DescribeRequest.newBuilder().setLimit(1).build();
+      return client.inspection().describe(request).getMembersList();
+    } catch (ClientException.Rejected e) {
+      if (e.isUnsupported()) {
+        return List.of();
+      }
+      throw e;
     }
   }
 

@@ -4,10 +4,13 @@ import io.concordkv.base.NetworkUrl;
 import io.concordkv.cli.options.ListenUrl;
 import io.concordkv.cli.options.ServerOptions;
 import io.concordkv.cli.options.TlsOptions;
+import io.concordkv.server.secure.MemberTls.NamedFiles;
 import io.concordkv.server.secure.NativeSignatures;
+import io.concordkv.tls.OwnPeerRules;
 import io.concordkv.tls.TlsContext;
 import io.concordkv.transport.peer.PeerTls;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -35,6 +38,9 @@ final class PeerCertificates implements PeerTls {
   /// Whether an address that no member has uses TLS, as the one of a member that is still unknown.
   private final boolean secureByDefault;
 
+  /// Reports unusable files at the start, and serves no connection. Null without a certificate.
+  private final @Nullable TlsContext anyHost;
+
   private final Map<String, TlsContext> dialing = new ConcurrentHashMap<>();
   private volatile Map<String, Boolean> members = Map.of();
 
@@ -43,6 +49,10 @@ final class PeerCertificates implements PeerTls {
     this.options = options;
     this.listening = listening;
     this.secureByDefault = secureByDefault;
+    anyHost =
+        options.dialing().certFile().isEmpty()
+            ? null
+            : TlsContext.client(options.dialing(), "", true, PeerCertificates::report);
     accepting =
         listening.isEmpty()
             ? null
@@ -64,10 +74,6 @@ final class PeerCertificates implements PeerTls {
     if (!secure.isEmpty()) {
       files.gaps(options.listenPeer()).forEach(PeerCertificates::report);
     }
-    if (!files.dialing().certFile().isEmpty()) {
-      // Reports unusable files at the start.
-      var _ = TlsContext.client(files.dialing(), "", true, PeerCertificates::report);
-    }
     var certificates =
         new PeerCertificates(
             files,
@@ -79,6 +85,31 @@ final class PeerCertificates implements PeerTls {
 
   private static void report(String problem) {
     LOG.warn("peers tls {}", problem);
+  }
+
+  /// Returns the certificates whose expiry matters. No member verifies an automatic one.
+  List<NamedFiles> files() {
+    var files = new ArrayList<NamedFiles>();
+    if (anyHost != null && anyHost.verifiesPeer()) {
+      boolean separate = !options.dialing().certFile().equals(options.files().certFile());
+      files.add(
+          new NamedFiles(
+              separate ? "peer-client-cert-file" : "peer-cert-file",
+              "peer-trusted-ca-file",
+              anyHost));
+      if (separate && accepting != null) {
+        files.add(new NamedFiles("peer-cert-file", "peer-trusted-ca-file", accepting));
+      }
+    }
+    return files;
+  }
+
+  /// Returns null if the peer ports have no TLS.
+  @Nullable OwnPeerRules rules(List<String> advertisedUrls) {
+    var hosts = advertisedUrls.stream().map(url -> NetworkUrl.parse(url).host()).toList();
+    return accepting == null || anyHost == null
+        ? null
+        : new OwnPeerRules(accepting, anyHost, hosts);
   }
 
   /// Updates the peer URLs of all members.

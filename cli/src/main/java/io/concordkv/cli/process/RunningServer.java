@@ -191,6 +191,7 @@ public final class RunningServer implements AutoCloseable {
         .start()
         .peerClusters()
         .forEach((name, peer) -> peerClusters.put(name, ConcordClient.open(peer)));
+    var memberTls = MemberTlsAssembly.of(options, peerTls);
     audit = options.audit() == null ? null : AuditLog.open(options.audit());
     var directory = Path.of(options.dataDir());
     var env =
@@ -272,7 +273,7 @@ public final class RunningServer implements AutoCloseable {
     }
     // The first answers of the peer clusters decide whether this one serves. They take at most 3 s.
     asked.join();
-    server = ConcordServer.open(node, serverConfig(options, limits, tls), loop, audit);
+    server = ConcordServer.open(node, serverConfig(options, limits, tls, memberTls), loop, audit);
   }
 
   /// Precedes the node: a copy of a running member must neither vote nor connect.
@@ -364,13 +365,13 @@ public final class RunningServer implements AutoCloseable {
   /// Adds the parts that need the machine: resolved addresses, certificates and the size of the
   /// heap.
   private static ServerConfig serverConfig(
-      ServerOptions options, RequestLimits limits, @Nullable ServerTls tls) {
+      ServerOptions options, RequestLimits limits, @Nullable ServerTls tls, MemberTls memberTls) {
     var gateway = options.listenGateway();
     var probes = options.listenHttp().stream().filter(url -> !gateway.contains(url)).toList();
     return options.server().toBuilder()
         .listen(ListenAddresses.ofClients(options))
         .tls(tls)
-        .memberTls(new MemberTls(options.clientTls().providerFallback()))
+        .memberTls(memberTls)
         .http(ListenAddresses.ofClients(probes))
         .limits(limits)
         .httpRules(options.server().httpRules().withListen(ListenAddresses.ofClients(gateway)))

@@ -21,6 +21,16 @@ final class ClientAddress {
     return from.isPresent() && !names.dns().isEmpty() && isNamed(names.dns(), from.get());
   }
 
+  /// Whether the certificate fits connections from `host`. True if the host does not resolve.
+  static boolean mayMatchHost(X509Certificate certificate, String host) {
+    if (CertificateNames.of(certificate).match(host)) {
+      return true;
+    }
+    var from = addresses(host);
+    return from.isEmpty()
+        || from.stream().anyMatch(each -> matches(certificate, each.getHostAddress()));
+  }
+
   private static boolean isNamed(List<String> dns, InetAddress from) {
     return dns.stream().anyMatch(name -> !name.startsWith("*.") && addresses(name).contains(from))
         || coversAny(dns, ReverseNames.of(from));

@@ -19,6 +19,7 @@ import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
@@ -254,6 +255,33 @@ public final class TlsContext extends SslContext {
     latest();
     var identity = current.identity;
     return identity == null ? null : identity.certificate();
+  }
+
+  /// Returns the expiry of the certificates in use, after a look at the files. Internal.
+  public ChainExpiry expiry() {
+    return ChainExpiry.of(
+        chain(),
+        settings.authoritiesFile().isEmpty() ? List.of() : List.of(check().getAcceptedIssuers()));
+  }
+
+  /// Returns the reason why the files are unusable now, which would fail a start. Internal.
+  public Optional<String> fileProblem() {
+    latest();
+    return Optional.of(lastProblem).filter(problem -> !problem.isEmpty());
+  }
+
+  /// Returns the own certificate and its chain, after a look at the files; empty: none.
+  List<X509Certificate> chain() {
+    var identity = latest().identity;
+    return identity == null ? List.of() : List.of(identity.getCertificateChain(""));
+  }
+
+  PeerCheck check() {
+    return current.check;
+  }
+
+  boolean checksAddress() {
+    return settings.addressChecked();
   }
 
   /// Whether a member may reject this client's certificate once, before it falls back from

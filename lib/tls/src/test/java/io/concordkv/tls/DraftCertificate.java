@@ -110,7 +110,12 @@ final class DraftCertificate {
   }
 
   DraftCertificate expired() {
-    lastDay = -1;
+    return days(-1);
+  }
+
+  /// Sets the remaining validity.
+  DraftCertificate days(int days) {
+    lastDay = days;
     return this;
   }
 

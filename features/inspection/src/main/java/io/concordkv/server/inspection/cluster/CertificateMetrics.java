@@ -7,10 +7,10 @@ import io.concordkv.server.metrics.MetricSamples;
 public record CertificateMetrics(OwnCertificates certificates) implements ServerFeature {
   @Override
   public void collect(MetricSamples samples) {
-    for (var each : certificates.expiriesWithAuthorities()) {
+    for (var each : certificates.expiries()) {
       samples.gauge(
           "concordkv_certificate_expiry_timestamp_seconds",
-          "Expiry of a certificate, in seconds since 1970.",
+          "Earliest expiry in a certificate chain, in seconds since 1970.",
           each.getExpiryMillis() / 1000,
           "setting",
           each.getSetting());

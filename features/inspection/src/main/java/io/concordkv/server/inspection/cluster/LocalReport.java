@@ -78,12 +78,7 @@ public final class LocalReport {
     if (diskSample.isDone()) {
       diskSample =
           CompletableFuture.runAsync(
-              () ->
-                  sampled =
-                      MemberReport.newBuilder()
-                          .setDiskFreeBytes(node.usableSpace())
-                          .addAllCertificates(certificates.expiries())
-                          .build(),
+              () -> sampled = certificates.report().setDiskFreeBytes(node.usableSpace()).build(),
               Thread::startVirtualThread);
     }
     return diskSample;
@@ -128,6 +123,7 @@ public final class LocalReport {
     if (!slowWitnesses.isEmpty()) {
       report.addConditionsBuilder().setKind(ConditionChecks.SLOW_WITNESS).setText(slowWitnesses);
     }
+    certificates.addRejection(report);
     OverloadChecks.report(node, report);
     MemoryChecks.report(node.memoryShares(), report);
     if (withSettings) {

@@ -1,7 +1,6 @@
 package io.concordkv.server.inspection.cluster;
 
 import static io.concordkv.proto.v1.Finding.Severity.NOTICE;
-import static io.concordkv.proto.v1.Finding.Severity.SERIOUS;
 import static io.concordkv.proto.v1.Finding.Severity.WARNING;
 import static io.concordkv.server.inspection.cluster.ClusterFacts.counted;
 import static io.concordkv.server.inspection.cluster.ClusterFacts.finding;
@@ -11,12 +10,8 @@ import static io.concordkv.server.inspection.cluster.ClusterFacts.size;
 
 import io.concordkv.node.api.MemberCondition;
 import io.concordkv.node.protocol.FormatReleases;
-import io.concordkv.proto.v1.CertificateExpiry;
 import io.concordkv.proto.v1.Finding;
-import io.concordkv.proto.v1.MemberDescription;
 import io.concordkv.proto.v1.SilentMember;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -41,8 +36,6 @@ final class MemberChecks {
   static final long LOW_DISK_BYTES = 512 << 20;
 
   private static final long COMPACTION_BYTES = 1 << 30;
-
-  static final Duration CERTIFICATE_NOTICE = Duration.ofDays(14);
 
   private MemberChecks() {}
 
@@ -107,38 +100,6 @@ final class MemberChecks {
                     "A member rejects new data when its log and its compactions need the remaining space.")
                 .setRemedy(
                     "Enlarge the disk, delete old snapshots, or delete keys and compact the history."));
-  }
-
-  static Stream<Finding.Builder> certificateExpiry(ClusterFacts facts) {
-    return facts
-        .reporting()
-        .flatMap(member ->
-            member.getReport().getCertificatesList().stream()
-                .filter(each ->
-                    each.getExpiryMillis() - member.getReport().getTimeMillis()
-                        < CERTIFICATE_NOTICE.toMillis())
-                .map(each -> expiry(member, each)));
-  }
-
-  private static Finding.Builder expiry(MemberDescription member, CertificateExpiry certificate) {
-    var left =
-        Duration.ofMillis(certificate.getExpiryMillis() - member.getReport().getTimeMillis());
-    var when =
-        left.isNegative()
-            ? "has expired"
-            : "expires in "
-                + (left.toDays() > 0 ? counted(left.toDays(), "day") : "less than a day");
-    return finding(
-            "certificate-expiry",
-            left.isNegative() ? SERIOUS : WARNING,
-            "A certificate of %s %s".formatted(name(member), when))
-        .setMember(member.getId())
-        .setCause(
-            "The certificate in --%s is valid until %s. New connections fail after that."
-                .formatted(
-                    certificate.getSetting(), Instant.ofEpochMilli(certificate.getExpiryMillis())))
-        .setRemedy(
-            "Replace the certificate and its key. The member reads the new files without a restart.");
   }
 
   static Stream<Finding.Builder> mixedVersions(ClusterFacts facts) {

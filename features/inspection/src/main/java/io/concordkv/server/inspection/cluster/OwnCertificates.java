@@ -1,72 +1,94 @@
 package io.concordkv.server.inspection.cluster;
 
 import io.concordkv.proto.v1.CertificateExpiry;
-import io.concordkv.server.wire.SettingValue;
+import io.concordkv.proto.v1.MemberReport;
+import io.concordkv.server.secure.MemberTls;
+import io.concordkv.server.secure.MemberTls.NamedFiles;
 import io.concordkv.tls.TlsContext;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
-import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/// The certificates of the ports of this member.
-///
-/// @param clients the context of the ports for clients; null: they have no TLS
-/// @param settings may name the certificate of the ports for peers
-public record OwnCertificates(@Nullable TlsContext clients, List<SettingValue> settings) {
-  private static final String PEER_FILE = "peer-cert-file";
-  private static final List<String> AUTHORITY_FILES =
-      List.of("trusted-ca-file", "peer-trusted-ca-file");
+/// The state of this member's certificates. Its methods read the files, so they block. Thread-safe.
+public final class OwnCertificates {
+  private static final Logger LOG = LoggerFactory.getLogger(OwnCertificates.class);
 
-  /// Reads the files, so it blocks.
+  private final List<NamedFiles> files = new ArrayList<>();
+  private final MemberTls member;
+  private final AtomicReference<Optional<String>> latestRejection =
+      new AtomicReference<>(Optional.empty());
+
+  /// @param clients the context of the ports for clients; null: they have no TLS
+  public OwnCertificates(@Nullable TlsContext clients, MemberTls member) {
+    this.member = member;
+    if (clients != null) {
+      files.add(new NamedFiles("cert-file", "trusted-ca-file", clients));
+    }
+    files.addAll(member.files());
+  }
+
   List<CertificateExpiry> expiries() {
-    var found = new ArrayList<CertificateExpiry>();
-    add(found, "cert-file", clients == null ? null : clients.certificate());
-    settings.stream()
-        .filter(setting -> setting.name().equals(PEER_FILE) && !setting.value().isEmpty())
-        .forEach(setting -> add(found, PEER_FILE, read(setting.value())));
-    return found;
+    var earliest = new TreeMap<String, Long>();
+    for (var each : files) {
+      var expiry = each.context().expiry();
+      add(earliest, each.certificateSetting(), expiry.chain());
+      add(earliest, each.authoritySetting(), expiry.authority());
+    }
+    return earliest.entrySet().stream()
+        .map(each ->
+            CertificateExpiry.newBuilder()
+                .setSetting(each.getKey())
+                .setExpiryMillis(each.getValue())
+                .build())
+        .toList();
   }
 
-  /// Adds the CA that expires last in each trusted file: a bundle may still list a retired one.
-  List<CertificateExpiry> expiriesWithAuthorities() {
-    var found = new ArrayList<>(expiries());
-    settings.stream()
-        .filter(setting -> AUTHORITY_FILES.contains(setting.name()) && !setting.value().isEmpty())
-        .forEach(setting -> add(found, setting.name(), readLatest(setting.value())));
-    return found;
-  }
-
-  private static @Nullable X509Certificate readLatest(String file) {
-    try (var in = Files.newInputStream(Path.of(file))) {
-      return CertificateFactory.getInstance("X.509").generateCertificates(in).stream()
-          .map(X509Certificate.class::cast)
-          .max(Comparator.comparing(each -> each.getNotAfter().toInstant()))
-          .orElse(null);
-    } catch (IOException | CertificateException _) {
-      return null;
+  private static void add(Map<String, Long> earliest, String setting, @Nullable Instant expiry) {
+    if (expiry != null) {
+      earliest.merge(setting, expiry.toEpochMilli(), Math::min);
     }
   }
 
-  private static void add(
-      List<CertificateExpiry> found, String setting, @Nullable X509Certificate certificate) {
-    if (certificate != null) {
-      long expiry = certificate.getNotAfter().toInstant().toEpochMilli();
-      found.add(CertificateExpiry.newBuilder().setSetting(setting).setExpiryMillis(expiry).build());
-    }
+  /// Checks all files. Returns a report with only their expiries and their problem.
+  MemberReport.Builder report() {
+    checkPeerRules();
+    var report = MemberReport.newBuilder().addAllCertificates(expiries());
+    files.stream()
+        .flatMap(each -> each.context().fileProblem().stream())
+        .findFirst()
+        .ifPresent(why -> report.addConditionsBuilder().setKind(MemberTls.UNUSABLE).setText(why));
+    return report;
   }
 
-  /// Null: the file is unreadable, which the ports report in the log.
-  private static @Nullable X509Certificate read(String file) {
-    try (var in = Files.newInputStream(Path.of(file))) {
-      return (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(in);
-    } catch (IOException | CertificateException _) {
-      return null;
+  boolean hasPeerRules() {
+    return member.peerRules() != null;
+  }
+
+  /// Adds the result of the latest check of the peer rules. It does not block.
+  void addRejection(MemberReport.Builder report) {
+    latestRejection
+        .get()
+        .ifPresent(why -> report.addConditionsBuilder().setKind(MemberTls.REJECTED).setText(why));
+  }
+
+  /// Checks whether other members would reject this one, and logs each change of the result.
+  void checkPeerRules() {
+    var rules = member.peerRules();
+    var rejection = rules == null ? Optional.<String>empty() : rules.rejection();
+    if (!latestRejection.getAndSet(rejection).equals(rejection)) {
+      rejection.ifPresentOrElse(
+          why ->
+              LOG.warn(
+                  "peers tls its peers would reject this member's certificate in new connections: {}. Fix the files before any member restarts",
+                  why),
+          () -> LOG.info("peers tls this member's certificate passes the peer rules again"));
     }
   }
 }
