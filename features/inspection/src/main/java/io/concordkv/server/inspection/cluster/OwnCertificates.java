@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,8 +21,7 @@ public final class OwnCertificates {
 
   private final List<NamedFiles> files = new ArrayList<>();
   private final MemberTls member;
-  private final AtomicReference<Optional<String>> latestRejection =
-      new AtomicReference<>(Optional.empty());
+  private volatile Optional<String> latestRejection = Optional.empty();
 
   /// @param clients the context of the ports for clients; null: they have no TLS
   public OwnCertificates(@Nullable TlsContext clients, MemberTls member) {
@@ -73,16 +71,16 @@ public final class OwnCertificates {
 
   /// Adds the result of the latest check of the peer rules. It does not block.
   void addRejection(MemberReport.Builder report) {
-    latestRejection
-        .get()
-        .ifPresent(why -> report.addConditionsBuilder().setKind(MemberTls.REJECTED).setText(why));
+    latestRejection.ifPresent(
+        why -> report.addConditionsBuilder().setKind(MemberTls.REJECTED).setText(why));
   }
 
   /// Checks whether other members would reject this one, and logs each change of the result.
-  void checkPeerRules() {
+  synchronized void checkPeerRules() {
     var rules = member.peerRules();
     var rejection = rules == null ? Optional.<String>empty() : rules.rejection();
-    if (!latestRejection.getAndSet(rejection).equals(rejection)) {
+    if (!latestRejection.equals(rejection)) {
+      latestRejection = rejection;
       rejection.ifPresentOrElse(
           why ->
               LOG.warn(
