@@ -19,8 +19,10 @@ import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
@@ -33,8 +35,10 @@ import org.jspecify.annotations.Nullable;
 /// Creates the TLS engines of one side, with the certificates that its files have at that moment.
 ///
 /// Each connection reads the files again, which takes some 10 µs each. If their content has
-/// changed, a new context replaces the old one, so that no old session can be resumed. While the
-/// new files are unusable, the previous certificates stay in use and the problem is reported once.
+/// changed, it replaces the old one. While the new files are unusable, the previous certificates
+/// stay in use and the problem is reported once.
+///
+/// No session is resumed, because that would skip the check of the other side's certificate.
 ///
 /// The engines are those of the JDK, unless the program calls [#preferNative].
 ///
@@ -46,9 +50,6 @@ public final class TlsContext extends SslContext {
 
   private static final String HTTP_2 = "h2";
   private static final String HTTP_1 = "http/1.1";
-
-  /// A resumed session skips the check of the client's certificate, so its lifetime is short.
-  private static final int SESSION_SECONDS = 600;
 
   /// The same limit as in etcd.
   private static final long HANDSHAKE_MILLIS = 10_000;
@@ -89,7 +90,13 @@ public final class TlsContext extends SslContext {
       this.check = check;
     }
 
-    /// Built at its first use: most members never need it.
+    /// The JDK cannot turn resumption off for one context. But session caches and ticket keys
+    /// belong to a context, so a connection with a new one has nothing to resume.
+    JdkSslContext jdkForConnection() {
+      return jdkContext(identity, check);
+    }
+
+    /// Describes the settings, and serves no connection. Most members never need it.
     synchronized JdkSslContext jdk() {
       if (jdk == null) {
         jdk = jdkContext(identity, check);
@@ -189,12 +196,23 @@ public final class TlsContext extends SslContext {
   ///
   /// @param signatures sets the signature algorithms of an `SSL*`, which Java 17 cannot do. Its
   ///   [IllegalStateException] selects the JDK
+  /// @param fallback whether handshakes can select the JDK. Otherwise only the files do
   /// @param log receives the provider whenever it changes, with the reason for a fallback
-  public synchronized TlsContext preferNative(LongConsumer signatures, Consumer<String> log) {
-    nativeEngines = new NativeEngines(side, signatures, log);
+  public TlsContext preferNative(LongConsumer signatures, boolean fallback, Consumer<String> log) {
+    return preferNative(signatures, fallback, System::nanoTime, log);
+  }
+
+  /// As [#preferNative(LongConsumer, boolean, Consumer)], with the fallback.
+  public TlsContext preferNative(LongConsumer signatures, Consumer<String> log) {
+    return preferNative(signatures, true, log);
+  }
+
+  synchronized TlsContext preferNative(
+      LongConsumer signatures, boolean fallback, LongSupplier nanos, Consumer<String> log) {
+    nativeEngines = new NativeEngines(side, signatures, fallback, nanos, log);
     loadNative(current);
     if (!isNative()) {
-      // Spares the connection thread this work.
+      // Spares the connection thread the loading of the classes.
       current.jdk();
     }
     return this;
@@ -226,13 +244,6 @@ public final class TlsContext extends SslContext {
     }
   }
 
-  private void trusted(X509Certificate peer) {
-    var engines = nativeEngines;
-    if (engines != null) {
-      engines.trusted(peer);
-    }
-  }
-
   /// Accepts the certificates for which `known` is true, whatever their authority, names and uses.
   /// They must be neither expired nor revoked.
   public void alsoTrust(Predicate<X509Certificate> known) {
@@ -244,6 +255,33 @@ public final class TlsContext extends SslContext {
     latest();
     var identity = current.identity;
     return identity == null ? null : identity.certificate();
+  }
+
+  /// Returns the expiry of the certificates in use, after a look at the files. Internal.
+  public ChainExpiry expiry() {
+    return ChainExpiry.of(
+        chain(),
+        settings.authoritiesFile().isEmpty() ? List.of() : List.of(check().getAcceptedIssuers()));
+  }
+
+  /// Returns the reason why the files are unusable now, which would fail a start. Internal.
+  public Optional<String> fileProblem() {
+    latest();
+    return Optional.of(lastProblem).filter(problem -> !problem.isEmpty());
+  }
+
+  /// Returns the own certificate and its chain, after a look at the files; empty: none.
+  List<X509Certificate> chain() {
+    var identity = latest().identity;
+    return identity == null ? List.of() : List.of(identity.getCertificateChain(""));
+  }
+
+  PeerCheck check() {
+    return current.check;
+  }
+
+  boolean checksAddress() {
+    return settings.addressChecked();
   }
 
   /// Whether a member may reject this client's certificate once, before it falls back from
@@ -296,9 +334,7 @@ public final class TlsContext extends SslContext {
         settings.revocationFile().isEmpty()
             ? RevocationList.EMPTY
             : RevocationList.parse(files.get(files.size() - 1));
-    var check =
-        new PeerCheck(
-            authorities, revoked, settings, host, each -> known.test(each), this::trusted);
+    var check = new PeerCheck(authorities, revoked, settings, host, each -> known.test(each));
     return new Loaded(files, identity, check);
   }
 
@@ -309,7 +345,6 @@ public final class TlsContext extends SslContext {
           identity == null ? new KeyManager[0] : new KeyManager[] {identity},
           new TrustManager[] {check},
           null);
-      java.getServerSessionContext().setSessionTimeout(SESSION_SECONDS);
       var suites = settings.protocols().cipherSuites();
       return new JdkSslContext(
           java,
@@ -388,7 +423,7 @@ public final class TlsContext extends SslContext {
     var loaded = latest();
     var engines = nativeEngines;
     var engine = engines == null ? null : engines.engine(memory, peer, port, protocols);
-    return engine != null ? engine : loaded.jdk().newEngine(memory, peer, port);
+    return engine != null ? engine : loaded.jdkForConnection().newEngine(memory, peer, port);
   }
 
   /// Returns the handler of one connection. It closes the connection if the handshake takes more
@@ -415,10 +450,13 @@ public final class TlsContext extends SslContext {
     var alpn = http2 ? protocols : List.of(HTTP_1);
     var handler = engines == null ? null : engines.handler(channel.alloc(), peer, port, alpn);
     if (handler == null) {
-      var engine = loaded.jdk().newEngine(channel.alloc(), peer, port);
+      var engine = loaded.jdkForConnection().newEngine(channel.alloc(), peer, port);
       handler = new SslHandler(engine, HandshakeThreads.THREAD_POOL);
       if (!http2) {
         withoutHttp2(handler);
+      }
+      if (engines != null && side != Side.OPEN_SERVER) {
+        engines.awaitProof(handler);
       }
     }
     handler.setHandshakeTimeoutMillis(HANDSHAKE_MILLIS);
@@ -435,9 +473,10 @@ public final class TlsContext extends SslContext {
     return handler;
   }
 
-  /// Returns the Java context for clients that do not use Netty, with the current certificates.
+  /// Returns a new Java context for clients that do not use Netty, with the current certificates.
+  /// Its connections can resume each other's sessions.
   public SSLContext java() {
-    return latest().jdk().context();
+    return latest().jdkForConnection().context();
   }
 
   @Override
