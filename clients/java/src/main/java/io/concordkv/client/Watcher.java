@@ -51,6 +51,10 @@ public final class Watcher implements AutoCloseable {
   /// Time limit of the search for a member with a leader. After it, a member without one suffices.
   private static final long SEARCH_MILLIS = 2000;
 
+  /// Members of 1.0.0 end their errors with it. A watch that follows it misses events.
+  private static final String OLDER_ADVICE =
+      ": read the range, and start a new watch without a cursor";
+
   private final CallRouter calls;
   private final WatchCreateRequest request;
   private final io.concordkv.client.watch.WatchPosition position;
@@ -469,7 +473,7 @@ public final class Watcher implements AutoCloseable {
         // Only a watch over shards ends in this way.
         close();
         throw new ClientException.Compacted(
-            FailureText.of(status.getStatus()),
+            FailureText.of(status.getStatus()).replace(OLDER_ADVICE, ""),
             failure.name().isEmpty() ? "COMPACTED" : failure.name());
       }
       default -> {
