@@ -106,8 +106,8 @@ public enum ErrorCode {
   /// As `TIMEOUT`; the member probably lost its connection to the others.
   TIMEOUT_CONNECTION_LOST(
       Kind.UNAVAILABLE, "etcdserver: request timed out, possibly due to connection lost"),
-  /// The member is still loading its state, or a membership change would endanger the quorum. Start
-  /// the missing members, and repeat the call later.
+  /// The member is still loading its state, a membership change would endanger the quorum, or a
+  /// commit needs a shard that is down. Start the missing members, and repeat the call later.
   UNHEALTHY(Kind.UNAVAILABLE, "etcdserver: unhealthy cluster"),
   /// Files of the member were deleted or replaced while it ran, so it did not execute the write.
   /// Try another member, and run `concord doctor`.

@@ -59,7 +59,8 @@ public final class NodeChannels implements AutoCloseable {
     }
     // gRPC would refuse calls until the end of its back-off, which grows to 2 minutes. The channels
     // are replaced, because `enterIdle` lets concurrent calls throw.
-    channels.values().removeAll(known);
+    // Unlike `removeAll`, this spares a new channel that another thread has just stored.
+    channels.values().removeIf(known::contains);
     known.forEach(ManagedChannel::shutdown);
     return channels(nodes).stream().findFirst().orElse(null);
   }

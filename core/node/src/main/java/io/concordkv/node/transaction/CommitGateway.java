@@ -281,13 +281,14 @@ final class CommitGateway {
     }
   }
 
-  /// Only `TIMEOUT` leaves the outcome unknown.
+  /// Only `TIMEOUT` leaves the outcome unknown. After `NO_LEADER`, clients would repeat the commit
+  /// until their deadline interrupts it, and then not know its outcome either.
   private ConcordException timeout(Pending commit) {
     var outage = coordinators.outage(commit.parts);
     if (outage == null) {
       return new ConcordException(commit.resent ? ErrorCode.TIMEOUT : ErrorCode.LOCK_TIMEOUT);
     }
-    var code = commit.resent ? ErrorCode.TIMEOUT : ErrorCode.NO_LEADER;
+    var code = commit.resent ? ErrorCode.TIMEOUT : ErrorCode.UNHEALTHY;
     return new ConcordException(code, code.message() + ": " + outage);
   }
 

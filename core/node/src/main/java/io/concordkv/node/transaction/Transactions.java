@@ -20,7 +20,7 @@ public interface Transactions {
   ///
   /// Fails with these codes, among others:
   /// - `LOCK_TIMEOUT`: other transactions held the keys for the whole time. Nothing was written.
-  /// - `NO_LEADER`: the message names a shard that is unavailable. Nothing was written.
+  /// - `UNHEALTHY`: the message names a shard that is unavailable. Nothing was written.
   /// - `TIMEOUT`: the outcome is unknown. Send the same request again with
   ///   [CommitRequest#sentAgain()]: it never takes effect twice.
   void commit(CommitRequest request, Reply<CommitOutcome> reply);

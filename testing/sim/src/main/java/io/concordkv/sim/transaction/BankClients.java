@@ -274,7 +274,7 @@ public final class BankClients {
               if (code == ErrorCode.NO_SPACE
                   || (!resent
                       && (code == ErrorCode.LOCK_TIMEOUT
-                          || code == ErrorCode.NO_LEADER
+                          || code == ErrorCode.UNHEALTHY
                           || code == ErrorCode.NOT_CAPABLE))) {
                 end(transaction, Outcome.FAILED);
                 then.run();
