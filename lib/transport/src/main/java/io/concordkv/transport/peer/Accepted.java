@@ -139,7 +139,8 @@ public final class Accepted {
     if (said.version() != Handshake.VERSION) {
       return Handshake.Answer.OTHER_VERSION;
     } else if (said.cluster() != config.cluster()) {
-      return Handshake.Answer.OTHER_CLUSTER;
+      // A node that waits to join, such as a lost member's replacement, has no cluster yet.
+      return config.cluster() == 0 ? Handshake.Answer.OTHER_NODE : Handshake.Answer.OTHER_CLUSTER;
     } else if (said.to() != config.self()) {
       return Handshake.Answer.OTHER_NODE;
     } else if (said.from() == config.self()) {

@@ -35,7 +35,7 @@ public final class Handshake {
     WELCOME(0, "welcome"),
     OTHER_VERSION(1, "the peer speaks another version of the protocol"),
     OTHER_CLUSTER(2, "the peer belongs to another cluster"),
-    OTHER_NODE(3, "another node listens at this address"),
+    OTHER_NODE(3, "another node listens at this address, for example the member's replacement"),
     SAME_NODE(4, "the peer uses the id of this node"),
     REMOVED(5, "this node was removed from the cluster"),
     LOST_ITS_DATA(6, "this node lost the data of its member; remove the member and add it again");

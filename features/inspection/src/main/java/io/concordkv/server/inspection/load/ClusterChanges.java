@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 final class ClusterChanges {
   private static final int MAX_DAMAGE_CHARS = 200;
 
+  /// Successive views without a leader of the cluster that no ordinary election explains.
+  private static final int VIEWS_WITHOUT_QUORUM = 5;
+
   /// The knowledge of a member at one moment.
   ///
   /// @param names of all members of the cluster; empty for a member that has never run
@@ -38,6 +41,7 @@ final class ClusterChanges {
   private Map<Long, String> names = Map.of();
 
   private @Nullable View last;
+  private int leaderlessViews;
 
   ClusterChanges(long self, Consumer<ClusterEvent.Builder> events) {
     this.self = self;
@@ -51,6 +55,13 @@ final class ClusterChanges {
     names.putAll(now.names());
     if (before == null) {
       events.accept(event(Kind.MEMBER, self, "Member " + name(self) + " has started."));
+      var cluster = now.shards().get(Node.GROUP);
+      if (cluster != null && cluster.leader() != 0) {
+        events.accept(
+            election(cluster, "keyspace " + cluster.keyspace())
+                .setKeyspace(cluster.keyspace())
+                .setShard(Node.GROUP));
+      }
       return;
     }
     lost.retainAll(now.names().keySet());
@@ -80,6 +91,37 @@ final class ClusterChanges {
             shard(id, earlier, facts);
           }
         });
+    var cluster = now.shards().get(Node.GROUP);
+    if (cluster != null) {
+      quorum(cluster, now.connected());
+    }
+  }
+
+  private void quorum(ShardFacts cluster, Set<Long> connected) {
+    if (cluster.leader() != 0) {
+      if (leaderlessViews >= VIEWS_WITHOUT_QUORUM) {
+        events.accept(event(Kind.ELECTION, 0, "The cluster has a quorum again."));
+      }
+      leaderlessViews = 0;
+    } else if (++leaderlessViews == VIEWS_WITHOUT_QUORUM) {
+      var missing =
+          cluster.members().entrySet().stream()
+              .filter(each -> each.getValue() != MemberType.LEARNER)
+              .map(Map.Entry::getKey)
+              .filter(member -> member != self && !connected.contains(member))
+              .map(this::name)
+              .sorted()
+              .toList();
+      var text =
+          "The cluster has no quorum as seen from %s. Unreachable voters: %s."
+              .formatted(name(self), missing.isEmpty() ? "none" : String.join(", ", missing));
+      events.accept(event(Kind.ELECTION, 0, text).setWarning(true));
+    }
+  }
+
+  private ClusterEvent.Builder election(ShardFacts shard, String subject) {
+    var text = name(shard.leader()) + " leads " + subject + " in term " + shard.term() + ".";
+    return event(Kind.ELECTION, shard.leader(), text);
   }
 
   private void keyspace(String name, String verb) {
@@ -92,8 +134,7 @@ final class ClusterChanges {
     Consumer<ClusterEvent.Builder> out =
         event -> events.accept(event.setKeyspace(now.keyspace()).setShard(id));
     if (now.leader() != 0 && (now.leader() != before.leader() || now.term() != before.term())) {
-      var text = name(now.leader()) + " leads " + subject + " in term " + now.term() + ".";
-      out.accept(event(Kind.ELECTION, now.leader(), text));
+      out.accept(election(now, subject));
     } else if (now.leader() == 0 && before.leader() != 0) {
       out.accept(
           event(Kind.ELECTION, 0, "No leader is known for " + subject + ".").setWarning(true));

@@ -5,6 +5,8 @@ import io.concordkv.mvcc.Span;
 import io.concordkv.node.Node;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
+import io.concordkv.proto.v1.ClusterEvent;
+import io.concordkv.proto.v1.ClusterEvent.Kind;
 import io.concordkv.proto.v1.Latency;
 import io.concordkv.proto.v1.LoadSample;
 import io.concordkv.proto.v1.MetricsRequest;
@@ -19,10 +21,12 @@ import java.util.HashSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /// Reads the counters and the replicas of a member at each full second of the clock, and keeps its
-/// samples and events. It needs no quorum. Any thread may call it.
+/// samples and events. It also logs the events. It needs no quorum. Any thread may call it.
 public final class LoadRecorder implements ServerFeature {
   private static final Span ALL_KEYS = Span.prefix(Bytes.EMPTY);
   private static final long SECOND_MILLIS = 1000;
@@ -44,11 +48,17 @@ public final class LoadRecorder implements ServerFeature {
   private final LoadHistory history = new LoadHistory();
   private final EventRing events = new EventRing();
   private final ClusterChanges changes;
+  private final EventLog log = new EventLog(LoadRecorder::write);
   private final ArrayDeque<LoadCounts> readings = new ArrayDeque<>();
   private LoadCounts last;
   private LoadSample replicas = LoadSample.getDefaultInstance();
   private int secondsToView;
   private boolean stopped;
+  private @Nullable ClusterTasks tasks;
+  private volatile boolean ready;
+
+  /// Whether the member was ready at its last view. Earlier changes may come from a replayed log.
+  private boolean wasReady;
 
   public LoadRecorder(
       Node node, MemberMetrics member, CallCounts calls, BiConsumer<Duration, Runnable> timer) {
@@ -56,17 +66,24 @@ public final class LoadRecorder implements ServerFeature {
     this.member = member;
     this.calls = calls;
     this.timer = timer;
-    changes =
-        new ClusterChanges(
-            node.id(),
-            event ->
-                events.add(
-                    event
-                        .setObserver(node.id())
-                        .setTimeMillis(System.currentTimeMillis())
-                        .build()));
+    changes = new ClusterChanges(node.id(), this::add);
+    node.defaultShard().whenReady(() -> ready = true);
     last = new LoadCounts(calls, member);
     readings.add(last);
+  }
+
+  private void add(ClusterEvent.Builder change) {
+    var event = change.setObserver(node.id()).setTimeMillis(System.currentTimeMillis()).build();
+    events.add(event);
+    if (wasReady || event.getKind() == Kind.MEMBER || event.getKind() == Kind.ELECTION) {
+      log.add(event, System.nanoTime());
+    }
+  }
+
+  private static void write(boolean warning, String line) {
+    LoggerFactory.getLogger(EventLog.class)
+        .atLevel(warning ? Level.WARN : Level.INFO)
+        .log("{}", line);
   }
 
   EventRing events() {
@@ -110,6 +127,7 @@ public final class LoadRecorder implements ServerFeature {
   @Override
   public synchronized void stop() {
     stopped = true;
+    log.flush();
   }
 
   private static long nearestSecond(long millis) {
@@ -157,7 +175,14 @@ public final class LoadRecorder implements ServerFeature {
       var sums = LoadSample.newBuilder();
       changes.see(view(sums));
       replicas = sums.build();
+      var now = ClusterTasks.of(node);
+      if (wasReady && tasks != null) {
+        now.report(tasks, this::add);
+      }
+      tasks = now;
+      wasReady = ready;
     }
+    log.tick(System.nanoTime());
     return sample.mergeFrom(replicas).build();
   }
 
