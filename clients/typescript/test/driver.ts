@@ -78,7 +78,7 @@ function publicCalls(): string[] {
       /^export [\w ]*?(?:class|interface) (\w+)[^\n]*\{\n(.*?)^\}/gms,
     )) {
       for (const [, member] of exported.has(type)
-        ? body.matchAll(/^ {4}(?:get |readonly )?(\w+)\??(?:: )?[(<]/gm)
+        ? body.matchAll(/^ {4}(?:get |readonly )?(\w+)\??(?:[(<]|: .*=>)/gm)
         : []) {
         if (member !== "constructor") names.add(`${type}.${member}`);
       }
