@@ -226,8 +226,20 @@ func call[T any](
 		overloads int
 		last      attempt[T]
 		doubt     bool // whether an attempt without a clear answer may have changed the store
+
+		responses = map[*member]error{} // the last error that each member has sent
+		down      attempt[T]            // the last one that named an unavailable shard
 	)
 	fail := func() (T, error) {
+		// The end of the retries says less than the shard that has caused them.
+		if down.err != nil && (ctx.Err() != nil || temporary(last.err)) {
+			last = down
+		}
+		if e := (*noMemberError)(nil); errors.As(last.err, &e) {
+			for m, response := range responses {
+				e.add(m, response)
+			}
+		}
 		return none, c.failure(ctx, r, last.member, last.err, r.change && (doubt || open > 0))
 	}
 	begin := func(pause time.Duration) {
@@ -258,6 +270,12 @@ func call[T any](
 			continue
 		case last = <-results:
 			open--
+		}
+		if _, responded := last.err.(*statusError); responded {
+			responses[last.member] = last.err
+			if namesShard(last.err) {
+				down = last
+			}
 		}
 		overloaded := isNamed(last.err, "TOO_MANY_REQUESTS")
 		if last.member == r.first && last.verdict != relogin && !overloaded {
@@ -414,14 +432,17 @@ func (c *Client) failure(ctx context.Context, r request, m *member, cause error,
 	case codeOf(cause) == codeOf(ctx.Err()):
 		cause = ctx.Err()
 	default:
-		cause = fmt.Errorf("%w: %w", ctx.Err(), cause)
+		cause = fmt.Errorf("%w: %w", ctx.Err(), plainError{cause})
 	}
 	e := &Error{Op: r.op, Name: name, Limit: limit, MayHaveApplied: unclear, Err: cause, Next: nextStep(cause)}
 	if m != nil {
 		e.Endpoint = m.endpoint
 	}
-	if unclear {
+	switch {
+	case unclear:
 		e.Next = "retry with a condition"
+	case name == "KEYSPACE_IS_SHARDED":
+		e.Next = acrossShards
 	}
 	return e
 }

@@ -10,6 +10,8 @@ import (
 	"sync"
 	"time"
 
+	"google.golang.org/grpc/codes"
+
 	"concordkv.invalid/concordkv.git/clients/go/internal/backoff"
 )
 
@@ -33,7 +35,8 @@ func MaxBytes(n int64) CopyOption { return CopyOption{func(l *LocalCopy) { l.max
 // LocalCopy has all pairs of a range in memory, and follows their changes. It is safe for concurrent use.
 // All readers share the values, so do not change them.
 //
-// A load opens a watch, and then scans the range. So no change is missed, and events up to the scan are skipped.
+// A load shows one point in time, also across shards. Later changes arrive shard by shard, so the copy can show half
+// of a transaction over shards.
 type LocalCopy struct {
 	client   *Client
 	op       string
@@ -42,7 +45,7 @@ type LocalCopy struct {
 	ctx      context.Context // ends with the copy
 	cancel   context.CancelFunc
 
-	// Only the loading goroutine uses these. In a sharded keyspace, the revision of the scan is 0.
+	// Only the loading goroutine uses these. The events up to the revision scanned are part of the load.
 	bytes   int64
 	scanned int64
 
@@ -154,7 +157,16 @@ func (l *LocalCopy) follow(watcher *Watcher) {
 
 // load replaces all pairs at once, and returns the watch of their changes.
 func (l *LocalCopy) load(ctx context.Context) (_ *Watcher, err error) {
-	watcher, err := l.client.watch(l.ctx, ctx, l.keys, nil, l.notify)
+	snapshot, err := l.snapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var after *cursor
+	if snapshot != nil {
+		after = &snapshot.cursor
+	}
+	// The watch comes before the scan, so that it misses no change even without a snapshot.
+	watcher, err := l.client.watch(l.ctx, ctx, l.keys, after, l.notify)
 	if err != nil {
 		return nil, err
 	}
@@ -167,10 +179,17 @@ func (l *LocalCopy) load(ctx context.Context) (_ *Watcher, err error) {
 	if !l.client.sharded.Load() {
 		if present, err = l.client.readHistory(ctx, l.op, l.keys.from); err != nil {
 			return nil, err
+		} else if l.client.sharded.Load() {
+			watcher.Close()
+			return l.load(ctx) // the keyspace has been replaced by a sharded one
 		}
 	}
+	scan := l.client.Scan(ctx, l.keys, AtRevision(present.revision))
+	if snapshot != nil {
+		scan = snapshot.Scan(ctx)
+	}
 	pairs, bytes := map[string]KeyValue{}, int64(0)
-	for kv, err := range l.client.Scan(ctx, l.keys, AtRevision(present.revision)) {
+	for kv, err := range scan {
 		if err != nil {
 			return nil, err
 		}
@@ -182,6 +201,18 @@ func (l *LocalCopy) load(ctx context.Context) (_ *Watcher, err error) {
 	l.bytes, l.scanned = bytes, present.revision
 	l.update(func() { l.pairs, l.watcher, l.failure = pairs, watcher, nil })
 	return watcher, nil
+}
+
+// snapshot returns nil in an unsharded keyspace, where a revision is a snapshot, and if the members have no snapshots.
+func (l *LocalCopy) snapshot(ctx context.Context) (*Snapshot, error) {
+	if !l.client.sharded.Load() {
+		return nil, nil
+	}
+	snapshot, err := l.client.Snapshot(ctx, l.keys)
+	if codeOf(err) == codes.Unimplemented {
+		return nil, nil
+	}
+	return snapshot, err
 }
 
 // drain applies the events of a watch, and returns the reason of their end.

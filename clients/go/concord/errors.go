@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"google.golang.org/grpc/status"
@@ -46,6 +47,18 @@ var (
 var errEmptyPrefix = errors.New("the prefix is empty")
 
 var errTTLInTxn = errors.New("WithTTL works only in Client.Put")
+
+// The advice for a watch that cannot continue, and for a call that cannot span shards.
+const (
+	startOver    = "take a Snapshot, scan it, and watch after it; with etcd, scan and watch at one Revision"
+	acrossShards = "across shards, use Snapshot to scan and watch, GetMany to read keys, and Transact to change them"
+)
+
+// withoutRevision refuses a call that would use the revision of one shard in another.
+func withoutRevision(op, next string) error {
+	cause := errors.New("the keys are in several shards, and each shard has its own revisions")
+	return &Error{Op: op, Name: "KEYSPACE_IS_SHARDED", Err: cause, Next: next}
+}
 
 // Error describes a failed request.
 type Error struct {
@@ -113,7 +126,7 @@ func (e *Error) Is(target error) bool {
 }
 
 // CompactedError ends a watch whose next revision was removed by a compaction, or whose keyspace has
-// another history. Events may be missing: read the keys again, and watch from the revision of that read.
+// another history. Events may be missing: scan a new [Client.Snapshot], and watch after it.
 type CompactedError struct {
 	// Requested is the first revision that the watch still needed.
 	Requested int64
@@ -139,6 +152,17 @@ func (e *CompactedError) Is(target error) bool {
 type noMemberError struct {
 	endpoints []string
 	reasons   []error
+
+	// responded tells whether a member has responded, so that its endpoint is right.
+	responded bool
+}
+
+// add notes an earlier response of a member.
+func (e *noMemberError) add(m *member, response error) {
+	e.responded = true
+	if i := slices.Index(e.endpoints, m.label); i >= 0 && e.reasons[i] == errSilent {
+		e.reasons[i] = response
+	}
 }
 
 func (e *noMemberError) Error() string {
@@ -170,10 +194,23 @@ func plain(err error) string {
 	return text
 }
 
+// plainError has the plain text of its cause.
+type plainError struct{ cause error }
+
+func (e plainError) Error() string { return plain(e.cause) }
+
+func (e plainError) Unwrap() error { return e.cause }
+
 // nextStep returns the advice for a cause.
 func nextStep(cause error) string {
 	if errors.Is(cause, ErrUnavailable) && strings.Contains(cause.Error(), "authentication handshake failed") {
 		return "check the certificates in Config.TLS and the host names of the endpoints"
+	}
+	if namesShard(cause) {
+		return "check that a majority of the members of this shard runs"
+	}
+	if e := (*noMemberError)(nil); errors.As(cause, &e) && e.responded {
+		return "check that a majority of the members runs"
 	}
 	for _, each := range advice {
 		if errors.Is(cause, each.cause) {
@@ -192,9 +229,9 @@ var advice = []struct {
 	{rpctypes.ErrPermissionDenied, "grant the user a role with this permission"},
 	{rpctypes.ErrNoSpace, "free space by a compaction and a defragmentation, then disarm the alarm"},
 	{rpctypes.ErrRequestTooLarge, "split the request, or raise the server's --max-request-bytes"},
-	{rpctypes.ErrTooManyOps, "split the request, or raise the server's --max-txn-ops"},
+	{rpctypes.ErrTooManyOps, "split the request, or raise the server's --max-txn-ops (default: 128)"},
 	{rpctypes.ErrDuplicateKey, "change each key at most once in a transaction"},
-	{rpctypes.ErrCompacted, "read at a newer revision"},
+	{rpctypes.ErrCompacted, "start again at a newer revision, or with a new Snapshot"},
 	{rpctypes.ErrFutureRev, "read at the current revision"},
 	{rpctypes.ErrEmptyKey, "name a key"},
 	{rpctypes.ErrKeyNotFound, "the option KeepLease needs an existing key"},

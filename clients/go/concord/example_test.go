@@ -122,6 +122,7 @@ func ExampleClient_Transact() {
 }
 
 // Read all keys once, and then follow their changes. None is missed in between.
+// In a sharded keyspace, use the Scan and the Watch of a Snapshot instead.
 func ExampleClient_Watch() {
 	ctx, client := connect()
 	defer client.Close()

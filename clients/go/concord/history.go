@@ -41,10 +41,10 @@ func (h *history) differs(answer history) bool {
 	switch {
 	case h.name != "" && answer.name != h.name:
 		return true
-	case h.sharded || !h.known:
+	case h.sharded:
 		return false
 	}
-	return answer.revision < h.revision || h.name == "" && answer.cluster != h.cluster
+	return answer.revision < h.revision || h.known && h.name == "" && answer.cluster != h.cluster
 }
 
 // admit notes the first answer of a connection, unless it differs.

@@ -37,7 +37,9 @@ type Keyspaces struct {
 	// versions has the reads so far. Each further read has the cluster check them.
 	versions []*storepb.ReadVersion
 	shards   map[shardID]bool
-	outdated bool
+
+	// outdated is the conflict that has ended the run, or nil.
+	outdated error
 }
 
 type shardID struct {
@@ -49,10 +51,14 @@ type shardID struct {
 // A commit without an answer is sent again until the time is over, and takes effect once.
 func (c *Client) TransactAcross(ctx context.Context, f func(tx *Keyspaces) error) error {
 	var rank []byte // keeps the place of the transaction in the queues for locks
-	return c.untilCommitted(ctx, func(ctx context.Context) (bool, error) {
+	return c.untilCommitted(ctx, "transaction", func(ctx context.Context) (bool, error) {
 		k := &Keyspaces{ctx: ctx, client: c, parts: map[string]*Tx{}, shards: map[shardID]bool{}}
-		if err := f(k); k.outdated {
-			return false, nil
+		err := f(k)
+		for _, tx := range k.parts {
+			err = cmp.Or(err, tx.unguarded)
+		}
+		if k.outdated != nil {
+			return false, rerun{k.outdated}
 		} else if err != nil {
 			return false, err
 		}
@@ -61,10 +67,8 @@ func (c *Client) TransactAcross(ctx context.Context, f func(tx *Keyspaces) error
 			return true, nil
 		}
 		answer, err := k.commit(commit)
-		if conflict(err) {
-			return false, nil
-		} else if err != nil {
-			return false, err
+		if err != nil {
+			return false, rerunAfterConflict(err)
 		}
 		rank = answer.Rank
 		return answer.Committed, nil
@@ -90,8 +94,9 @@ func (k *Keyspaces) read(op, keyspace string, keys KeyRange) ([]KeyValue, error)
 		return nil, err
 	}
 	if err != nil || len(k.versions) > 0 && !answer.Unchanged {
-		k.outdated = true
-		return nil, &Error{Op: op, Err: ErrConflict}
+		changed := &Error{Op: op, Err: ErrConflict}
+		k.outdated = cmp.Or[error](err, changed)
+		return nil, changed
 	}
 	result := answer.Results[0]
 	if result.Count > maxScannedKeys {
@@ -161,6 +166,9 @@ func (k *Keyspaces) commit(commit *storepb.CommitRequest) (*storepb.CommitRespon
 			return answer, nil
 		} else if isNamed(err, "KEYSPACE_NOT_FOUND", "KEYSPACE_CLOSING") {
 			break
+		} else if e := (*Error)(nil); namesShard(err) && errors.As(err, &e) {
+			e.MayHaveApplied, e.Next = true, "retry with a condition"
+			first = e
 		}
 		backoff.Wait(ctx, retries)
 	}

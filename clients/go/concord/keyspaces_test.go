@@ -5,7 +5,6 @@ package concord_test
 import (
 	"context"
 	"errors"
-	"os"
 	"os/exec"
 	"strconv"
 	"strings"
@@ -18,15 +17,12 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"concordkv.invalid/concordkv.git/clients/go/concord"
-	"concordkv.invalid/concordkv.git/clients/go/internal/testcluster"
 )
 
 // manage runs the program concord. Its input is the password "secret".
 func manage(t *testing.T, arguments string) {
 	t.Helper()
-	if os.Getenv(testcluster.ServerVariable) != "" {
-		t.Skip("etcd has no keyspaces")
-	}
+	needKeyspaces(t)
 	line := "--dial-timeout=1m --command-timeout=1m --endpoints=" + strings.Join(cluster.Endpoints(), ",")
 	command := exec.Command("../../../bin/concord", strings.Fields(line+" "+arguments)...)
 	command.Stdin = strings.NewReader("secret\n")

@@ -60,7 +60,7 @@ func (c *Client) Get(ctx context.Context, key string, options ...GetOption) (Key
 	return fromWire(answer.Get().Kvs[0]), nil
 }
 
-// Put sets a key and returns the revision of the change.
+// Put sets a key and returns the revision of the change. In a sharded keyspace, it is valid only in the key's shard.
 func (c *Client) Put(ctx context.Context, key string, value []byte, options ...PutOption) (int64, error) {
 	s := settingsOf(options)
 	r := request{op: describe("put", key), repeatable: s.repeatable, change: true, brief: true}
@@ -115,10 +115,26 @@ func (c *Client) DeleteRange(ctx context.Context, keys KeyRange, options ...Dele
 
 // Revision returns the current revision of the store. Use it to read and to watch from one point:
 // scan [AtRevision] of it, then watch [FromRevision] of the next one.
+//
+// Several shards have no common revision. The call then fails with the name "KEYSPACE_IS_SHARDED": use
+// [Client.Snapshot], which works in every keyspace of ConcordKV.
 func (c *Client) Revision(ctx context.Context) (int64, error) {
 	r := request{op: "read the revision", repeatable: true}
-	answer, err := c.do(ctx, r, clientv3.OpGet("\x00", clientv3.WithCountOnly()))
-	if err != nil {
+	if !c.sharded.Load() {
+		answer, err := c.do(ctx, r, clientv3.OpGet(firstKey, clientv3.WithCountOnly()))
+		if err != nil {
+			return 0, err
+		} else if !c.sharded.Load() {
+			return answer.Get().Header.Revision, nil
+		}
+	}
+	// This range spans all shards, so its response has a revision only while there is one shard. That
+	// revision stays valid in the halves of a later split.
+	answer, err := c.do(ctx, r, clientv3.OpGet(firstKey, clientv3.WithRange("\x01"), clientv3.WithCountOnly()))
+	switch {
+	case isNamed(err, "PERMISSION_DENIED"), err == nil && answer.Get().Header.GetRevision() == 0:
+		return 0, withoutRevision(r.op, "use Snapshot, and its Scan and Watch")
+	case err != nil:
 		return 0, err
 	}
 	return answer.Get().Header.Revision, nil

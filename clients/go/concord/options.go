@@ -66,7 +66,8 @@ func (o scanOption) applyScan(s *readSettings) { o(s) }
 // without a leader, but may miss the latest changes.
 func Serializable() ReadOption { return readOption(func(s *readSettings) { s.serializable = true }) }
 
-// AtRevision reads an earlier state. The history must not have been compacted.
+// AtRevision reads an earlier state. The history must not have been compacted. In a sharded keyspace, the keys
+// must be in one shard, and the revision must come from that shard.
 func AtRevision(revision int64) ReadOption {
 	return readOption(func(s *readSettings) { s.revision = revision })
 }
@@ -77,7 +78,8 @@ func KeysOnly() ScanOption { return scanOption(func(s *readSettings) { s.keysOnl
 // Descending begins with the greatest key.
 func Descending() ScanOption { return scanOption(func(s *readSettings) { s.descending = true }) }
 
-// ByCreation sorts by the time of creation instead of the key. All results come in one page.
+// ByCreation sorts by the time of creation instead of the key. All results come in one page. The
+// keys must be in one shard.
 func ByCreation() ScanOption { return scanOption(func(s *readSettings) { s.byCreation = true }) }
 
 // CreatedUpTo leaves out keys that were created after a revision.

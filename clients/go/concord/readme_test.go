@@ -16,6 +16,8 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"concordkv.invalid/concordkv.git/clients/go/concord"
+	"concordkv.invalid/concordkv.git/clients/go/internal/testcluster"
+	"concordkv.invalid/concordkv.git/clients/go/lock"
 )
 
 // The first program in the README runs as it stands.
@@ -51,7 +53,7 @@ func TestExamplesOfTheReadme(t *testing.T) {
 	must(t, err)
 	words := func(code string) string { return strings.Join(strings.Fields(code), " ") }
 	examples := strings.Split(string(readme), "```go\n")[2:]
-	equal(t, "number of examples", len(examples), 6)
+	equal(t, "number of examples", len(examples), 10)
 	for _, example := range examples {
 		code, _, _ := strings.Cut(example, "```")
 		code = strings.ReplaceAll(code, `[]string{"https://10.0.0.1:2379"}`, "endpoints")
@@ -142,4 +144,68 @@ func TestLocalCopyOfTheReadme(t *testing.T) {
 		must(t, client.Close())
 	})
 	equal(t, "closed", errors.Is(err, concord.ErrClosed), true)
+}
+
+func followCarts(ctx context.Context, client *concord.Client, stored string, handle func(concord.Event, string) error) error {
+	start, err := client.SnapshotAt(concord.Prefix("cart/"), stored)
+	if err != nil {
+		return err
+	}
+	watcher, err := start.Watch(ctx)
+	if err != nil {
+		return err
+	}
+	defer watcher.Close()
+	for event, err := range watcher.Events() {
+		if err != nil {
+			return err
+		}
+		if err := handle(event, watcher.Cursor()); err != nil { // store the cursor together with the result
+			return err
+		}
+	}
+	return nil
+}
+
+func emptyCarts(ctx context.Context, client *concord.Client, held *lock.Lock) error {
+	err := client.Transact(ctx, func(tx *concord.Tx) error {
+		return errors.Join(tx.Guard(held), tx.Put("cart/{ann}/1", nil), tx.Put("cart/{bob}/1", nil))
+	})
+	return err
+}
+
+func TestShardedKeyspaceOfTheReadme(t *testing.T) {
+	needKeyspaces(t)
+	client, ctx := open(t), limited(t)
+	err := client.CreateKeyspace(ctx, "carts", concord.KeyspaceSettings{Shards: 4, Partitioning: concord.ByTag, Replicas: 3})
+	must(t, err)
+	client = openWith(t, concord.Config{Keyspace: "carts"})
+	equal(t, "second creation", nameOf(client.CreateKeyspace(ctx, "carts", concord.KeyspaceSettings{})), "KEYSPACE_EXISTS")
+	snapshot, err := client.Snapshot(ctx, concord.Prefix("cart/"))
+	must(t, err)
+	pairs := []concord.Pair{{Key: "cart/{ann}/1", Value: []byte("tea")}, {Key: "cart/{bob}/1", Value: []byte("rice")}}
+	for i, result := range client.PutMany(ctx, pairs) {
+		if result.Err != nil {
+			log.Println(pairs[i].Key, result.Err)
+		}
+	}
+	items, err := client.GetMany(ctx, "cart/{bob}/1", "cart/{cat}/1") // the second one is nil
+	must(t, err)
+	equal(t, "items", string(items[0].Value) == "rice" && items[1] == nil, true)
+
+	stored, seen, crash := snapshot.Cursor(), map[string]bool{}, errors.New("the consumer ends")
+	for range pairs {
+		err := followCarts(ctx, client, stored, func(event concord.Event, cursor string) error {
+			stored, seen[event.KeyValue.Key] = cursor, true
+			return crash
+		})
+		equal(t, "end", err, crash)
+	}
+	equal(t, "different events", len(seen), len(pairs))
+
+	held, err := lock.Acquire(ctx, client, "{carts}", lock.TTL(testcluster.LongTTL))
+	must(t, err)
+	must(t, emptyCarts(ctx, client, held))
+	must(t, held.Release(ctx))
+	equal(t, "lost", errors.Is(emptyCarts(ctx, client, held), concord.ErrLeaseLost), true)
 }

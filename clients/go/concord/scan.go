@@ -122,6 +122,9 @@ func (c *Client) Scan(ctx context.Context, keys KeyRange, options ...ScanOption)
 				s.serializable = false
 				answer, err = c.page(ctx, rest, &s, left)
 			}
+			if err == nil && s.byCreation && answer.Header.GetRevision() == 0 {
+				err = withoutRevision("scan "+keys.String()+" by creation", "scan keys with one tag or path, or a Snapshot in key order")
+			}
 			if err != nil {
 				yield(KeyValue{}, err)
 				return

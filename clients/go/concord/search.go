@@ -139,7 +139,7 @@ func (c *Client) find(ctx context.Context, r request, excluded *memberSet) (*mem
 			}
 			if health != unreachable {
 				silent.Reset(c.cfg.DialTimeout)
-				late = false
+				late, failure.responded = false, true
 			}
 			if err != nil {
 				failure.reasons[found.index] = err

@@ -53,6 +53,9 @@ var (
 	// keyspaceFrame begins an error of one keyspace in a transaction over several.
 	keyspaceFrame = regexp.MustCompile(`^keyspace (\S+): `)
 
+	// shardMention is in the text of a member that cannot reach a shard.
+	shardMention = regexp.MustCompile(`\bshard \d+`)
+
 	// statusFrame begins a status in the reason for the end of a watch.
 	statusFrame = regexp.MustCompile(`^rpc error: code = \w+ desc = `)
 )
@@ -143,6 +146,16 @@ func keyspaceOf(err error) string {
 		return match[1]
 	}
 	return ""
+}
+
+// namesShard tells whether a member has reported a shard as unavailable.
+func namesShard(err error) bool {
+	var reported interface{ GRPCStatus() *status.Status }
+	if !errors.As(err, &reported) {
+		return false
+	}
+	s := reported.GRPCStatus()
+	return (s.Code() == codes.Unavailable || s.Code() == codes.Aborted) && shardMention.MatchString(s.Message())
 }
 
 // refusedWatch returns the status for the text with which a server ends a watch.

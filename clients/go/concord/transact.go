@@ -1,6 +1,7 @@
 package concord
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,6 +18,29 @@ const (
 	maxConflictPause = 200 * time.Millisecond
 )
 
+// errSharded ends the run of a transaction that has found a sharded keyspace in place of an unsharded one.
+var errSharded = errors.New("the keyspace is sharded, so the transaction runs again")
+
+// rerun is a conflict that a member has reported. The transaction runs again.
+type rerun struct{ error }
+
+// rerunAfterConflict marks the error of a member if another run can succeed.
+func rerunAfterConflict(err error) error {
+	if conflict(err) {
+		return rerun{err}
+	}
+	return err
+}
+
+// Holder is a lock or a leadership, as the packages lock and election return it.
+type Holder interface {
+	// Key returns the key that exists during the hold.
+	Key() string
+
+	// Token returns the revision that created the key.
+	Token() int64
+}
+
 // Tx reads and changes keys inside [Client.Transact]. It is not safe for concurrent use.
 type Tx struct {
 	ctx    context.Context
@@ -31,6 +55,9 @@ type Tx struct {
 	reads    map[string]KeyValue // a missing key has ModRevision 0
 	scans    []KeyRange
 	writes   map[string]write
+
+	// unguarded is the first failure of Guard. It prevents the commit.
+	unguarded error
 }
 
 type write struct {
@@ -59,61 +86,91 @@ type write struct {
 //		return tx.Put("stock", decrement(stock.Value))
 //	})
 func (c *Client) Transact(ctx context.Context, f func(tx *Tx) error) error {
-	if c.sharded.Load() {
-		return c.TransactAcross(ctx, func(all *Keyspaces) error { return f(all.In("")) })
-	}
-	return c.untilCommitted(ctx, func(ctx context.Context) (bool, error) {
-		tx := c.newTx(ctx)
-		err := f(tx)
-		switch {
-		case err == nil:
-			return tx.commit()
-		case errors.Is(err, ErrCompacted) && tx.revision != 0:
-			return false, nil // another client has compacted the state that f still reads
+	ctx, cancel := c.withDeadline(ctx)
+	defer cancel()
+	if !c.sharded.Load() {
+		err := c.untilCommitted(ctx, "transaction", func(ctx context.Context) (bool, error) { return c.newTx(ctx).run(f) })
+		if err != errSharded {
+			return err
 		}
+	}
+	return c.TransactAcross(ctx, func(all *Keyspaces) error { return f(all.In("")) })
+}
+
+// run is one attempt in an unsharded keyspace. It returns false without an error after a conflict.
+func (tx *Tx) run(f func(tx *Tx) error) (bool, error) {
+	err := cmp.Or(f(tx), tx.unguarded)
+	switch {
+	case tx.client.sharded.Load():
+		return false, errSharded
+	case errors.Is(err, ErrCompacted) && tx.revision != 0:
+		return false, nil // another client has compacted the state that f still reads
+	case err != nil:
 		return false, err
-	})
+	}
+	done, err := tx.commit()
+	if isNamed(err, "KEYSPACE_IS_SHARDED") && !errors.Is(err, ErrOutcomeUnknown) {
+		return false, errSharded
+	}
+	return done, err
 }
 
 func (c *Client) newTx(ctx context.Context) *Tx {
 	return &Tx{ctx: ctx, client: c, reads: map[string]KeyValue{}, writes: map[string]write{}}
 }
 
-// untilCommitted repeats the run of a transaction while it returns neither true nor an error.
-func (c *Client) untilCommitted(ctx context.Context, once func(context.Context) (bool, error)) error {
+// untilCommitted repeats the run of a transaction while it returns false, and nil or a rerun.
+func (c *Client) untilCommitted(ctx context.Context, op string, once func(context.Context) (bool, error)) error {
 	ctx, cancel := c.withDeadline(ctx)
 	defer cancel()
+	var down error // the last error, if it names an unavailable shard
 	for run, pause := 1, minConflictPause; ; run, pause = run+1, min(2*pause, maxConflictPause) {
 		done, err := once(ctx)
 		late := run > 1 && ctx.Err() != nil && errors.Is(err, ctx.Err()) && !errors.Is(err, ErrOutcomeUnknown)
+		reported, again := err.(rerun)
 		switch {
 		case done:
 			return nil
-		case err == nil, late:
+		case again && namesShard(reported.error):
+			down = reported.error
+		case again, err == nil:
+			down = nil
+		case late && !namesShard(err):
 		default:
 			return err
 		}
 		if sleep(ctx, rand.N(pause)); c.ctx.Err() != nil {
-			return &Error{Op: "transaction", Err: ErrClosed, Next: nextStep(ErrClosed)}
+			return &Error{Op: op, Err: ErrClosed, Next: nextStep(ErrClosed)}
 		}
-		if ctx.Err() != nil {
-			return &Error{Op: "transaction", Err: fmt.Errorf("%w: %w", ErrConflict, ctx.Err()), Next: nextStep(ErrConflict)}
+		if ctx.Err() != nil && down != nil {
+			return down
+		} else if ctx.Err() != nil {
+			return &Error{Op: op, Err: fmt.Errorf("%w: %w", ErrConflict, ctx.Err()), Next: nextStep(ErrConflict)}
 		}
 	}
 }
 
 // Get returns a key, or [ErrKeyNotFound].
 func (tx *Tx) Get(key string) (KeyValue, error) {
-	kv, known := tx.reads[key]
 	if w, written := tx.writes[key]; written {
 		if w.deleted {
 			return KeyValue{}, &Error{Op: describe("get", key), Err: ErrKeyNotFound}
 		}
+		kv := tx.reads[key]
 		kv.Key, kv.Value = key, w.value
 		return kv, nil
 	}
+	kv, err := tx.stored(describe("get", key), key)
+	if err == nil && kv.ModRevision == 0 {
+		err = &Error{Op: describe("get", key), Err: ErrKeyNotFound}
+	}
+	return kv, err
+}
+
+// stored returns a key without the changes of this transaction. A missing key is empty.
+func (tx *Tx) stored(op, key string) (KeyValue, error) {
+	kv, known := tx.reads[key]
 	if !known {
-		op := describe("get", key)
 		result, err := tx.read(op, Key(key))
 		if err != nil {
 			return KeyValue{}, err
@@ -123,10 +180,21 @@ func (tx *Tx) Get(key string) (KeyValue, error) {
 		}
 		tx.reads[key] = kv
 	}
-	if kv.ModRevision == 0 {
-		return KeyValue{}, &Error{Op: describe("get", key), Err: ErrKeyNotFound}
-	}
 	return kv, nil
+}
+
+// Guard lets the transaction commit only while a lock or a leadership of this keyspace is held. The other keys of
+// the transaction can be in any shard. If the hold has ended, the error matches [ErrLeaseLost]. The transaction then
+// fails without a change and without another run, even if its function ignores the error.
+func (tx *Tx) Guard(holder Holder) error {
+	op := describe("guard with", holder.Key())
+	kv, err := tx.stored(op, holder.Key())
+	if err == nil && (kv.CreateRevision == 0 || kv.CreateRevision != holder.Token()) {
+		cause := fmt.Errorf("%w: the key of the holder is gone", ErrLeaseLost)
+		err = &Error{Op: op, Err: cause, Next: "stop the work that needs the lock, then acquire it again"}
+	}
+	tx.unguarded = cmp.Or(tx.unguarded, err)
+	return err
 }
 
 // Scan returns the keys of a range in order. Each key counts as one of the 128 conditions that a server
@@ -185,6 +253,9 @@ func (tx *Tx) read(op string, keys KeyRange) ([]KeyValue, error) {
 	answer, err := tx.client.do(tx.ctx, request{op: op, repeatable: true}, getOp(keys, &s))
 	if err != nil {
 		return nil, err
+	}
+	if tx.client.sharded.Load() {
+		return nil, &Error{Op: op, Err: errSharded}
 	}
 	if tx.revision == 0 {
 		tx.revision = answer.Get().Header.Revision

@@ -24,7 +24,8 @@ type TxnResult struct {
 	// Succeeded tells whether all conditions held, so that Then was executed.
 	Succeeded bool
 
-	// Revision is the revision of the changes, or the current one if nothing was changed.
+	// Revision is the revision of the changes, or the current one if nothing was changed. In a sharded
+	// keyspace, it is valid only in the shard of the keys; without keys, it is 0.
 	Revision int64
 
 	// Results has one element for each executed operation.
@@ -151,6 +152,9 @@ func (c *Client) commit(ctx context.Context, r request, txn Txn) (TxnResult, err
 		return TxnResult{}, err
 	}
 	result := TxnResult{Succeeded: answer.Txn().Succeeded, Revision: answer.Txn().Header.Revision}
+	if len(txn.If)+len(txn.Then)+len(txn.Else) == 0 && c.sharded.Load() {
+		result.Revision = 0 // an arbitrary shard has responded
+	}
 	for _, each := range answer.Txn().Responses {
 		result.Results = append(result.Results, opResult(each))
 	}

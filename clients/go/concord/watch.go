@@ -5,12 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"maps"
 	"sync/atomic"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
-
-	"concordkv.invalid/concordkv.git/clients/go/internal/storepb"
 )
 
 // watchBuffer is the number of received messages that wait for the reader. More stay at the server.
@@ -32,7 +31,8 @@ type Event struct {
 type WatchOption struct{ apply func(*pb.WatchCreateRequest) }
 
 // FromRevision starts with the changes of a revision, which may be in the past. Without it, a watch
-// returns each change that is made after Watch has returned.
+// returns each change that is made after Watch has returned. In a sharded keyspace, the keys must be in one
+// shard, and the revision must come from that shard.
 func FromRevision(revision int64) WatchOption {
 	return WatchOption{func(r *pb.WatchCreateRequest) { r.StartRevision = revision }}
 }
@@ -62,7 +62,7 @@ type Watcher struct {
 
 	// started is closed when a member has accepted the watch for the first time.
 	started chan struct{}
-	batches chan batch
+	batches chan *batch
 
 	// interruption is the last reason for which no stream was open, or nil.
 	interruption atomic.Pointer[error]
@@ -74,17 +74,14 @@ type Watcher struct {
 	history  history
 	messages int // of the present stream
 
-	// cursor has the position in each shard, by its first key. It is nil unless the watch needs Store/Watch.
-	cursor map[string]*storepb.WatchPosition
+	// received is the cursor of the next stream. It has shards if the watch uses Store/Watch.
+	received cursor
 
-	current   batch
-	delivered atomic.Int64
-}
+	// spansShards tells whether the watch has met a second shard, so that no revision is its position.
+	spansShards bool
 
-// batch is a part of the history: all changes in the range up to a revision.
-type batch struct {
-	events []Event
-	upTo   int64
+	current  *batch
+	progress progress
 }
 
 // Watch returns all changes of a range in the order of their revisions, until ctx ends or the watcher
@@ -100,26 +97,30 @@ func (c *Client) Watch(ctx context.Context, keys KeyRange, options ...WatchOptio
 // watch opens a watch that ends with ctx. The context opening limits only the wait for its first member.
 // after is the cursor of a snapshot, or nil.
 func (c *Client) watch(
-	ctx, opening context.Context, keys KeyRange, after []*storepb.WatchPosition, notify func(), options ...WatchOption,
+	ctx, opening context.Context, keys KeyRange, after *cursor, notify func(), options ...WatchOption,
 ) (*Watcher, error) {
-	sharded := c.sharded.Load() || after != nil
-	request := &pb.WatchCreateRequest{Key: []byte(keys.from), RangeEnd: []byte(keys.to), ProgressNotify: !sharded}
+	request := &pb.WatchCreateRequest{Key: []byte(keys.from), RangeEnd: []byte(keys.to), ProgressNotify: true}
 	for _, option := range options {
 		option.apply(request)
 	}
 	w := &Watcher{
-		client: c, op: "watch " + keys.String(), request: request, notify: notify, history: history{sharded: sharded},
-		started: make(chan struct{}), batches: make(chan batch, watchBuffer),
+		client: c, op: "watch " + keys.String(), request: request, notify: notify,
+		started: make(chan struct{}), batches: make(chan *batch, watchBuffer),
 	}
-	if after != nil || sharded && keys.to != "" && request.StartRevision == 0 {
-		w.cursor = map[string]*storepb.WatchPosition{}
-	}
-	for _, position := range after {
-		w.cursor[string(position.From)] = position
-	}
-	if after != nil && request.StartRevision != 0 {
+	sharded := c.sharded.Load()
+	switch {
+	case after != nil && request.StartRevision != 0:
 		return nil, &Error{Op: w.op, Err: errors.New("the watch starts after its snapshot"), Next: "leave out FromRevision"}
+	case after != nil && after.shards != nil:
+		w.received.shards = maps.Clone(after.shards)
+	case after != nil:
+		request.StartRevision = after.revision + 1
+		w.history.reach(after.revision) // a keyspace that has not come so far is not that of the cursor
+	case sharded && request.StartRevision == 0:
+		w.received = cursorOf(nil)
 	}
+	w.history.sharded = sharded || w.received.shards != nil
+	w.progress.reached = cursor{max(request.StartRevision-1, 0), maps.Clone(w.received.shards)}
 	if keys.from == "" {
 		return nil, &Error{Op: w.op, Err: rpctypes.ErrEmptyKey, Next: "name a key or a range"}
 	}
@@ -130,7 +131,6 @@ func (c *Client) watch(
 		return nil, &Error{Op: w.op, Err: ErrClosed, Next: nextStep(ErrClosed)}
 	}
 	w.ctx, w.end = context.WithCancelCause(ctx)
-	w.delivered.Store(request.StartRevision - 1)
 	stop := context.AfterFunc(c.ctx, func() { w.end(ErrClosed) })
 	go func() {
 		defer c.work.Done()
@@ -147,7 +147,7 @@ func (c *Client) watch(
 	case <-limit.Done():
 		cause := limit.Err()
 		if last := w.Interruption(); last != nil {
-			cause = fmt.Errorf("%w: %w", cause, last)
+			cause = fmt.Errorf("%w: %w", cause, plainError{last})
 		}
 		w.end(&Error{Op: w.op, Err: cause, Next: nextStep(cause)})
 	}
@@ -157,23 +157,18 @@ func (c *Client) watch(
 // Next returns the next change. It waits until there is one, ctx ends, or the watch ends. After the end
 // of the watch, it still returns the changes that were received before.
 func (w *Watcher) Next(ctx context.Context) (Event, error) {
-	for len(w.current.events) == 0 {
-		w.delivered.Store(max(w.delivered.Load(), w.current.upTo))
+	if w.current == nil || len(w.current.events) == 0 {
 		next, err := w.receive(ctx)
 		if err != nil {
 			return Event{}, err
 		}
 		w.current = next
 	}
-	event := w.current.events[0]
-	if w.current.events = w.current.events[1:]; len(w.current.events) == 0 {
-		w.delivered.Store(max(w.delivered.Load(), w.current.upTo))
-	}
-	return event, nil
+	return w.progress.take(w.current), nil
 }
 
 // receive returns the next message, which has complete revisions.
-func (w *Watcher) receive(ctx context.Context) (batch, error) {
+func (w *Watcher) receive(ctx context.Context) (*batch, error) {
 	var err error
 	select {
 	case next := <-w.batches:
@@ -187,7 +182,7 @@ func (w *Watcher) receive(ctx context.Context) (batch, error) {
 	case next := <-w.batches:
 		return next, nil
 	default:
-		return batch{}, err
+		return nil, err
 	}
 }
 
@@ -211,9 +206,14 @@ func (w *Watcher) Events() iter.Seq2[Event, error] {
 }
 
 // Revision returns the revision up to which all changes of the range have been returned. A program
-// that stores it can later continue [FromRevision] of the next one. A range over shards has no such
-// revision.
-func (w *Watcher) Revision() int64 { return w.delivered.Load() }
+// that stores it can later continue [FromRevision] of the next one. It is 0 for a range in several shards,
+// which has no such revision: use [Watcher.Cursor].
+func (w *Watcher) Revision() int64 { return w.progress.revision() }
+
+// Cursor returns the position after the returned events as text. [Client.SnapshotAt] continues there, also in
+// another process. The cursor passes a revision with its last event, so a watch that continues in the middle of a
+// transaction returns all its events again.
+func (w *Watcher) Cursor() string { return w.progress.text() }
 
 // Interruption returns nil while a member serves the watch, and otherwise the reason why none does. The
 // watch continues by itself.
@@ -228,6 +228,9 @@ func (w *Watcher) Interruption() error {
 func (w *Watcher) interrupt(reason error) {
 	if e, ok := reason.(*statusError); ok {
 		reason = e.err
+	}
+	if reason != nil && !w.history.known && !namesShard(reason) && namesShard(w.Interruption()) {
+		return // the error of the opening names that shard
 	}
 	if old := w.interruption.Swap(&reason); (old == nil || *old == nil) != (reason == nil) {
 		w.notify()

@@ -1,6 +1,7 @@
 package concord
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -51,16 +52,19 @@ func (w *Watcher) run() error {
 		case w.ctx.Err() != nil:
 			return w.ctx.Err()
 		// To a watch, etcd 3.4 reports an expired token as a missing permission.
-		case s != nil && (asksForLogin(err) && logins < maxLogins || isNamed(err, "PERMISSION_DENIED") && logins == 0):
+		case s != nil && !w.lost() && (asksForLogin(err) && logins < maxLogins || isNamed(err, "PERMISSION_DENIED") && logins == 0):
 			logins++
 			old = s
 			continue
 		case errors.As(err, &compacted):
-			return w.compacted(m, "COMPACTED", err)
+			return w.compacted(m, cmp.Or(nameOf(err), "COMPACTED"), err)
+		}
+		if w.lost() {
+			return withoutRevision(w.op+" after a split", startOver)
 		}
 		w.interrupt(err)
 		// A member refuses the cursor of another history without a first answer.
-		if _, answered := err.(*statusError); err == errDoubted || answered && w.messages == 0 && len(w.cursor) > 0 {
+		if _, answered := err.(*statusError); err == errDoubted || answered && w.messages == 0 && len(w.received.shards) > 0 {
 			if err := w.verify(m); err != nil {
 				return err
 			}
@@ -103,9 +107,12 @@ func (w *Watcher) verify(m *member) error {
 }
 
 func (w *Watcher) compacted(m *member, name string, cause error) error {
-	next := "read the keys again, and watch from the revision of that read"
-	return &Error{Op: w.op, Endpoint: m.endpoint, Name: name, Err: cause, Next: next}
+	return &Error{Op: w.op, Endpoint: m.endpoint, Name: name, Err: cause, Next: startOver}
 }
+
+// lost tells whether the watch has no position at which another stream could continue: it started at a revision,
+// and a split has divided its range since.
+func (w *Watcher) lost() bool { return w.spansShards && w.received.shards == nil }
 
 // visit logs in, and passes on the events of one member until its stream breaks. It returns the reason.
 func (w *Watcher) visit(m *member, refused *session) (*session, error) {
@@ -122,7 +129,7 @@ func (w *Watcher) visit(m *member, refused *session) (*session, error) {
 	}
 	defer m.watchOver(w.client, &stream{cancel})()
 	ctx = traced(ctx, &trace{})
-	if w.cursor != nil {
+	if w.received.shards != nil {
 		err = w.followShards(ctx, m, etcd.ActiveConnection())
 	} else {
 		err = w.followRevisions(ctx, m, etcd.ActiveConnection())
@@ -155,17 +162,27 @@ func (w *Watcher) followRevisions(ctx context.Context, m *member, connection *gr
 		if err := w.accept(m, wire, answer.Header); err != nil {
 			return err
 		}
-		next := w.batchOf(answer.Events, answer.Header.GetRevision())
-		w.history.reach(max(next.upTo, answer.Header.GetRevision()))
-		// Each shard has its own revisions.
-		if answer.Created || next.upTo < w.request.StartRevision && (len(next.events) == 0 || !w.history.sharded) {
+		reached := answer.Header.GetRevision()
+		if count := len(answer.Events); count > 0 {
+			// The response of a range in several shards has no revision.
+			w.spansShards = w.spansShards || reached == 0
+			w.history.reach(reached)
+			reached = answer.Events[count-1].Kv.ModRevision
+		}
+		w.history.reach(reached)
+		switch {
+		case w.spansShards:
+			reached = 0
+		case answer.Created && w.request.StartRevision != 0, reached < w.request.StartRevision:
+			w.start()
 			continue
 		}
-		if err := w.deliver(ctx, next); err != nil {
+		if err := w.deliver(ctx, answer.Events, cursor{revision: reached}); err != nil {
 			return err
 		}
 		// A message has all changes of a revision, or none.
-		w.request.StartRevision = next.upTo + 1
+		w.request.StartRevision = reached + 1
+		w.start()
 	}
 }
 
@@ -179,29 +196,42 @@ func (w *Watcher) followShards(ctx context.Context, m *member, connection *grpc.
 	// If sending fails, the answer has the reason.
 	_ = wire.SendMsg(&storepb.WatchRangeRequest{
 		Range:  &storepb.KeyRange{Key: w.request.Key, RangeEnd: w.request.RangeEnd},
-		Cursor: slices.Collect(maps.Values(w.cursor)),
+		Cursor: w.received.positions(),
 		PrevKv: w.request.PrevKv,
 	})
 	_ = wire.CloseSend()
 	for {
 		answer := &storepb.WatchRangeResponse{}
 		if err := wire.RecvMsg(answer); codeOf(err) == codes.OutOfRange {
-			return &CompactedError{}
+			return endOfHistory(ctx, err)
 		} else if err != nil {
 			return err
 		}
 		if err := w.accept(m, wire, nil); err != nil {
 			return err
 		}
-		if next := w.batchOf(answer.Events, 0); len(next.events) > 0 {
-			if err := w.deliver(ctx, next); err != nil {
-				return err
-			}
+		if len(answer.Cursor) == 0 {
+			continue
 		}
-		for _, position := range answer.Cursor {
-			w.cursor[string(position.From)] = position
+		reached := cursorOf(answer.Cursor)
+		// The first response has all shards, and that of a split both halves.
+		if w.spansShards = w.spansShards || len(answer.Cursor) > 1; !w.spansShards {
+			reached.revision = answer.Cursor[0].Revision
 		}
+		if err := w.deliver(ctx, answer.Events, reached); err != nil {
+			return err
+		}
+		w.received.advance(reached)
+		w.start()
 	}
+}
+
+// endOfHistory converts the status for a cursor that is compacted, or that of other shards.
+func endOfHistory(ctx context.Context, status error) error {
+	if name := nameOf(named(ctx, status)); name == "FOREIGN_SNAPSHOT" {
+		return &statusError{name: name, code: codes.OutOfRange, err: fmt.Errorf("%s: %w", plain(status), &CompactedError{})}
+	}
+	return &CompactedError{}
 }
 
 // accept notes a message of a member. The first one of a stream must fit the history.
@@ -209,28 +239,28 @@ func (w *Watcher) accept(m *member, wire grpc.ClientStream, header *pb.ResponseH
 	m.hasAnswered()
 	if w.messages == 0 {
 		headers, _ := wire.Header() // they came before the message
-		first := !w.history.known
 		if err := w.history.admit(historyOf(headers, header)); err != nil {
 			return err
 		}
 		w.interrupt(nil)
-		if first && w.request.StartRevision == 0 {
-			w.request.StartRevision = header.GetRevision() + 1
-			w.delivered.Store(header.GetRevision())
-		}
-		if first {
-			close(w.started)
-		}
 	}
 	w.messages++
 	return nil
 }
 
-// batchOf converts the events of a message. It applies the filters, which Store/Watch lacks.
-func (w *Watcher) batchOf(events []*mvccpb.Event, present int64) batch {
-	next := batch{upTo: present}
+// start lets the opening return. The watch must have its first position.
+func (w *Watcher) start() {
+	select {
+	case <-w.started:
+	default:
+		close(w.started)
+	}
+}
+
+// deliver passes a message to the reader. It applies the filters, which Store/Watch lacks.
+func (w *Watcher) deliver(ctx context.Context, events []*mvccpb.Event, reached cursor) error {
+	next := &batch{origin: reached, end: cursor{reached.revision, maps.Clone(reached.shards)}}
 	for _, event := range events {
-		next.upTo = event.Kv.ModRevision
 		e := Event{Deleted: event.Type == mvccpb.DELETE, KeyValue: fromWire(event.Kv)}
 		filter := pb.WatchCreateRequest_NOPUT
 		if e.Deleted {
@@ -244,12 +274,13 @@ func (w *Watcher) batchOf(events []*mvccpb.Event, present int64) batch {
 			next.events = append(next.events, e)
 		}
 	}
-	return next
-}
-
-func (w *Watcher) deliver(ctx context.Context, next batch) error {
+	if len(next.events) == 0 {
+		w.progress.skipTo(reached)
+		return nil
+	}
 	select {
 	case w.batches <- next:
+		w.progress.queued(next)
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()

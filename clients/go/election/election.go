@@ -76,7 +76,11 @@ func (l *Leadership) Proclaim(ctx context.Context, value []byte) error {
 // Token returns the fencing token. It is greater than that of every earlier leader.
 func (l *Leadership) Token() int64 { return l.place.Token() }
 
-// Held returns a condition for transactions that holds only while this client leads.
+// Key returns the key that exists while this client leads.
+func (l *Leadership) Key() string { return l.place.Key() }
+
+// Held returns a condition for a [concord.Txn] that holds only while this client leads. In a sharded
+// keyspace, it protects only keys with the election's tag or path; [concord.Tx.Guard] protects all keys.
 func (l *Leadership) Held() concord.Condition { return l.place.Held() }
 
 // Done returns a channel that is closed when the leadership ends.
@@ -177,7 +181,7 @@ func (o *observer) tell() bool {
 			leader = kv
 		}
 	}
-	if leader.CreateRevision == 0 || leader.ModRevision == o.told.ModRevision {
+	if leader.CreateRevision == 0 || leader.Key == o.told.Key && leader.ModRevision == o.told.ModRevision {
 		return true
 	}
 	o.told = leader

@@ -3,7 +3,7 @@
 // A lock belongs to a lease. If its holder loses contact to the cluster, another client gets the lock
 // after the time of the lease, and the holder learns of the loss before that. It also learns when
 // its key is deleted. A paused process may learn it late, so let the protected resource check
-// [Lock.Token], or make changes in the store depend on [Lock.Held].
+// [Lock.Token], or make changes in the store depend on [Lock.Held] or [concord.Tx.Guard].
 //
 // The keys are those of etcd's package concurrency, so programs with either library exclude each other.
 package lock
@@ -59,7 +59,11 @@ func ttlOf(options []Option) time.Duration {
 // remembers the greatest one can refuse the requests of a holder that has lost the lock.
 func (l *Lock) Token() int64 { return l.place.Token() }
 
-// Held returns a condition for transactions that holds only while this client has the lock.
+// Key returns the key that exists while this client has the lock.
+func (l *Lock) Key() string { return l.place.Key() }
+
+// Held returns a condition for a [concord.Txn] that holds only while this client has the lock. In a sharded
+// keyspace, it protects only keys with the lock's tag or path; [concord.Tx.Guard] protects all keys.
 func (l *Lock) Held() concord.Condition { return l.place.Held() }
 
 // Done returns a channel that is closed when the lock is lost or released.

@@ -45,9 +45,5 @@ func (c *countedCopy) ask(command string) []string {
 	case "changes":
 		return one(c.changes.Load())
 	}
-	var pairs []string
-	for _, kv := range c.Pairs() {
-		pairs = append(pairs, pair(kv))
-	}
-	return pairs
+	return pairs(c.Pairs())
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"concordkv.invalid/concordkv.git/clients/go/concord"
+	"concordkv.invalid/concordkv.git/clients/go/election"
 	"concordkv.invalid/concordkv.git/clients/go/lock"
 )
 
@@ -82,7 +83,13 @@ func run(command string, words []string) ([]string, error) {
 	case "next":
 		return next(handles[words[0]].(*concord.Watcher), words[1])
 	case "scan":
-		return scan(handles[words[0]].(*concord.Snapshot))
+		return collect(handles[words[0]].(*concord.Snapshot).Scan(ctx))
+	case "calls":
+		return publicCalls()
+	case "cursor":
+		return one(handles[words[0]].(interface{ Cursor() string }).Cursor()), nil
+	case "proclaim":
+		return nil, handles[words[0]].(*election.Leadership).Proclaim(ctx, []byte(words[1]))
 	case "resume":
 		watcher, err := handles[words[0]].(*concord.Snapshot).Watch(ctx)
 		handles[words[1]] = watcher
@@ -97,34 +104,41 @@ func run(command string, words []string) ([]string, error) {
 		return nil, err
 	}
 	switch words = words[1:]; command {
-	case "put":
-		var options []concord.PutOption
-		if len(words) > 2 {
-			options = append(options, concord.WithTTL(seconds(words[2])))
-		}
-		_, err = client.Put(ctx, words[0], []byte(words[1]), options...)
-		return nil, err
-	case "get":
-		kv, err := client.Get(ctx, words[0])
-		if errors.Is(err, concord.ErrKeyNotFound) {
-			return nil, nil
-		}
-		return one(string(kv.Value)), err
+	case "create":
+		err = client.CreateKeyspace(ctx, words[0], settingsOf(words[1], words[2], words[3]))
+	case "lease":
+		handles[words[0]], err = client.Grant(ctx, seconds(words[1]))
 	case "watch":
-		var options []concord.WatchOption
-		if len(words) > 2 {
-			options = append(options, concord.FromRevision(number(words[2])))
+		handles[words[0]], err = client.Watch(ctx, concord.Prefix(words[1]), concord.FromRevision(numberAt(words, 2)))
+	case "watch_key":
+		handles[words[0]], err = client.Watch(ctx, concord.Key(words[1]), concord.FromRevision(numberAt(words, 2)))
+	case "watch_after":
+		var start *concord.Snapshot
+		if start, err = client.SnapshotAt(concord.Prefix(words[1]), words[2]); err == nil {
+			handles[words[0]], err = start.Watch(ctx)
 		}
-		handles[words[0]], err = client.Watch(ctx, concord.Prefix(words[1]), options...)
-		return nil, err
 	case "snapshot":
-		handles[words[0]], err = client.Snapshot(ctx, concord.Prefix(words[1]))
-		return nil, err
+		if len(words) > 2 {
+			handles[words[0]], err = client.SnapshotAt(concord.Prefix(words[1]), words[2])
+		} else {
+			handles[words[0]], err = client.Snapshot(ctx, concord.Prefix(words[1]))
+		}
 	case "copy":
 		handles[words[0]], err = openCopy(client, words[1], words[2:])
-		return nil, err
+	default:
+		return useKeys(client, command, words)
 	}
-	return coordinate(client, command, words)
+	return nil, err
+}
+
+func settingsOf(shards, partitioning, replicas string) concord.KeyspaceSettings {
+	settings := concord.KeyspaceSettings{Shards: int(number(shards)), Replicas: int(number(replicas))}
+	if partitioning == "tag" {
+		settings.Partitioning = concord.ByTag
+	} else if partitioning != "key" {
+		settings.Partitioning, settings.PathSegments = concord.ByPath, int(number(partitioning))
+	}
+	return settings
 }
 
 // connection has a client, or the settings for it.
@@ -175,6 +189,8 @@ func closeHandle(handle any) error {
 		if h.opened != nil {
 			return h.opened.Close()
 		}
+	case *concord.Lease:
+		return h.Revoke(ctx)
 	case interface{ Release(context.Context) error }:
 		return h.Release(ctx)
 	case interface{ Resign(context.Context) error }:
@@ -198,17 +214,16 @@ func next(watcher *concord.Watcher, limit string) ([]string, error) {
 	return one("put:" + pair(event.KeyValue)), err
 }
 
-func scan(snapshot *concord.Snapshot) (pairs []string, _ error) {
-	for kv, err := range snapshot.Scan(ctx) {
-		if err != nil {
-			return nil, err
-		}
-		pairs = append(pairs, pair(kv))
+func pair(kv concord.KeyValue) string { return kv.Key + "=" + string(kv.Value) }
+
+func pairs(kvs []concord.KeyValue) (results []string) {
+	for _, kv := range kvs {
+		results = append(results, pair(kv))
 	}
-	return pairs, nil
+	return results
 }
 
-func pair(kv concord.KeyValue) string { return kv.Key + "=" + string(kv.Value) }
+func single(result int64, err error) ([]string, error) { return one(result), err }
 
 func one(result any) []string { return []string{fmt.Sprint(result)} }
 
@@ -218,6 +233,14 @@ func number(word string) int64 {
 		log.Fatal(err)
 	}
 	return n
+}
+
+// numberAt returns 0 if the word is missing.
+func numberAt(words []string, index int) int64 {
+	if index >= len(words) {
+		return 0
+	}
+	return number(words[index])
 }
 
 func seconds(word string) time.Duration { return time.Duration(number(word)) * time.Second }

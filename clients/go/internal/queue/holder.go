@@ -63,6 +63,9 @@ func (h *Holder) awaitLoss(ctx context.Context, after int64) error {
 	}
 }
 
+// Key exists during the hold.
+func (h *Holder) Key() string { return h.key }
+
 // Token is the revision that created the key. It grows with each holder.
 func (h *Holder) Token() int64 { return h.created }
 

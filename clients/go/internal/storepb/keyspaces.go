@@ -42,3 +42,25 @@ type ListKeyspacesResponse struct {
 	tagged
 	Keyspaces []*Keyspace `protobuf:"bytes,1,rep,name=keyspaces,proto3"`
 }
+
+// KeyspaceSettings leaves out its zero values, so the server uses its defaults.
+type KeyspaceSettings struct {
+	tagged
+	Replicas     uint32 `protobuf:"varint,1,opt,name=replicas,proto3"`
+	Transactions bool   `protobuf:"varint,3,opt,name=transactions,proto3"`
+}
+
+// CreateKeyspaceRequest is the request of Keyspaces/Create.
+type CreateKeyspaceRequest struct {
+	tagged
+	Name         string            `protobuf:"bytes,1,opt,name=name,proto3"`
+	Settings     *KeyspaceSettings `protobuf:"bytes,2,opt,name=settings,proto3"`
+	Shards       uint32            `protobuf:"varint,3,opt,name=shards,proto3"`
+	Partitioning *Partitioning     `protobuf:"bytes,4,opt,name=partitioning,proto3"`
+}
+
+// KeyspaceResponse is the response of Keyspaces/Create.
+type KeyspaceResponse struct {
+	tagged
+	Keyspace *Keyspace `protobuf:"bytes,1,opt,name=keyspace,proto3"`
+}

@@ -1,0 +1,86 @@
+package concord
+
+import (
+	"encoding/base64"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/protoadapt"
+
+	"concordkv.invalid/concordkv.git/clients/go/internal/storepb"
+)
+
+// shardsMark starts the text of a cursor with shards. Any other cursor is a revision in decimal digits.
+const shardsMark = "shards:"
+
+// cursor is a point in the history of a range.
+type cursor struct {
+	// revision is 0 for a range in several shards.
+	revision int64
+
+	// shards has the position in each shard, by its first bucket. It is nil if the revision alone is the cursor.
+	shards map[string]*storepb.WatchPosition
+}
+
+func cursorOf(positions []*storepb.WatchPosition) cursor {
+	c := cursor{shards: map[string]*storepb.WatchPosition{}}
+	for _, position := range positions {
+		c.shards[string(position.From)] = position
+	}
+	return c
+}
+
+// parseCursor reads the text form, which all ConcordKV clients share.
+func parseCursor(text string) (_ cursor, valid bool) {
+	encoded, sharded := strings.CutPrefix(text, shardsMark)
+	if !sharded {
+		revision, err := strconv.ParseUint(text, 10, 63)
+		return cursor{revision: int64(revision)}, err == nil && revision < math.MaxInt64
+	}
+	bytes, err := base64.StdEncoding.DecodeString(encoded)
+	message := &storepb.WatchRangeRequest{}
+	if err != nil || proto.Unmarshal(bytes, protoadapt.MessageV2Of(message)) != nil {
+		return cursor{}, false
+	}
+	damaged := slices.ContainsFunc(message.Cursor, func(p *storepb.WatchPosition) bool { return p.Revision <= 0 })
+	return cursorOf(message.Cursor), len(message.Cursor) > 0 && !damaged
+}
+
+func (c cursor) text() string {
+	if c.shards == nil {
+		return strconv.FormatInt(c.revision, 10)
+	}
+	// Only a field with invalid UTF-8 could fail, and positions have no text.
+	bytes, _ := proto.Marshal(protoadapt.MessageV2Of(&storepb.WatchRangeRequest{Cursor: c.positions()}))
+	return shardsMark + base64.StdEncoding.EncodeToString(bytes)
+}
+
+// positions returns the positions in the order of their shards.
+func (c cursor) positions() []*storepb.WatchPosition {
+	var all []*storepb.WatchPosition
+	for _, from := range slices.Sorted(maps.Keys(c.shards)) {
+		all = append(all, c.shards[from])
+	}
+	return all
+}
+
+// advance moves to a later cursor, which needs only the shards that have changed.
+func (c *cursor) advance(later cursor) {
+	c.revision = later.revision
+	maps.Copy(c.shards, later.shards)
+}
+
+// at returns a cursor of at most one shard with another revision.
+func (c cursor) at(revision int64) cursor {
+	moved := cursor{revision: min(c.revision, revision), shards: maps.Clone(c.shards)}
+	for from, position := range moved.shards {
+		earlier := *position
+		earlier.Revision = revision
+		moved.shards[from] = &earlier
+	}
+	return moved
+}

@@ -1,0 +1,44 @@
+//go:build unix
+
+package concord_test
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"concordkv.invalid/concordkv.git/clients/go/concord"
+)
+
+func TestPutManySendsNoPutThatAnUnknownOneCouldOverwrite(t *testing.T) {
+	puts := 0
+	loseAnswers := grpc.WithChainUnaryInterceptor(func(
+		ctx context.Context, method string, in, out any, to *grpc.ClientConn, send grpc.UnaryInvoker, more ...grpc.CallOption,
+	) error {
+		err := send(ctx, method, in, out, to, more...)
+		if strings.HasSuffix(method, "/Put") && err == nil {
+			puts++
+			return status.Error(codes.Unavailable, "the answer is lost")
+		}
+		return err
+	})
+	client := openWith(t, concord.Config{DialOptions: []grpc.DialOption{loseAnswers}})
+	results := client.PutMany(limited(t), []concord.Pair{{Key: "many/a"}, {Key: "many/a"}})
+	equal(t, "first is unknown", errors.Is(results[0].Err, concord.ErrOutcomeUnknown), true)
+	equal(t, "second has failed", results[1].Err != nil && !errors.Is(results[1].Err, concord.ErrOutcomeUnknown), true)
+	equal(t, "puts", puts, 1)
+}
+
+func TestCallsForManyKeysRejectBadInput(t *testing.T) {
+	client, ctx := open(t), limited(t)
+	equal(t, "empty key", errors.Is(second(client.GetMany(ctx, "a", "")), rpctypes.ErrEmptyKey), true)
+	results := client.PutMany(ctx, []concord.Pair{{Key: "many/b"}}, concord.Previous(&concord.KeyValue{}))
+	equal(t, "Previous is rejected", results[0].Err != nil, true)
+}

@@ -1,0 +1,175 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"iter"
+	"strings"
+
+	"concordkv.invalid/concordkv.git/clients/go/concord"
+)
+
+// useKeys runs the commands that read and write keys, and passes on all others.
+func useKeys(client *concord.Client, command string, words []string) (_ []string, err error) {
+	switch command {
+	case "put":
+		var options []concord.PutOption
+		if len(words) > 2 {
+			options = append(options, concord.WithTTL(seconds(words[2])))
+		}
+		_, err = client.Put(ctx, words[0], []byte(words[1]), options...)
+	case "attach":
+		_, err = client.Put(ctx, words[1], []byte(words[2]), concord.WithLease(handles[words[0]].(*concord.Lease).ID()))
+	case "put_many":
+		return putMany(client, words), nil
+	case "get":
+		kv, err := client.Get(ctx, words[0], concord.AtRevision(numberAt(words, 1)))
+		if errors.Is(err, concord.ErrKeyNotFound) {
+			return nil, nil
+		}
+		return one(string(kv.Value)), err
+	case "get_many":
+		return getMany(client, words)
+	case "delete":
+		_, err = client.Delete(ctx, words[0])
+	case "delete_range":
+		return single(client.DeleteRange(ctx, concord.Prefix(words[0])))
+	case "count":
+		return single(client.Count(ctx, concord.Prefix(words[0])))
+	case "revision":
+		return single(client.Revision(ctx))
+	case "range":
+		limit, at := number(words[1]), concord.AtRevision(numberAt(words, 2))
+		return collect(client.Scan(ctx, concord.Prefix(words[0]), concord.Limit(limit), concord.PageSize(limit), at))
+	case "list":
+		return collect(client.Scan(ctx, concord.Prefix(words[0]), concord.AtRevision(numberAt(words, 1))))
+	case "batch":
+		return batch(client, words)
+	case "transact", "transact_across":
+		return transact(client, command == "transact_across", words)
+	default:
+		return coordinate(client, command, words)
+	}
+	return nil, err
+}
+
+func putMany(client *concord.Client, words []string) (results []string) {
+	var pairs []concord.Pair
+	for _, word := range words {
+		key, value, _ := strings.Cut(word, "=")
+		pairs = append(pairs, concord.Pair{Key: key, Value: []byte(value)})
+	}
+	for _, result := range client.PutMany(ctx, pairs) {
+		if result.Err != nil {
+			results = append(results, kindOf(result.Err))
+		} else {
+			results = append(results, fmt.Sprint(result.Revision))
+		}
+	}
+	return results
+}
+
+func getMany(client *concord.Client, keys []string) (results []string, _ error) {
+	found, err := client.GetMany(ctx, keys...)
+	for _, kv := range found {
+		if kv == nil {
+			results = append(results, "-")
+		} else {
+			results = append(results, pair(*kv))
+		}
+	}
+	return results, err
+}
+
+func collect(scan iter.Seq2[concord.KeyValue, error]) (results []string, _ error) {
+	for kv, err := range scan {
+		if err != nil {
+			return nil, err
+		}
+		results = append(results, pair(kv))
+	}
+	return results, nil
+}
+
+func parseStep(step string) (verb, key, value string) {
+	verb, rest, _ := strings.Cut(step, ":")
+	key, value, _ = strings.Cut(rest, "=")
+	return verb, key, value
+}
+
+func batch(client *concord.Client, steps []string) (_ []string, err error) {
+	var txn concord.Txn
+	for _, step := range steps {
+		switch verb, key, value := parseStep(step); verb {
+		case "if":
+			txn.If = append(txn.If, concord.ValueIs(key, []byte(value)))
+		case "get":
+			txn.Then = append(txn.Then, concord.OpGet(key))
+		case "scan":
+			txn.Then = append(txn.Then, concord.OpScan(concord.Prefix(key)))
+		case "put":
+			txn.Then = append(txn.Then, concord.OpPut(key, []byte(value)))
+		case "delete":
+			txn.Then = append(txn.Then, concord.OpDelete(concord.Key(key)))
+		}
+	}
+	var result concord.TxnResult
+	if txn.If == nil {
+		result, err = client.Batch(ctx, txn.Then...)
+	} else {
+		result, err = client.Txn(ctx, txn)
+	}
+	results := one(result.Succeeded)
+	for _, each := range result.Results {
+		results = append(results, pairs(each.KeyValues)...)
+	}
+	return results, err
+}
+
+func transact(client *concord.Client, across bool, steps []string) (results []string, err error) {
+	run := func(tx *concord.Tx, all *concord.Keyspaces) error {
+		results = nil
+		for _, step := range steps {
+			verb, key, value := parseStep(step)
+			if verb == "in" {
+				tx = all.In(key)
+				continue
+			}
+			found, err := runStep(tx, verb, key, value)
+			if err != nil {
+				return err
+			}
+			results = append(results, pairs(found)...)
+		}
+		return nil
+	}
+	if across {
+		err = client.TransactAcross(ctx, func(all *concord.Keyspaces) error { return run(nil, all) })
+	} else {
+		err = client.Transact(ctx, func(tx *concord.Tx) error { return run(tx, nil) })
+	}
+	return results, err
+}
+
+func runStep(tx *concord.Tx, verb, key, value string) ([]concord.KeyValue, error) {
+	switch verb {
+	case "scan":
+		return tx.Scan(concord.Prefix(key))
+	case "put":
+		return nil, tx.Put(key, []byte(value))
+	case "delete":
+		return nil, tx.Delete(key)
+	case "guard":
+		return nil, tx.Guard(handles[key].(concord.Holder))
+	}
+	kv, err := tx.Get(key)
+	switch missing := errors.Is(err, concord.ErrKeyNotFound); {
+	case missing && verb == "add":
+		return nil, tx.Put(key, []byte(value))
+	case missing:
+		return nil, nil
+	case err == nil && verb == "add":
+		return nil, tx.Put(key, fmt.Append(nil, number(string(kv.Value))+number(value)))
+	}
+	return []concord.KeyValue{kv}, err
+}
