@@ -45,12 +45,14 @@ add_library(concordkv
   src/coordination.cpp
   src/copy_state.cpp
   src/core.cpp
+  src/create_keyspace.cpp
   src/endpoint.cpp
   src/error_name.cpp
   src/failure.cpp
   src/key_value.cpp
   src/lease_state.cpp
   src/login.cpp
+  src/many.cpp
   src/member_list.cpp
   src/member_search.cpp
   src/messages.cpp
@@ -58,6 +60,7 @@ add_library(concordkv
   src/proxy.cpp
   src/revocations.cpp
   src/shard_routes.cpp
+  src/snapshot_cursor.cpp
   src/store_run.cpp
   src/tls_files.cpp
   src/transaction.cpp

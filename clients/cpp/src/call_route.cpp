@@ -41,6 +41,14 @@ CallRoute::CallRoute(Core& core, const Method& method, const MessageLite& reques
 }
 
 Result<std::unique_ptr<MessageLite>> CallRoute::run(std::string* history) {
+  auto result = route(history);
+  if (!result) {
+    return unexpected(caused_by(std::move(result).error(), shard_down_));
+  }
+  return result;
+}
+
+Result<std::unique_ptr<MessageLite>> CallRoute::route(std::string* history) {
   const std::stop_callback wake(stop_, [this] { signal_->notify(); });
   if (!stop_.stop_requested() && members_.front()->fresh()) {
     send(*members_.front());
@@ -145,6 +153,9 @@ std::optional<Result<std::unique_ptr<MessageLite>>> CallRoute::finish(Copy& copy
     }
     return answer;
   }
+  if (status.name == "KEYSPACE_IS_SHARDED" && !method_.across && headers_.keyspace == core_.options().keyspace) {
+    core_.note_answer(true);
+  }
   if (target.member && (status.code == Code::failed_precondition || status.code == Code::unavailable)) {
     core_.routes().invalidate();
     if (status.code == Code::failed_precondition) {  // the shard has not executed the call
@@ -178,6 +189,10 @@ std::optional<Result<std::unique_ptr<MessageLite>>> CallRoute::finish(Copy& copy
 
 void CallRoute::search_after(Member& member, const Status& status) {
   failure_ = rejected(method_.name(), member, status);
+  if (status.answered) {
+    response_ = failure_;
+    shard_down_ = names_shard(*failure_) ? failure_ : shard_down_;
+  }
   if (says_wrong_member(status)) {
     std::erase(members_, &member);
   }
@@ -197,7 +212,8 @@ Error CallRoute::late() const {
                                    : outcome_unknown(method_.name(), member, silence);
   }
   if (search_) {
-    return search_->error(method_.name());
+    // The search has not heard the members that have responded to the call yet.
+    return response_ ? *response_ : search_->error(method_.name());
   }
   return failure_ ? *failure_
                   : unreachable(method_.name(),

@@ -37,6 +37,7 @@ class CallRoute {
     std::unique_ptr<UnaryCall> call;
   };
 
+  Result<std::unique_ptr<MessageLite>> route(std::string* history);
   void send(Member& member);
   void search();
   /// Handles the end of one copy. Returns the result of the call if it is final.
@@ -69,6 +70,9 @@ class CallRoute {
   bool exhausted_ = false;
   /// The last refusal, or the result of a search without success.
   std::optional<Error> failure_;
+  /// The last error that a member has sent, and the last one that named an unavailable shard.
+  std::optional<Error> response_;
+  std::optional<Error> shard_down_;
 };
 
 }  // namespace concordkv::detail

@@ -57,11 +57,17 @@ Result<std::shared_ptr<CopyState>> CopyState::open(std::shared_ptr<Core> core, s
 }
 
 Result<void> CopyState::load() {
-  auto watch = WatchState::open(core_, KeyRange::prefix(prefix_), {}, Limit::of(timeout_, stop_.get_token()));
+  const auto taken = snapshot();
+  if (!taken) {
+    return unexpected(taken.error());
+  }
+  const auto& cursor = *taken;
+  const SnapshotCursor* start = cursor ? &*cursor : nullptr;
+  auto watch = WatchState::open(core_, KeyRange::prefix(prefix_), {}, Limit::of(timeout_, stop_.get_token()), 0, start);
   if (!watch) {
     return unexpected(std::move(watch).error());
   }
-  auto content = scan();
+  auto content = scan(start);
   if (!content) {
     return unexpected(std::move(content).error());
   }
@@ -73,12 +79,32 @@ Result<void> CopyState::load() {
   return {};
 }
 
-Result<CopyState::Content> CopyState::scan() {
+Result<std::optional<SnapshotCursor>> CopyState::snapshot() {
+  const auto limit = Limit::of(timeout_, stop_.get_token());
+  const auto sharded = core_->sharded(limit);
+  if (!sharded) {
+    return unexpected(sharded.error());
+  }
+  if (*sharded) {
+    auto taken = take_snapshot(*core_, KeyRange::prefix(prefix_), limit);
+    if (taken) {
+      return std::optional(std::move(*taken));
+    }
+    if (taken.error().code != Code::unimplemented) {
+      return unexpected(std::move(taken).error());
+    }
+  }
+  return std::optional<SnapshotCursor>();
+}
+
+Result<CopyState::Content> CopyState::scan(const SnapshotCursor* start) {
   Content content;
   KeyRange rest = KeyRange::prefix(prefix_);
   for (std::size_t keys = first_page_keys;;) {
-    auto page = read(*core_, rest, {.limit = static_cast<std::int64_t>(keys), .revision = content.revision},
-                     Limit::of(timeout_, stop_.get_token()));
+    const RangeOptions options{.limit = static_cast<std::int64_t>(keys), .revision = content.revision};
+    const auto limit = Limit::of(timeout_, stop_.get_token());
+    auto page =
+        start == nullptr ? read(*core_, rest, options, limit) : read_snapshot(*core_, rest, options, *start, limit);
     if (!page && page.error().name == "ANSWER_TOO_LARGE" && keys > 1) {
       keys /= 2;
       continue;

@@ -13,8 +13,9 @@ namespace concordkv::detail {
 
 /// A local copy and the thread that follows its prefix.
 ///
-/// A load opens the watch first, and then scans the prefix. So no change is missed, but the first events may be older
-/// than the scan; they are skipped. When the watch ends, or the limit is exceeded, the thread loads again.
+/// A load opens the watch first, and then scans the prefix, so no change is missed. In a sharded keyspace, both start
+/// from a snapshot. Otherwise the first events may be older than the scan; they are skipped. When the watch ends, or
+/// the limit is exceeded, the thread loads again.
 class CopyState {
  public:
   using Listener = std::function<void(const LocalCopy::Change&)>;
@@ -38,12 +39,15 @@ class CopyState {
   struct Content {
     std::map<std::string, KeyValue, std::less<>> pairs = {};
     std::size_t bytes = 0;
-    /// The revision of the scan; 0 in a sharded keyspace, where each page has its own.
+    /// The revision of the scan; 0 in a sharded keyspace.
     std::int64_t revision = 0;
   };
 
   Result<void> load();
-  Result<Content> scan();
+  /// Returns nothing in an unsharded keyspace, where a revision is a snapshot, and if the members have no snapshots.
+  Result<std::optional<SnapshotCursor>> snapshot();
+  /// @param start may be null
+  Result<Content> scan(const SnapshotCursor* start);
   void run();
   /// Applies the events of the watch. Returns the reason for the next load.
   Error follow();

@@ -36,6 +36,7 @@ constexpr std::array named_texts{
     NamedText{"concordkv: not the primary", "NOT_PRIMARY"},
     NamedText{"concordkv: there is no keyspace of this name", "KEYSPACE_NOT_FOUND"},
     NamedText{"concordkv: the keyspace is being dropped", "KEYSPACE_CLOSING"},
+    NamedText{"concordkv: a sharded keyspace", "KEYSPACE_IS_SHARDED"},
     NamedText{"concordkv: the member has no memory", "MEMORY_LIMIT"},
 };
 
@@ -85,6 +86,16 @@ std::string_view keyspace_of_error(std::string_view text) {
   text.remove_prefix(keyspace_word.size());
   const auto end = text.find_first_of(": ");
   return end != std::string_view::npos && text.substr(end).starts_with(": ") ? text.substr(0, end) : std::string_view();
+}
+
+bool mentions_shard(std::string_view text) {
+  constexpr std::string_view word = "shard ";
+  for (auto at = text.find(word); at != std::string_view::npos; at = text.find(word, at + 1)) {
+    if (text.find_first_of("0123456789", at) == at + word.size()) {
+      return true;
+    }
+  }
+  return false;
 }
 
 bool is_server_text(std::string_view text) {

@@ -4,6 +4,8 @@
 #include <array>
 #include <string_view>
 
+#include "error_name.hpp"
+
 namespace concordkv::detail {
 
 namespace {
@@ -51,11 +53,15 @@ constexpr std::array remedies{
     Remedy{"INVALID_AUTH_TOKEN", "log in with a user, or renew Options::token"},
     Remedy{"LEASE_NOT_FOUND", "grant a new lease: this one has ended"},
     Remedy{"NO_SPACE", "delete keys, compact, defragment, and disarm the alarm"},
-    Remedy{"TOO_MANY_OPERATIONS", "split the transaction"},
+    Remedy{"TOO_MANY_OPERATIONS", "use fewer keys at once, or raise --max-txn-ops of the servers (default: 128)"},
     Remedy{"REQUEST_TOO_LARGE", "split the request, or raise --max-request-bytes of the servers"},
     Remedy{"DUPLICATE_KEY", "change each key once in a transaction"},
     Remedy{"TOO_MANY_REQUESTS", "repeat the call later"},
-    Remedy{"COMPACTED", "read a newer revision"},
+    Remedy{"COMPACTED", "start again at a newer revision, or with a new snapshot"},
+    Remedy{"FOREIGN_SNAPSHOT", start_over},
+    Remedy{"KEYSPACE_EXISTS", "use that keyspace, or another name"},
+    Remedy{"KEYSPACE_IS_SHARDED",
+           "across shards, use `snapshot` to scan and watch, `get_many` to read keys, and `transact` to change them"},
     Remedy{"FUTURE_REVISION", "read a revision that exists"},
     Remedy{"KEY_EMPTY", "use a key with at least one byte"},
 };
@@ -76,6 +82,9 @@ Error describe(ErrorKind kind, const std::string& call, const Member& member, co
     const auto* remedy =
         std::find_if(remedies.begin(), remedies.end(), [&](const Remedy& each) { return each.name == status.name; });
     error.next_step = remedy == remedies.end() ? "correct the call, or see the log of the server" : remedy->next_step;
+    if (names_shard(error)) {
+      error.next_step = "check that most members of this shard run";
+    }
     return error;
   }
   const auto* advice = std::find_if(connection_failures.begin(), connection_failures.end(), [&](const Advice& each) {
@@ -134,6 +143,20 @@ bool is_lasting(const Error& error) {
   }
   return error.code != Code::unavailable && error.code != Code::deadline_exceeded && error.code != Code::aborted &&
          !is_one_of(error.name, {"TOO_MANY_REQUESTS", "MEMORY_LIMIT"});
+}
+
+bool names_shard(const Error& error) {
+  return (error.code == Code::unavailable || error.code == Code::aborted) && mentions_shard(error.cause);
+}
+
+Error caused_by(Error last, const std::optional<Error>& shard_down) {
+  if (!shard_down || names_shard(last) || is_lasting(last) || last.kind == ErrorKind::cancelled) {
+    return last;
+  }
+  Error error = *shard_down;
+  error.kind = last.kind == ErrorKind::unreachable ? error.kind : last.kind;
+  error.next_step = last.may_be_applied() ? last.next_step : error.next_step;
+  return error;
 }
 
 Error stopped(const std::string& call) {

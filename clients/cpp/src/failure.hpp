@@ -1,6 +1,8 @@
 #pragma once
 
+#include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -8,6 +10,10 @@
 
 /// Conversion of failures to errors with a cause and a next step.
 namespace concordkv::detail {
+
+/// The advice for a watch that cannot continue.
+inline constexpr std::string_view start_over =
+    "take a snapshot, read its pages, and watch after it; with etcd, watch from the revision after a read";
 
 [[nodiscard]] bool says_no_leader(const Status& status);
 /// Whether the member cannot serve the call at present. It has not executed the call.
@@ -19,6 +25,11 @@ namespace concordkv::detail {
 
 /// Whether a member has refused a call for a reason that does not end by itself.
 [[nodiscard]] bool is_lasting(const Error& error);
+
+/// Whether a member has reported a shard as unavailable.
+[[nodiscard]] bool names_shard(const Error& error);
+/// Returns the end of the retries with the cause of an earlier error that names a shard, unless it has a better one.
+[[nodiscard]] Error caused_by(Error last, const std::optional<Error>& shard_down);
 
 /// The error of a call that this program has cancelled.
 [[nodiscard]] Error stopped(const std::string& call);

@@ -202,7 +202,13 @@ Result<TxnResult> execute(Core& core, const Txn& txn, const Limit& limit, bool r
   const bool safe = repeatable || (std::all_of(txn.then.begin(), txn.then.end(), reads) &&
                                    std::all_of(txn.otherwise.begin(), txn.otherwise.end(), reads));
   return core.call<etcdserverpb::TxnResponse>(safe ? repeatable_txn_method : txn_method, to_message(txn), limit)
-      .transform([](etcdserverpb::TxnResponse&& answer) { return to_result(std::move(answer)); });
+      .transform([&](etcdserverpb::TxnResponse&& answer) {
+        auto result = to_result(std::move(answer));
+        if (txn.when.empty() && txn.then.empty() && txn.otherwise.empty() && core.sharded(limit).value()) {
+          result.revision = 0;  // an arbitrary shard has responded
+        }
+        return result;
+      });
 }
 
 }  // namespace concordkv::detail

@@ -1,23 +1,10 @@
 #include "concordkv/client.hpp"
+#include "failure.hpp"
 #include "messages.hpp"
+#include "snapshot_cursor.hpp"
 #include "watch_state.hpp"
 
 namespace concordkv {
-
-namespace {
-
-constexpr detail::Method snapshot_method{"/concordkv.v1.Store/Snapshot", detail::repeatable_call};
-
-/// @param cursor empty: take a new snapshot
-Result<v1::SnapshotReadResponse> read_snapshot(detail::Core& core, const KeyRange& range, const RangeOptions& options,
-                                               const detail::SnapshotCursor& cursor, const detail::Limit& limit) {
-  v1::SnapshotReadRequest request;
-  *request.mutable_range() = detail::to_message(range, options);
-  *request.mutable_cursor() = cursor.positions;
-  return core.call<v1::SnapshotReadResponse>(snapshot_method, request, limit);
-}
-
-}  // namespace
 
 Pages Client::pages(const KeyRange& range, std::int64_t page_size, RangeOptions options) const {
   return {core_, timeout_, range, page_size, options, nullptr};
@@ -41,10 +28,7 @@ Result<std::vector<KeyValue>> Pages::next() {
     return std::vector<KeyValue>();
   }
   const auto limit = detail::Limit::of(timeout_);
-  const auto unwrap = [](v1::SnapshotReadResponse&& answer) {
-    return detail::to_result(std::move(*answer.mutable_range()));
-  };
-  auto page = snapshot_ ? read_snapshot(*core_, range_, options_, *snapshot_, limit).transform(unwrap)
+  auto page = snapshot_ ? detail::read_snapshot(*core_, range_, options_, *snapshot_, limit)
                         : detail::read(*core_, range_, options_, limit);
   if (!page) {
     return unexpected(std::move(page).error());
@@ -60,13 +44,23 @@ Result<std::vector<KeyValue>> Pages::next() {
 }
 
 Result<Snapshot> Client::snapshot(const KeyRange& range) const {
-  return read_snapshot(*core_, range, {.count_only = true}, {}, detail::Limit::of(timeout_))
-      .transform([&](v1::SnapshotReadResponse&& answer) {
-        auto cursor = std::make_shared<detail::SnapshotCursor>();
-        cursor->positions = answer.cursor();
-        return Snapshot(core_, timeout_, range, std::move(cursor));
+  return detail::take_snapshot(*core_, range, detail::Limit::of(timeout_))
+      .transform([&](detail::SnapshotCursor&& taken) {
+        return Snapshot(core_, timeout_, range, std::make_shared<detail::SnapshotCursor>(std::move(taken)));
       });
 }
+
+Result<Snapshot> Client::snapshot_at(const KeyRange& range, std::string_view cursor) const {
+  auto parsed = detail::SnapshotCursor::parse(cursor);
+  if (!parsed) {
+    return unexpected(Error{.call = "snapshot_at",
+                            .cause = "the text is not the cursor of a snapshot or a watch",
+                            .next_step = "pass the whole text of `cursor`, or " + std::string(detail::start_over)});
+  }
+  return Snapshot(core_, timeout_, range, std::make_shared<detail::SnapshotCursor>(std::move(*parsed)));
+}
+
+std::string Snapshot::cursor() const { return cursor_->text(); }
 
 Pages Snapshot::pages(std::int64_t page_size, RangeOptions options) const {
   return {core_, timeout_, range_, page_size, options, cursor_};
@@ -78,7 +72,8 @@ Result<Watch> Snapshot::watch(const WatchOptions& options) const {
                             .cause = "the watch starts after its snapshot",
                             .next_step = "leave out WatchOptions::start_revision"});
   }
-  return detail::WatchState::open(core_, range_, options, detail::Limit::of(timeout_), 0, cursor_.get())
+  // A keyspace that has not reached the revision of a cursor is not that of the cursor.
+  return detail::WatchState::open(core_, range_, options, detail::Limit::of(timeout_), cursor_->revision, cursor_.get())
       .transform([](std::shared_ptr<detail::WatchState>&& state) { return Watch(std::move(state)); });
 }
 

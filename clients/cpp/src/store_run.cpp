@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "backoff.hpp"
+#include "failure.hpp"
 #include "messages.hpp"
 
 namespace concordkv::detail {
@@ -43,8 +44,8 @@ Result<RangeResult> StoreRun::read(const std::string& keyspace, const KeyRange& 
   request.set_limit(max_scanned_keys);
   *request.mutable_validate() = commit_.validate();
   auto answer = core_.call<v1::ReadResponse>(store_read, request, deadline_);
-  if (!answer && answer.error().code != Code::aborted) {
-    return unexpected(std::move(answer).error());
+  if (!answer && !is_conflict(answer.error())) {
+    return unexpected(caused_by(std::move(answer).error(), shard_down_));
   }
   if (!answer || (request.validate_size() > 0 && !answer->unchanged())) {
     return unexpected(Error{.kind = ErrorKind::conflict, .call = "Read", .cause = "an earlier read has changed"});
@@ -57,6 +58,14 @@ Result<RangeResult> StoreRun::read(const std::string& keyspace, const KeyRange& 
   }
   note(span, result);
   return RangeResult{.kvs = to_key_values(std::move(*result.mutable_pairs()))};
+}
+
+bool StoreRun::is_conflict(const Error& error) {
+  if (error.code != Code::aborted || error.may_be_applied()) {
+    return false;
+  }
+  shard_down_ = names_shard(error) ? std::optional(error) : std::nullopt;
+  return true;
 }
 
 void StoreRun::note(const v1::KeyRange& range, const v1::RangeResult& result) {
@@ -97,8 +106,9 @@ Result<bool> StoreRun::commit() {
   }
   auto answer = send();
   if (!answer) {
-    return answer.error().code == Code::aborted ? Result<bool>(false) : Result<bool>(unexpected(answer.error()));
+    return is_conflict(answer.error()) ? Result<bool>(false) : unexpected(caused_by(answer.error(), shard_down_));
   }
+  shard_down_.reset();
   if (answer->has_rank()) {
     *commit_.mutable_rank() = answer->rank();
   }
@@ -127,6 +137,9 @@ Result<v1::CommitResponse> StoreRun::send() {
     }
     if (says_dropped(copy.error())) {
       break;
+    }
+    if (names_shard(copy.error())) {
+      first = unexpected(caused_by(first.error(), copy.error()));
     }
   }
   return first;

@@ -26,8 +26,12 @@ class StoreRun {
              std::int64_t lease);
   /// Returns false after a conflict.
   Result<bool> commit();
+  /// The last conflict, if a member has named an unavailable shard as its cause.
+  [[nodiscard]] const std::optional<Error>& shard_down() const noexcept { return shard_down_; }
 
  private:
+  /// Whether another run can succeed. It notes a shard that the error names.
+  bool is_conflict(const Error& error);
   void note(const v1::KeyRange& range, const v1::RangeResult& result);
   /// Sends the commit until its outcome is known. Requests with one key take effect once.
   Result<v1::CommitResponse> send();
@@ -35,6 +39,7 @@ class StoreRun {
   Core& core_;
   TimePoint deadline_;
   v1::CommitRequest commit_;
+  std::optional<Error> shard_down_;
   /// The keyspaces and shards of the reads.
   std::set<std::pair<std::string, std::uint64_t>> shards_;
 };

@@ -4,6 +4,7 @@
 #include <random>
 #include <thread>
 
+#include "concordkv/coordination.hpp"
 #include "messages.hpp"
 #include "store_run.hpp"
 
@@ -38,14 +39,49 @@ struct Transaction::State {
   std::vector<KeyRange> ranges;
   std::map<std::string, Write, std::less<>> writes;
   bool outdated = false;
+  /// The first failure of `guard`. It prevents the commit.
+  std::optional<Error> unguarded;
 
   Result<RangeResult> read(const KeyRange& range) {
     auto result = store ? store->read(keyspace, range) : detail::read(*core, range, {.revision = revision}, deadline);
+    if (result && !store && core->sharded(deadline).value()) {  // the answer has told it
+      outdated = true;
+      return unexpected(Error{.kind = ErrorKind::conflict,
+                              .call = "transact",
+                              .cause = "the keyspace is sharded, so the block runs again"});
+    }
     if (result && revision == 0) {
       revision = result->revision;
     }
     outdated = outdated || (!result && result.error().kind == (store ? ErrorKind::conflict : ErrorKind::compacted));
     return result;
+  }
+
+  /// Returns a key without the changes of this run. A missing key is empty.
+  Result<const KeyValue*> stored(std::string_view key) {
+    auto known = reads.find(key);
+    if (known == reads.end()) {
+      auto answer = read(key);
+      if (!answer) {
+        return unexpected(std::move(answer).error());
+      }
+      known = reads.emplace(key, answer->kvs.empty() ? KeyValue{} : std::move(answer->kvs.front())).first;
+    }
+    return &known->second;
+  }
+
+  Result<void> guard(const std::string& key, std::int64_t create_revision) {
+    const auto found = stored(key);
+    if (found && (*found)->create_revision == create_revision) {
+      return {};
+    }
+    const Error error = found ? Error{.kind = ErrorKind::lease_lost,
+                                      .call = "guard",
+                                      .cause = "the key " + key + " of the holder is gone",
+                                      .next_step = "stop the work that needs the lock, then ask for it again"}
+                              : found.error();
+    unguarded = unguarded.value_or(error);
+    return unexpected(error);
   }
 
   /// Whether the changes make one of the conditions false, so that a second execution has no effect.
@@ -85,15 +121,8 @@ Result<std::optional<std::string>> Transaction::get(std::string_view key) {
   if (const auto write = state_->writes.find(key); write != state_->writes.end()) {
     return write->second.value;
   }
-  auto known = state_->reads.find(key);
-  if (known == state_->reads.end()) {
-    auto answer = state_->read(key);
-    if (!answer) {
-      return unexpected(std::move(answer).error());
-    }
-    known = state_->reads.emplace(key, answer->kvs.empty() ? KeyValue{} : std::move(answer->kvs.front())).first;
-  }
-  return known->second.mod_revision == 0 ? std::optional<std::string>() : known->second.value;
+  return state_->stored(key).transform(
+      [](const KeyValue* pair) { return pair->mod_revision == 0 ? std::optional<std::string>() : pair->value; });
 }
 
 Result<std::map<std::string, std::string>> Transaction::range(const KeyRange& range) {
@@ -124,6 +153,12 @@ void Transaction::put(std::string_view key, std::string_view value, std::int64_t
 }
 
 void Transaction::remove(std::string_view key) { state_->writes.insert_or_assign(std::string(key), State::Write{}); }
+
+Result<void> Transaction::guard(const Lock& lock) { return state_->guard(lock.key(), lock.fencing_revision()); }
+
+Result<void> Transaction::guard(const Leadership& leadership) {
+  return state_->guard(leadership.key(), leadership.fencing_revision());
+}
 
 Transaction& Keyspaces::in(std::string_view keyspace) { return loop_->part(keyspace); }
 
@@ -180,6 +215,11 @@ Result<bool> TransactLoop::commit() {
   if (outdated()) {
     return pause();
   }
+  for (const auto& [keyspace, transaction] : parts_) {
+    if (const auto& failure = transaction.state_->unguarded) {
+      return unexpected(*failure);
+    }
+  }
   if (store_) {
     return commit_across();
   }
@@ -197,10 +237,10 @@ Result<bool> TransactLoop::commit() {
       return unexpected(first);
     }
   }
-  if (!result) {
+  if (!result && result.error().name != "KEYSPACE_IS_SHARDED") {  // the next run spans shards
     return unexpected(std::move(result).error());
   }
-  return result->succeeded ? Result<bool>(true) : pause();
+  return result && result->succeeded ? Result<bool>(true) : pause();
 }
 
 Result<bool> TransactLoop::pause() {
@@ -209,6 +249,9 @@ Result<bool> TransactLoop::pause() {
   const int limit = std::min(max_pause_millis, 1 << std::min(attempts_, 6));
   const std::chrono::milliseconds pause(std::uniform_int_distribution<int>(0, limit)(random));
   if (Clock::now() + pause >= deadline_) {
+    if (const auto down = store_ ? store_->shard_down() : std::nullopt) {
+      return unexpected(*down);
+    }
     return unexpected(
         Error{.kind = ErrorKind::conflict,
               .call = "transact",

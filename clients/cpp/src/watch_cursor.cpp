@@ -9,15 +9,28 @@ WatchCursor::WatchCursor(KeyRange range, const WatchOptions& options, bool shard
     : range_(std::move(range)),
       options_(options),
       sharded_(sharded),
-      over_shards_(sharded && !range_.end().empty() && options.start_revision == 0),
+      over_shards_(sharded && options.start_revision == 0),
       revision_(options.start_revision) {}
 
 void WatchCursor::start_after(const SnapshotCursor& snapshot) {
+  if (snapshot.positions.empty()) {
+    over_shards_ = false;
+    revision_ = snapshot.revision + 1;
+    return;
+  }
   sharded_ = true;  // an unsharded keyspace counts as one shard
   over_shards_ = true;
   for (const auto& position : snapshot.positions) {
     positions_.emplace(position.from(), position);
   }
+}
+
+std::string WatchCursor::text() const {
+  SnapshotCursor cursor{.revision = std::max<std::int64_t>(revision() - 1, 0)};
+  for (const auto& [from, position] : positions_) {
+    *cursor.positions.Add() = position;
+  }
+  return cursor.text();
 }
 
 std::unique_ptr<MessageStream> WatchCursor::open(Member& member, const Headers& headers,
@@ -39,7 +52,7 @@ std::unique_ptr<MessageStream> WatchCursor::open(Member& member, const Headers& 
   create.set_range_end(range_.end());
   create.set_start_revision(revision());
   create.set_prev_kv(options_.previous);
-  create.set_progress_notify(!sharded_);
+  create.set_progress_notify(true);
   if (options_.ignore_puts) {
     create.add_filters(etcdserverpb::WatchCreateRequest::NOPUT);
   }
@@ -97,12 +110,19 @@ std::vector<Event> WatchCursor::advance(MessageLite& message) {
     auto& answer = static_cast<v1::WatchRangeResponse&>(message);
     for (const auto& position : answer.cursor()) {
       positions_.insert_or_assign(position.from(), position);
+      // The first response has all shards, and that of a split both halves.
+      spans_shards_ = spans_shards_ || answer.cursor_size() > 1;
+      revision_ = spans_shards_ ? 0 : position.revision() + 1;
     }
     return take_events(*answer.mutable_events());
   }
   auto& answer = static_cast<etcdserverpb::WatchResponse&>(message);
-  // The registration names the present revision, but earlier events may follow it.
-  if (!answer.created() || revision() == 0) {
+  // The response of a range in several shards has no revision.
+  spans_shards_ = spans_shards_ || (!answer.events().empty() && answer.header().revision() == 0);
+  if (spans_shards_) {
+    revision_ = 0;
+  } else if (!answer.created() || revision() == 0) {
+    // The registration names the present revision, but earlier events may follow it.
     const auto& events = answer.events();
     const std::int64_t reached = events.empty() ? answer.header().revision() : events.rbegin()->kv().mod_revision();
     revision_ = std::max(revision(), reached + 1);

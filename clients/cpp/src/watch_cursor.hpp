@@ -12,18 +12,15 @@
 #include "core.hpp"
 #include "etcd/rpc.pb.h"
 #include "history_mark.hpp"
+#include "snapshot_cursor.hpp"
 
 namespace concordkv::detail {
-
-/// The position of a snapshot in each of its shards.
-struct SnapshotCursor {
-  google::protobuf::RepeatedPtrField<v1::WatchPosition> positions;
-};
 
 /// The position of a watch, and the messages that use and move it.
 ///
 /// Servers send all events of a revision in one message, so a revision is an exact position. Several shards have no
-/// common revision. So a range of a sharded keyspace uses `Store/Watch`, with a position for each shard.
+/// common revision. So a sharded keyspace uses `Store/Watch`, with a position for each shard, unless the watch
+/// starts at a revision.
 class WatchCursor {
  public:
   WatchCursor(KeyRange range, const WatchOptions& options, bool sharded);
@@ -32,8 +29,11 @@ class WatchCursor {
   void start_after(const SnapshotCursor& snapshot);
 
   [[nodiscard]] const KeyRange& range() const noexcept { return range_; }
-  /// The first revision that is not delivered; 0 until a member has reported it, and over shards. Thread safe.
+  /// The first revision that is not delivered; 0 until a member has reported it, and for several shards. Thread safe.
   [[nodiscard]] std::int64_t revision() const noexcept { return revision_.load(std::memory_order_relaxed); }
+  [[nodiscard]] std::string text() const;
+  /// Whether no other stream can continue: the watch started at a revision, and a split has divided its range since.
+  [[nodiscard]] bool lost() const noexcept { return spans_shards_ && !over_shards_; }
 
   /// Begins a stream at this position. The functions below take its messages.
   std::unique_ptr<MessageStream> open(Member& member, const Headers& headers, std::shared_ptr<Signal> signal) const;
@@ -57,7 +57,10 @@ class WatchCursor {
   KeyRange range_;
   WatchOptions options_;
   bool sharded_;
+  /// Whether the watch uses `Store/Watch`.
   bool over_shards_;
+  /// Whether the watch has met a second shard.
+  bool spans_shards_ = false;
   std::atomic<std::int64_t> revision_;
   /// By the first bucket or key of the shard.
   std::map<std::string, v1::WatchPosition> positions_;

@@ -27,7 +27,7 @@ Error other_history() {
   return {.kind = ErrorKind::compacted,
           .call = watch_call,
           .cause = "the keyspace has another history, as after a restore, so its revisions mean other changes",
-          .next_step = "read the keys, then begin a new watch",
+          .next_step = std::string(start_over),
           .code = Code::out_of_range,
           .name = "COMPACTED"};
 }
@@ -72,7 +72,7 @@ Result<std::vector<Event>> WatchState::next(const Limit& limit) {
   while (true) {
     const auto now = Clock::now();
     auto events = step(now);
-    if (ended_) {
+    if (ended_ && events.empty()) {  // the cursor has passed these events
       return unexpected(*ended_);
     }
     if (!events.empty() || now >= limit.deadline) {
@@ -188,6 +188,13 @@ void WatchState::step_search(TimePoint now) {
 }
 
 void WatchState::connect(Member& member) {
+  if (cursor_.lost()) {
+    end({.call = watch_call,
+         .cause = "a split has divided the range, and each shard has its own revisions",
+         .next_step = std::string(start_over),
+         .name = "KEYSPACE_IS_SHARDED"});
+    return;
+  }
   stream_.reset();
   auto token = core_->login().present_token();
   if (!token) {
@@ -210,7 +217,7 @@ std::vector<Event> WatchState::accept(MessageLite& message, TimePoint now) {
          .call = watch_call,
          .endpoint = member_->name(),
          .cause = "revision " + std::to_string(revision()) + " has been compacted",
-         .next_step = "read the keys, then watch from the revision after the read",
+         .next_step = std::string(start_over),
          .code = Code::out_of_range,
          .compact_revision = oldest,
          .name = "COMPACTED"});
@@ -254,6 +261,9 @@ void WatchState::disconnected(const Status& status) {
   search_.reset();
   search_at_ = Clock::now() + backoff(++failures_);
   Error reason = rejected(watch_call, *member_, status);
+  if (status.name == "KEYSPACE_IS_SHARDED") {
+    core_->note_answer(true);
+  }
   if (refused_tokens_ < Login::max_logins && core_->login().renews(token_, status.name)) {
     refused_tokens_++;
     core_->prefer(*member_);  // the login must reach its cluster
@@ -271,6 +281,10 @@ void WatchState::disconnected(const Status& status) {
                     status.code == Code::internal || status.code == Code::unknown || says_ask_another(status);
   // A member with another history may refuse the position.
   const bool suspicious = created_ && !registered_ && reason.kind == ErrorKind::rejected;
+  if (status.code == Code::out_of_range) {
+    reason.kind = ErrorKind::compacted;
+    reason.next_step = start_over;
+  }
   if (lost) {
     core_->move_on_from(*member_);
   } else if (suspicious) {
@@ -332,6 +346,9 @@ void WatchState::end(Error reason) {
 
 void WatchState::interrupt(std::optional<Error> reason) {
   const std::lock_guard lock(mutex_);
+  if (!created_ && reason && interruption_ && names_shard(*interruption_) && !names_shard(*reason)) {
+    return;  // the error of the opening names that shard
+  }
   interruption_ = std::move(reason);
 }
 
@@ -361,6 +378,7 @@ Result<std::vector<Event>> Watch::next(std::chrono::milliseconds timeout) {
 }
 
 std::int64_t Watch::revision() const noexcept { return state_->revision(); }
+std::string Watch::cursor() const { return state_->cursor(); }
 std::optional<Error> Watch::interruption() const { return state_->interruption(); }
 void Watch::cancel() noexcept { state_->cancel(); }
 

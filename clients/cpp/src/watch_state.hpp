@@ -37,6 +37,7 @@ class WatchState {
   /// Notes a revision that a member has reported to the reader. Not for a sharded keyspace.
   void note_revision(std::int64_t reported) { known_.add({.revision = reported}); }
   [[nodiscard]] std::int64_t revision() const noexcept { return cursor_.revision(); }
+  [[nodiscard]] std::string cursor() const { return cursor_.text(); }
   [[nodiscard]] std::optional<Error> interruption() const;
   void cancel() noexcept;
 

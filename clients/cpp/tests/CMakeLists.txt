@@ -3,7 +3,7 @@ include(GoogleTest)
 
 include(../cmake/readme.cmake)
 set(number 1)
-foreach(name ttl transaction options lock_and_watch guard copy keyspaces)
+foreach(name ttl transaction options lock_and_watch guard guarded_transaction copy keyspaces sharded cursor)
   math(EXPR number "${number} + 1")
   write_readme_example(${number} "${CMAKE_CURRENT_BINARY_DIR}/readme_${name}.inc")
 endforeach()
@@ -26,4 +26,5 @@ target_compile_definitions(concordkv_tests PRIVATE
 target_link_libraries(concordkv_tests PRIVATE concordkv::concordkv protobuf::libprotobuf GTest::gtest_main)
 
 add_executable(concordkv_driver driver.cpp)
+target_compile_definitions(concordkv_driver PRIVATE CONCORDKV_HEADERS="${PROJECT_SOURCE_DIR}/include/concordkv")
 target_link_libraries(concordkv_driver PRIVATE concordkv::concordkv)

@@ -12,13 +12,17 @@
 #include <sstream>
 #include <thread>
 
+#include "public_calls.hpp"
+
 namespace {
 
 using concordkv::Client;
 using concordkv::Error;
 using concordkv::ErrorKind;
+using concordkv::KeyRange;
 using concordkv::Lock;
 using concordkv::LockOptions;
+using concordkv::Operation;
 using concordkv::Result;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
@@ -60,6 +64,129 @@ milliseconds millis(const std::string& word) { return milliseconds(std::stoll(wo
 seconds ttl_of(const std::string& word) { return seconds(std::stoll(word)); }
 Words truth(bool value) { return {value ? "true" : "false"}; }
 Words value_if_any(const std::optional<concordkv::KeyValue>& pair) { return pair ? Words{pair->value} : Words(); }
+
+std::int64_t number_at(const Words& words, std::size_t index) {
+  return index < words.size() ? std::stoll(words[index]) : 0;
+}
+
+/// The words after the command and its client.
+Words arguments(const Words& words) { return {words.begin() + 2, words.end()}; }
+
+/// Splits a text at the first separator. Without one, the second part is empty.
+std::pair<std::string, std::string> cut(const std::string& text, char separator) {
+  const auto at = text.find(separator);
+  return {text.substr(0, at), at == std::string::npos ? "" : text.substr(at + 1)};
+}
+
+std::string shown(const std::string& key, const std::string& value) { return key + "=" + value; }
+
+Words append(Words results, const std::vector<concordkv::KeyValue>& pairs) {
+  for (const auto& pair : pairs) {
+    results.push_back(shown(pair.key, pair.value));
+  }
+  return results;
+}
+
+Words scan(concordkv::Pages pages) {
+  Words results;
+  for (auto page = pages.next().value(); !page.empty(); page = pages.next().value()) {
+    results = append(std::move(results), page);
+  }
+  return results;
+}
+
+Words get_many(const Client& client, const Words& keys) {
+  Words results;
+  const auto pairs = client.get_many(keys).value();
+  std::transform(pairs.begin(), pairs.end(), std::back_inserter(results),
+                 [](const auto& pair) { return pair ? shown(pair->key, pair->value) : "-"; });
+  return results;
+}
+
+Words put_many(const Client& client, const Words& words) {
+  std::vector<std::pair<std::string, std::string>> pairs;
+  std::transform(words.begin(), words.end(), std::back_inserter(pairs),
+                 [](const auto& word) { return cut(word, '='); });
+  Words results;
+  for (const auto& result : client.put_many(pairs)) {
+    results.push_back(result ? std::to_string(result->revision) : kind_of(result.error()));
+  }
+  return results;
+}
+
+void create_keyspace(const Client& client, const Words& words) {
+  concordkv::KeyspaceOptions options{.shards = std::stoi(words.at(3)), .replicas = std::stoi(words.at(5))};
+  if (words.at(4) == "tag") {
+    options.partitioning = concordkv::Partitioning::tag;
+  } else if (words.at(4) != "key") {
+    options.partitioning = concordkv::Partitioning::path;
+    options.path_segments = std::stoi(words.at(4));
+  }
+  client.create_keyspace(words.at(2), options).value();
+}
+
+Words batch(const Client& client, const Words& steps) {
+  concordkv::Txn txn;
+  for (const auto& step : steps) {
+    const auto [verb, pair] = cut(step, ':');
+    const auto [key, value] = cut(pair, '=');
+    if (verb == "if") {
+      txn.when.push_back(concordkv::value_of(key) == value);
+    } else if (verb == "put") {
+      txn.then.push_back(Operation::put(key, value));
+    } else if (verb == "delete") {
+      txn.then.push_back(Operation::remove(key));
+    } else {
+      txn.then.push_back(Operation::get(verb == "scan" ? KeyRange::prefix(key) : KeyRange(key)));
+    }
+  }
+  const auto done = (txn.when.empty() ? client.batch(txn.then) : client.commit(txn)).value();
+  auto results = truth(done.succeeded);
+  for (const auto& each : done.results) {
+    results = append(std::move(results), each.kvs);
+  }
+  return results;
+}
+
+/// Returns nothing if the command is none of those for keys and ranges.
+std::optional<Words> use_keys(const Client& client, const Words& words) {
+  const auto& command = words.at(0);
+  if (command == "get_many") {
+    return get_many(client, arguments(words));
+  }
+  if (command == "put_many") {
+    return put_many(client, arguments(words));
+  }
+  if (command == "batch") {
+    return batch(client, arguments(words));
+  }
+  const auto& key = words.at(2);
+  const auto prefix = KeyRange::prefix(key);
+  if (command == "get") {
+    return value_if_any(client.get(key, {.revision = number_at(words, 3)}).value());
+  }
+  if (command == "delete") {
+    (void)client.remove(key).value();
+    return Words();
+  }
+  if (command == "delete_range") {
+    return Words{std::to_string(client.remove(prefix).value().removed)};
+  }
+  if (command == "count") {
+    return Words{std::to_string(client.range(prefix, {.count_only = true}).value().count)};
+  }
+  if (command == "revision") {
+    return Words{std::to_string(client.range(prefix, {.limit = 1}).value().revision)};
+  }
+  if (command == "range") {
+    return append({},
+                  client.range(prefix, {.limit = number_at(words, 3), .revision = number_at(words, 4)}).value().kvs);
+  }
+  if (command == "list") {
+    return scan(client.pages(prefix, 1000, {.revision = number_at(words, 3)}));
+  }
+  return std::nullopt;
+}
 
 /// Returns whether the token stops within the limit.
 bool stops(const std::stop_token& token, std::chrono::nanoseconds limit) {
@@ -158,6 +285,12 @@ class Driver {
   /// Returns the results of a command, or throws its error.
   Words run(const Words& words) {
     const auto& command = words.at(0);
+    if (command == "calls") {
+      const auto calls = concordkv::test::PublicCalls::in(CONCORDKV_HEADERS);
+      Words results{"cpp"};
+      results.insert(results.end(), calls.begin(), calls.end());
+      return results;
+    }
     const auto& handle = words.at(1);
     if (command == "open") {
       clients_.insert_or_assign(handle, Client::open(options_of(words)).value());
@@ -172,6 +305,13 @@ class Driver {
     }
     if (command == "scan") {
       return scan(snapshots_.at(handle).pages());
+    }
+    if (command == "cursor") {
+      return {snapshots_.contains(handle) ? snapshots_.at(handle).cursor() : watches_.at(handle).cursor()};
+    }
+    if (command == "proclaim") {
+      leaders_.at(handle).proclaim(words.at(2)).value();
+      return {};
     }
     if (command == "resume") {
       watches_.insert_or_assign(words.at(2), snapshots_.at(handle).watch().value());
@@ -196,6 +336,9 @@ class Driver {
     watches_.erase(handle);
     copies_.erase(handle);
     clients_.erase(handle);
+    if (auto lease = leases_.extract(handle)) {
+      lease.mapped().revoke().value();
+    }
     if (auto lock = locks_.extract(handle)) {
       lock.mapped().unlock().value();
     }
@@ -206,9 +349,18 @@ class Driver {
 
   Words ask_client(const Client& client, const Words& words) {
     const auto& command = words.at(0);
+    if (auto results = use_keys(client, words)) {
+      return std::move(*results);
+    }
     const auto& subject = words.at(2);
-    if (command == "get") {
-      return value_if_any(client.get(subject).value());
+    if (command == "transact") {
+      return client.transact([&](concordkv::Transaction& only) { return run_steps(arguments(words), &only, nullptr); })
+          .value();
+    }
+    if (command == "transact_across") {
+      return client
+          .transact_across([&](concordkv::Keyspaces& all) { return run_steps(arguments(words), &all.in(""), &all); })
+          .value();
     }
     if (command == "leader") {
       return value_if_any(client.leader(subject).value());
@@ -227,6 +379,10 @@ class Driver {
         options.ttl = ttl_of(words[4]);
       }
       (void)client.put(subject, words.at(3), options).value();
+    } else if (command == "attach") {
+      (void)client.put(words.at(3), words.at(4), {.lease = leases_.at(subject).id()}).value();
+    } else if (command == "create") {
+      create_keyspace(client, words);
     } else if (command == "observe") {
       auto leaders = client.observe(subject).value();
       while (leaders.next().value().value != words.at(3)) {
@@ -239,15 +395,61 @@ class Driver {
     return {};
   }
 
+  Result<Words> run_steps(const Words& steps, concordkv::Transaction* part, concordkv::Keyspaces* all) {
+    Words results;
+    for (const auto& step : steps) {
+      if (all != nullptr && step.starts_with("in:")) {
+        part = &all->in(cut(step, ':').second);
+      } else if (const auto done = run_step(step, *part, results); !done) {
+        return concordkv::unexpected(done.error());
+      }
+    }
+    return results;
+  }
+
+  Result<void> run_step(const std::string& step, concordkv::Transaction& transaction, Words& results) {
+    const auto [verb, pair] = cut(step, ':');
+    const auto [key, value] = cut(pair, '=');
+    if (verb == "guard") {
+      return locks_.contains(key) ? transaction.guard(locks_.at(key)) : transaction.guard(leaders_.at(key));
+    }
+    if (verb == "put") {
+      transaction.put(key, value);
+    } else if (verb == "delete") {
+      transaction.remove(key);
+    } else if (verb == "scan") {
+      const auto found = transaction.range(KeyRange::prefix(key));
+      if (!found) {
+        return concordkv::unexpected(found.error());
+      }
+      for (const auto& each : *found) {
+        results.push_back(shown(each.first, each.second));
+      }
+    } else if (const auto found = transaction.get(key); !found) {
+      return concordkv::unexpected(found.error());
+    } else if (verb == "add") {
+      transaction.put(key, std::to_string(std::stoll(found->value_or("0")) + std::stoll(value)));
+    } else if (const auto& stored = *found) {
+      results.push_back(shown(key, *stored));
+    }
+    return {};
+  }
+
   void create(const Client& client, const Words& words) {
     const auto& command = words.at(0);
     const auto& handle = words.at(2);
     const auto& name = words.at(3);
-    if (command == "watch") {
-      const concordkv::WatchOptions options{.start_revision = words.size() > 4 ? std::stoll(words[4]) : 0};
-      watches_.insert_or_assign(handle, client.watch(concordkv::KeyRange::prefix(name), options).value());
+    const auto prefix = KeyRange::prefix(name);
+    if (command == "watch" || command == "watch_key") {
+      const auto range = command == "watch" ? prefix : KeyRange(name);
+      watches_.insert_or_assign(handle, client.watch(range, {.start_revision = number_at(words, 4)}).value());
+    } else if (command == "watch_after") {
+      watches_.insert_or_assign(handle, client.snapshot_at(prefix, words.at(4)).value().watch().value());
     } else if (command == "snapshot") {
-      snapshots_.insert_or_assign(handle, client.snapshot(concordkv::KeyRange::prefix(name)).value());
+      snapshots_.insert_or_assign(
+          handle, (words.size() > 4 ? client.snapshot_at(prefix, words[4]) : client.snapshot(prefix)).value());
+    } else if (command == "lease") {
+      leases_.insert_or_assign(handle, client.grant_lease(ttl_of(name)).value());
     } else if (command == "lock") {
       locks_.insert_or_assign(handle,
                               client.lock(name, {.ttl = ttl_of(words.at(4)), .wait = millis(words.at(5))}).value());
@@ -283,16 +485,6 @@ class Driver {
     locks_.insert_or_assign(handle, waiters_.extract(handle).mapped().result.get().value());
   }
 
-  static Words scan(concordkv::Pages pages) {
-    Words results;
-    for (auto page = pages.next().value(); !page.empty(); page = pages.next().value()) {
-      for (const auto& pair : page) {
-        results.push_back(pair.key + "=" + pair.value);
-      }
-    }
-    return results;
-  }
-
   static Words next(concordkv::Watch& watch, milliseconds limit) {
     Words results;
     const auto events = watch.next(limit).value();
@@ -310,11 +502,7 @@ class Driver {
     if (command == "changes") {
       return {std::to_string(*counted.changes)};
     }
-    Words results;
-    for (const auto& pair : counted.copy.pairs()) {
-      results.push_back(pair.key + "=" + pair.value);
-    }
-    return results;
+    return append({}, counted.copy.pairs());
   }
 
   template <class Holder>
@@ -329,6 +517,7 @@ class Driver {
   std::map<std::string, concordkv::Watch> watches_;
   std::map<std::string, CountedCopy> copies_;
   std::map<std::string, concordkv::Snapshot> snapshots_;
+  std::map<std::string, concordkv::Lease> leases_;
   std::map<std::string, Lock> locks_;
   std::map<std::string, concordkv::Leadership> leaders_;
   std::map<std::string, Waiter> waiters_;

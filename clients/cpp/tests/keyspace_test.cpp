@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include <cstdlib>
+#include <iostream>
 #include <set>
 
 #include "cluster.hpp"
@@ -84,6 +85,40 @@ TEST_F(Keyspace, pages_watches_and_transactions_span_shards) {
   ASSERT_TRUE(succeeded(client.remove("7")));
   EXPECT_EQ(removals.next().value().at(0).previous.value().key, "7");
   EXPECT_EQ(client.lock("jobs").error().name, "KEYSPACE_IS_SHARDED");
+}
+
+TEST_F(Keyspace, the_sharded_examples_of_the_readme_run) {
+  using namespace std::chrono_literals;
+  const auto client = Cluster::shared().client();
+  const auto endpoints = Cluster::shared().endpoints();
+#include "readme_sharded.inc"
+  EXPECT_EQ(items.at(0).value().value, "rice");
+  EXPECT_FALSE(items.at(1));
+  EXPECT_EQ(client.create_keyspace("carts").error().name, "KEYSPACE_EXISTS");
+  EXPECT_EQ(carts.batch({}).value().revision, 0);
+
+  std::string stored = carts.snapshot(KeyRange::prefix("cart/")).value().cursor();
+  for (const std::string key : {"cart/{ann}/2", "cart/{bob}/2"}) {
+    ASSERT_TRUE(succeeded(carts.put(key, "")));
+    const auto handle = [&key](const std::vector<Event>& events) { EXPECT_EQ(events.at(0).kv.key, key); };
+#include "readme_cursor.inc"
+    EXPECT_EQ(changes.revision(), 0);
+  }
+
+  auto one_shard = carts.watch(KeyRange::prefix("cart/{ann}/")).value();
+  const auto revision = carts.put("cart/{ann}/3", "").value().revision;
+  ASSERT_TRUE(succeeded(one_shard.next()));
+  EXPECT_EQ(one_shard.revision(), revision + 1);
+}
+
+TEST_F(Keyspace, options_that_contradict_each_other_create_nothing) {
+  const auto client = Cluster::shared().client();
+  for (const auto& options : std::vector<KeyspaceOptions>{{.shards = -1},
+                                                          {.partitioning = Partitioning::tag},
+                                                          {.shards = 2, .partitioning = Partitioning::path},
+                                                          {.shards = 2, .path_segments = 1}}) {
+    EXPECT_EQ(client.create_keyspace("wrong", options).error().kind, ErrorKind::invalid);
+  }
 }
 
 }  // namespace

@@ -178,5 +178,20 @@ TEST(Transact, a_new_key_in_a_read_range_repeats_the_block) {
   EXPECT_EQ(runs, 2);
 }
 
+TEST(Cursor, a_revision_is_the_cursor_of_a_watch_without_shards) {
+  const auto client = Cluster::shared().client();
+  const auto range = KeyRange::prefix("cursor/");
+  auto watch = client.watch(range).value();
+  const auto revision = client.put("cursor/a", "1").value().revision;
+  ASSERT_TRUE(succeeded(watch.next()));
+  ASSERT_EQ(watch.cursor(), std::to_string(revision));
+  ASSERT_TRUE(succeeded(client.put("cursor/a", "2")));
+
+  const auto restored = client.snapshot_at(range, watch.cursor()).value();
+  EXPECT_EQ(restored.pages().next().value().at(0).value, "1");
+  EXPECT_EQ(restored.watch().value().next().value().at(0).kv.value, "2");
+  EXPECT_EQ(client.snapshot_at(range, "1000000000").value().watch().error().kind, ErrorKind::compacted);
+}
+
 }  // namespace
 }  // namespace concordkv::test

@@ -54,6 +54,28 @@ TEST(Readme, the_guard_admits_the_holder) {
   EXPECT_TRUE(written.value().succeeded);
 }
 
+TEST(Readme, the_guarded_transaction_commits_only_for_the_holder) {
+  const auto client = Cluster::shared().client();
+  auto lock = client.lock("locks/accounts", {.ttl = long_ttl});
+  ASSERT_TRUE(succeeded(lock));
+#include "readme_guarded_transaction.inc"
+  ASSERT_TRUE(succeeded(paid));
+
+  ASSERT_TRUE(succeeded(lock->unlock()));
+  int runs = 0;
+  const auto careless = client.transact([&](Transaction& transaction) {
+    runs++;
+    transaction.put(lock->key(), "");
+    (void)transaction.guard(*lock);
+    transaction.put("account/ann", "0");
+    return Result<void>();
+  });
+  ASSERT_FALSE(careless);
+  EXPECT_EQ(careless.error().kind, ErrorKind::lease_lost);
+  EXPECT_EQ(runs, 1);
+  EXPECT_EQ(client.get("account/ann").value().value().value, "90");
+}
+
 TEST(Readme, the_copy_has_the_route) {
   const auto client = Cluster::shared().client();
   ASSERT_TRUE(succeeded(client.put("routes/shop", "east")));

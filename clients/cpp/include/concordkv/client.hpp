@@ -8,11 +8,13 @@
 #include <string>
 #include <string_view>
 #include <type_traits>
+#include <utility>
 #include <vector>
 
 #include "concordkv/coordination.hpp"
 #include "concordkv/error.hpp"
 #include "concordkv/key_value.hpp"
+#include "concordkv/keyspace.hpp"
 #include "concordkv/lease.hpp"
 #include "concordkv/local_copy.hpp"
 #include "concordkv/options.hpp"
@@ -31,7 +33,7 @@ class Pages {
  public:
   /// Returns the next page. An empty one is the end.
   Result<std::vector<KeyValue>> next();
-  /// Revision of the pages; 0 before the first one, and for a snapshot.
+  /// Revision of the pages; 0 before the first one, for a snapshot, and in a sharded keyspace.
   [[nodiscard]] std::int64_t revision() const noexcept { return options_.revision; }
 
  private:
@@ -56,6 +58,8 @@ class Snapshot {
   [[nodiscard]] Pages pages(std::int64_t page_size = 1000, RangeOptions options = {}) const;
   /// Watches all changes after the snapshot. The options must have no `start_revision`.
   [[nodiscard]] Result<Watch> watch(const WatchOptions& options = {}) const;
+  /// The snapshot as text for `Client::snapshot_at`.
+  [[nodiscard]] std::string cursor() const;
 
  private:
   friend class Client;
@@ -96,6 +100,27 @@ class Client {
   [[nodiscard]] Pages pages(const KeyRange& range, std::int64_t page_size = 1000, RangeOptions options = {}) const;
   /// Takes a snapshot that has all acknowledged changes. It needs ConcordKV, and fails if a shard is unavailable.
   [[nodiscard]] Result<Snapshot> snapshot(const KeyRange& range) const;
+  /// Returns the snapshot at a stored `Snapshot::cursor` or `Watch::cursor`, which may come from another process or
+  /// another language. Pass the range of that cursor. At the cursor of a watch, the pages show the keys after the
+  /// returned events, which may be half of a transaction over shards.
+  ///
+  /// It sends no request, and fails only for a damaged cursor. Pages and watches fail with the name `FOREIGN_SNAPSHOT`
+  /// if the cursor is that of other shards or another keyspace.
+  [[nodiscard]] Result<Snapshot> snapshot_at(const KeyRange& range, std::string_view cursor) const;
+
+  /// Reads keys as of one point in time, also across shards. The result has one element for each key, in the same
+  /// order. In an unsharded keyspace, servers allow 128 different keys by default.
+  [[nodiscard]] Result<std::vector<std::optional<KeyValue>>> get_many(const std::vector<std::string>& keys) const;
+  /// Sets keys with independent puts, up to 16 at a time, and returns one result for each pair, in the same order. It
+  /// is not atomic, and a failed put does not stop the others. Each put has the options, and the time limit of a call.
+  ///
+  /// Puts of the same key apply in their order. So after an unknown outcome, the later puts of that key fail unsent.
+  [[nodiscard]] std::vector<Result<PutResult>> put_many(const std::vector<std::pair<std::string, std::string>>& pairs,
+                                                        const PutOptions& options = {}) const;
+
+  /// Creates an empty keyspace. It needs ConcordKV, and with authentication the root role of the keyspace `default`.
+  /// If the name is taken, the error has the name `KEYSPACE_EXISTS`.
+  Result<void> create_keyspace(std::string_view name, const KeyspaceOptions& options = {}) const;
 
   /// Executes all operations or none, with one revision. Servers allow 128 operations by default.
   Result<TxnResult> batch(std::vector<Operation> operations) const;

@@ -42,7 +42,8 @@ class Lock {
   /// Grows with each holder. A resource that remembers the greatest one can refuse an earlier holder.
   [[nodiscard]] std::int64_t fencing_revision() const noexcept { return revision_; }
   [[nodiscard]] const std::string& key() const noexcept { return key_; }
-  /// A condition for `Txn::when` that holds only for the present holder.
+  /// A condition for `Txn::when` that holds only for the present holder. In a sharded keyspace, it protects only keys
+  /// with the lock's tag or path; `Transaction::guard` protects all keys.
   [[nodiscard]] Compare guard() const { return create_revision_of(key_) == revision_; }
 
   /// Releases the lock. The destructor does the same, but ignores an error.

@@ -74,7 +74,8 @@ enum class SortBy { key, version, create_revision, mod_revision, value };
 struct RangeOptions {
   /// Maximum number of keys; 0: no limit.
   std::int64_t limit = 0;
-  /// Read the state at this revision; 0: the newest.
+  /// Read the state at this revision; 0: the newest. In a sharded keyspace, the keys must be in one shard, and the
+  /// revision must come from that shard.
   std::int64_t revision = 0;
   bool keys_only = false;
   bool count_only = false;
@@ -85,19 +86,22 @@ struct RangeOptions {
 };
 
 struct PutResult {
+  /// In a sharded keyspace, it is valid only in the shard of the key.
   std::int64_t revision = 0;
   /// The previous value, at most one.
   std::vector<KeyValue> previous = {};
 };
 
 struct RemoveResult {
+  /// As `RangeResult::revision`.
   std::int64_t revision = 0;
   std::int64_t removed = 0;
   std::vector<KeyValue> previous = {};
 };
 
 struct RangeResult {
-  /// Revision of the store at the time of the read.
+  /// Revision of the store at the time of the read. In a sharded keyspace, it is valid only in the shard of the range,
+  /// and 0 for several shards: use `Client::snapshot` for them.
   std::int64_t revision = 0;
   std::vector<KeyValue> kvs = {};
   /// Number of keys in the range, whatever the limit.

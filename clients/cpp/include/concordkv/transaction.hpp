@@ -101,6 +101,7 @@ struct OperationResult {
 };
 
 struct TxnResult {
+  /// In a sharded keyspace, it is valid only in the shard of the keys; without keys, it is 0.
   std::int64_t revision = 0;
   /// Whether the conditions held.
   bool succeeded = false;
@@ -113,6 +114,9 @@ class Core;
 class StoreRun;
 class TransactLoop;
 }  // namespace detail
+
+class Leadership;
+class Lock;
 
 /// The reads and changes of one run of a `transact` block. All reads see the same revision and the
 /// changes of this block. One thread uses it, and only inside the block.
@@ -129,6 +133,11 @@ class Transaction {
   [[nodiscard]] Result<std::map<std::string, std::string>> range(const KeyRange& range);
   void put(std::string_view key, std::string_view value, std::int64_t lease = 0);
   void remove(std::string_view key);
+  /// Lets the transaction commit only while a lock or a leadership of this keyspace is held. The other keys can be in
+  /// any shard. If the hold has ended, the error is `ErrorKind::lease_lost`. The transaction then fails without a
+  /// change and without another run, even if its block ignores the error.
+  Result<void> guard(const Lock& lock);
+  Result<void> guard(const Leadership& leadership);
 
  private:
   friend class detail::TransactLoop;

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "concordkv/error.hpp"
@@ -26,7 +27,8 @@ struct Event {
 };
 
 struct WatchOptions {
-  /// First revision with events; 0: the next change.
+  /// First revision with events; 0: the next change. In a sharded keyspace, the keys must be in one shard, and the
+  /// revision must come from that shard.
   std::int64_t start_revision = 0;
   bool previous = false;
   /// Leave out changes of one kind.
@@ -53,8 +55,11 @@ class Watch {
   Result<std::vector<Event>> next(std::chrono::milliseconds timeout);
 
   /// The first revision that `next` has not completely returned. A later watch can start there.
-  /// It is 0 for a range of a sharded keyspace, whose shards have no common revision.
+  /// It is 0 for a range in several shards, which have no common revision: use `cursor`.
   [[nodiscard]] std::int64_t revision() const noexcept;
+  /// The position after the returned events, as text. `Client::snapshot_at` continues there, also in another process.
+  /// Only the reading thread may call it.
+  [[nodiscard]] std::string cursor() const;
   /// Why no member with a leader serves the watch; empty in normal operation. Calls of `next` keep it up to date.
   [[nodiscard]] std::optional<Error> interruption() const;
   /// Ends the watch and wakes its reader.

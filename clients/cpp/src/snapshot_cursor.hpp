@@ -1,0 +1,27 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "concord/store.pb.h"
+#include "concordkv/key_value.hpp"
+#include "core.hpp"
+
+namespace concordkv::detail {
+
+/// A point in the history of a range: a position in each of its shards, or else a revision.
+struct SnapshotCursor {
+  google::protobuf::RepeatedPtrField<v1::WatchPosition> positions = {};
+  std::int64_t revision = 0;
+
+  /// Reads the text form that all ConcordKV clients share. Returns nothing for any other text.
+  static std::optional<SnapshotCursor> parse(std::string_view text);
+  [[nodiscard]] std::string text() const;
+};
+
+Result<SnapshotCursor> take_snapshot(Core& core, const KeyRange& range, const Limit& limit);
+Result<RangeResult> read_snapshot(Core& core, const KeyRange& range, RangeOptions options, const SnapshotCursor& cursor,
+                                  const Limit& limit);
+
+}  // namespace concordkv::detail
