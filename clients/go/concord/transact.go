@@ -99,7 +99,10 @@ func (c *Client) Transact(ctx context.Context, f func(tx *Tx) error) error {
 
 // run is one attempt in an unsharded keyspace. It returns false without an error after a conflict.
 func (tx *Tx) run(f func(tx *Tx) error) (bool, error) {
-	err := cmp.Or(f(tx), tx.unguarded)
+	err := f(tx)
+	if err == nil {
+		err = tx.unguarded
+	}
 	switch {
 	case tx.client.sharded.Load():
 		return false, errSharded
