@@ -146,7 +146,9 @@ bool is_lasting(const Error& error) {
 }
 
 bool names_shard(const Error& error) {
-  return (error.code == Code::unavailable || error.code == Code::aborted) && mentions_shard(error.cause);
+  const bool outage =
+      error.code == Code::unavailable || error.code == Code::aborted || error.code == Code::deadline_exceeded;
+  return outage && mentions_shard(error.cause);
 }
 
 Error caused_by(Error last, const std::optional<Error>& shard_down) {
@@ -168,6 +170,8 @@ Error rejected(const std::string& call, const Member& member, const Status& stat
   Error error = describe(unserved ? ErrorKind::unreachable : ErrorKind::rejected, call, member, status);
   if (status.name == "COMPACTED") {
     error.kind = ErrorKind::compacted;
+  } else if (status.code == Code::deadline_exceeded && names_shard(error)) {
+    error.kind = ErrorKind::timeout;  // the member has ended the call just before its deadline
   }
   return error;
 }

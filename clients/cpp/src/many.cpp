@@ -6,6 +6,7 @@
 #include "backoff.hpp"
 #include "concord/store.pb.h"
 #include "concordkv/client.hpp"
+#include "failure.hpp"
 #include "messages.hpp"
 
 namespace concordkv {
@@ -51,7 +52,7 @@ Result<void> read_across_shards(detail::Core& core, FoundKeys& found, const deta
     }
     std::this_thread::sleep_until(next);
     if (auto again = core.call<v1::ReadResponse>(read_keys_method, request, limit);
-        again || again.error().kind != ErrorKind::timeout) {
+        again || again.error().kind != ErrorKind::timeout || detail::names_shard(again.error())) {
       answer = std::move(again);
     }
   }
@@ -128,7 +129,8 @@ std::vector<Result<PutResult>> Client::put_many(const std::vector<std::pair<std:
     const auto [known, added] = sequence_of.try_emplace(pairs[i].first, sequences.size());
     (added ? sequences.emplace_back() : sequences[known->second]).push_back(i);
   }
-  const Error unsent{.call = "Put",
+  const Error unsent{.kind = ErrorKind::cancelled,
+                     .call = "Put",
                      .cause = "the put was not sent, since an earlier put of this key could still overwrite it",
                      .next_step = "retry with a condition"};
   std::vector<Result<PutResult>> results(pairs.size());

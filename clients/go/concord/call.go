@@ -1,6 +1,7 @@
 package concord
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -428,6 +429,9 @@ func (c *Client) failure(ctx context.Context, r request, m *member, cause error,
 	switch {
 	case c.ctx.Err() != nil:
 		cause = ErrClosed
+	case namesShard(cause) && codeOf(cause) == codes.DeadlineExceeded:
+		// The member has ended the call just before its deadline.
+		cause = fmt.Errorf("%w: %w", cmp.Or(ctx.Err(), context.DeadlineExceeded), plainError{cause})
 	case ctx.Err() == nil || errors.Is(cause, ctx.Err()):
 	case codeOf(cause) == codeOf(ctx.Err()):
 		cause = ctx.Err()

@@ -39,6 +39,9 @@ var (
 	// ErrLeaseRevoked says that this program has revoked a lease.
 	ErrLeaseRevoked = errors.New("the lease was revoked")
 
+	// ErrSkipped says that [Client.PutMany] has not sent a put.
+	ErrSkipped = errors.New("the put was not sent, since an earlier put of this key could still overwrite it")
+
 	// ErrClosed says that the client, the watcher or the local copy was closed.
 	ErrClosed = errors.New("the client or the watcher is closed")
 )

@@ -94,7 +94,8 @@ type PutResult struct {
 // order. It is not atomic, and a failed put does not stop the others. Each put takes at most [Config.RequestTimeout].
 // The options apply to all puts; [Previous] is not possible.
 //
-// Puts of the same key apply in their order. So after an unknown outcome, the later puts of that key fail unsent.
+// Puts of the same key apply in their order. So after an unknown outcome, the later puts of that key fail with
+// [ErrSkipped].
 func (c *Client) PutMany(ctx context.Context, pairs []Pair, options ...PutOption) []PutResult {
 	byKey := map[string][]int{}
 	keys := make(chan string, len(pairs))
@@ -136,8 +137,7 @@ func (c *Client) putInOrder(ctx context.Context, pairs []Pair, indexes []int, op
 		results[i].Revision, results[i].Err = c.Put(limited, pairs[i].Key, pairs[i].Value, options...)
 		cancel()
 		if errors.Is(results[i].Err, ErrOutcomeUnknown) {
-			cause := errors.New("the put was not sent, since an earlier put of this key could still overwrite it")
-			unsent = &Error{Op: op, Err: cause, Next: "retry with a condition"}
+			unsent = &Error{Op: op, Err: ErrSkipped, Next: "retry with a condition"}
 		}
 	}
 }

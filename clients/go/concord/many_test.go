@@ -32,7 +32,7 @@ func TestPutManySendsNoPutThatAnUnknownOneCouldOverwrite(t *testing.T) {
 	client := openWith(t, concord.Config{DialOptions: []grpc.DialOption{loseAnswers}})
 	results := client.PutMany(limited(t), []concord.Pair{{Key: "many/a"}, {Key: "many/a"}})
 	equal(t, "first is unknown", errors.Is(results[0].Err, concord.ErrOutcomeUnknown), true)
-	equal(t, "second has failed", results[1].Err != nil && !errors.Is(results[1].Err, concord.ErrOutcomeUnknown), true)
+	equal(t, "second is skipped", errors.Is(results[1].Err, concord.ErrSkipped), true)
 	equal(t, "puts", puts, 1)
 }
 

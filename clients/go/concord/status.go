@@ -155,7 +155,8 @@ func namesShard(err error) bool {
 		return false
 	}
 	s := reported.GRPCStatus()
-	return (s.Code() == codes.Unavailable || s.Code() == codes.Aborted) && shardMention.MatchString(s.Message())
+	outage := slices.Contains([]codes.Code{codes.Unavailable, codes.Aborted, codes.DeadlineExceeded}, s.Code())
+	return outage && shardMention.MatchString(s.Message())
 }
 
 // refusedWatch returns the status for the text with which a server ends a watch.

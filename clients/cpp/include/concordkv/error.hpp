@@ -24,7 +24,7 @@ enum class ErrorKind {
   lease_lost,
   /// Other clients changed the keys of a `transact` block in each of its attempts.
   conflict,
-  /// This program cancelled the watch or the wait, or closed the copy.
+  /// This program cancelled the watch or the wait, or closed the copy; or `put_many` has not sent a put.
   cancelled,
 };
 

@@ -59,7 +59,7 @@ func kindOf(err error) string {
 		return "unreachable"
 	case errors.Is(err, context.DeadlineExceeded):
 		return "timeout"
-	case errors.Is(err, concord.ErrClosed), !strings.HasPrefix(err.Error(), "concord: "):
+	case errors.Is(err, concord.ErrClosed), errors.Is(err, concord.ErrSkipped), !strings.HasPrefix(err.Error(), "concord: "):
 		return "other"
 	case errors.As(err, &e) && e.Endpoint != "":
 		return "refused"
