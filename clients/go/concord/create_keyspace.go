@@ -72,9 +72,12 @@ func (s KeyspaceSettings) check() error {
 }
 
 func (s KeyspaceSettings) request(name string) *storepb.CreateKeyspaceRequest {
-	create := &storepb.CreateKeyspaceRequest{
-		Name: name, Shards: uint32(s.Shards),
-		Settings: &storepb.KeyspaceSettings{Replicas: uint32(s.Replicas), Transactions: s.Transactions},
+	create := &storepb.CreateKeyspaceRequest{Name: name, Shards: uint32(s.Shards), Settings: &storepb.KeyspaceSettings{}}
+	if replicas := uint32(s.Replicas); replicas > 0 {
+		create.Settings.Replicas = &replicas
+	}
+	if s.Transactions {
+		create.Settings.Transactions = &s.Transactions
 	}
 	if s.Shards > 0 {
 		create.Partitioning = &storepb.Partitioning{Input: int32(s.Partitioning), PathParts: uint32(s.PathSegments)}

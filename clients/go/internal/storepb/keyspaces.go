@@ -43,11 +43,11 @@ type ListKeyspacesResponse struct {
 	Keyspaces []*Keyspace `protobuf:"bytes,1,rep,name=keyspaces,proto3"`
 }
 
-// KeyspaceSettings leaves out its zero values, so the server uses its defaults.
+// KeyspaceSettings has pointers, since only nil selects the default of the server.
 type KeyspaceSettings struct {
 	tagged
-	Replicas     uint32 `protobuf:"varint,1,opt,name=replicas,proto3"`
-	Transactions bool   `protobuf:"varint,3,opt,name=transactions,proto3"`
+	Replicas     *uint32 `protobuf:"varint,1,opt,name=replicas"`
+	Transactions *bool   `protobuf:"varint,3,opt,name=transactions"`
 }
 
 // CreateKeyspaceRequest is the request of Keyspaces/Create.

@@ -94,7 +94,9 @@ type WatchPosition struct {
 	From     []byte `protobuf:"bytes,1,opt,name=from,proto3"`
 	To       []byte `protobuf:"bytes,2,opt,name=to,proto3"`
 	Revision int64  `protobuf:"varint,3,opt,name=revision,proto3"`
-	Keyspace uint32 `protobuf:"varint,4,opt,name=keyspace,proto3"`
+
+	// Keyspace is a pointer, so that the text of a cursor leaves out a 0, as in the other clients.
+	Keyspace *uint32 `protobuf:"varint,4,opt,name=keyspace"`
 }
 
 // SnapshotReadRequest is the request of Store/Snapshot.
