@@ -8,7 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// The text form of a cursor, which is the same in all clients: a revision in decimal digits, or
-/// `shards:` and the positions in Base64.
+/// `shards:` and the positions in Base64. This class is internal.
 public final class CursorText {
   private static final String SHARDS = "shards:";
 

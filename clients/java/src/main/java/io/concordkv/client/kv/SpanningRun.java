@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 
 /// One run of a transaction that can span shards and keyspaces. An empty name is the client's
-/// keyspace. A missing key has a default instance as its pair.
+/// keyspace. A missing key has a default instance as its pair. This interface is internal.
 public interface SpanningRun {
   /// Takes pairs of the client's keyspace that the block has read before. Later reads and the
   /// commit check them.

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Runs the blocks of [io.concordkv.client.ConcordClient#transact(Function)]. [TransactionLoop]
 /// repeats and commits a block as long as it stays in one shard, and [StoreTransactions] from then
-/// on. The latter sends no request for a block that never leaves its shard.
+/// on. The latter sends no request for a block that never leaves its shard. This class is internal.
 public record SpanningTransactions(
     TransactionLoop.Route route,
     StoreTransactions store,
