@@ -25,9 +25,9 @@ import java.util.function.Consumer;
 ///
 /// Java's `transact(block)` reads all keys at the revision of its first read. That is right within
 /// one shard, and the request does not show whether it is. So such a read is served if the keys are
-/// unchanged since that revision. Otherwise it fails as compacted, and the client runs the block
-/// again. If the next run starts in this shard, its revision is known to be right. If none does,
-/// the block spans shards, and finally fails with that reason.
+/// certainly unchanged since that revision. Otherwise it fails as compacted, and the client runs
+/// the block again. If the next run starts in this shard, its revision is known to be right. If
+/// none does, the block spans shards, and finally fails with that reason.
 final class ForeignRevisions {
   /// Failed reads of a connection, without a first read in between, that prove a block to span
   /// shards. The client gives up after 100 runs.
@@ -112,7 +112,7 @@ final class ForeignRevisions {
             reader.read(
                 at(request, 0),
                 present -> {
-                  if (pairs(past).equals(pairs(present))) {
+                  if (isUnchanged(request, past, present)) {
                     call.answer(past);
                   } else {
                     fail.accept(miss(connection));
@@ -146,6 +146,16 @@ final class ForeignRevisions {
                       .setRevision(revision)));
     }
     return reads.build();
+  }
+
+  /// Equal pairs prove nothing about a missing key, which may have existed in between.
+  private static boolean isUnchanged(TxnRequest request, TxnResponse past, TxnResponse present) {
+    return present.getHeader().getRevision() == revision(request)
+        || (pairs(past).equals(pairs(present))
+            && request.getSuccessList().stream()
+                .allMatch(each -> each.getRequestRange().getRangeEnd().isEmpty())
+            && past.getResponsesList().stream()
+                .allMatch(each -> each.getResponseRange().getKvsCount() == 1));
   }
 
   private static List<?> pairs(TxnResponse response) {

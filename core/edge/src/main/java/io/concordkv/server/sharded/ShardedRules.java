@@ -123,7 +123,7 @@ public final class ShardedRules {
       throw refusal(
           "the keys of this transaction or lock are in several shards. Give them the same {tag} in"
               + " a keyspace with --by=hash:tag, or use a ConcordKV transaction, such as"
-              + " client.transact");
+              + " client.transact of a current client");
     }
     return first.isEmpty() ? router.get().all().getFirst().id() : first.getFirst();
   }

@@ -260,6 +260,29 @@ final class SkewedShardsIT {
   }
 
   @Test
+  void an_older_java_client_misses_no_key_that_moves_between_shards() {
+    var client = client("sharded");
+    var left = behind + "moved";
+    var ahead = AHEAD + "moved";
+    assertThatThrownBy(() ->
+            olderTransact(tx -> {
+              client.transact(move -> {
+                move.delete(left);
+                move.put(ahead, "item");
+                return true;
+              });
+              var first = tx.get(left);
+              client.transact(move -> {
+                move.delete(ahead);
+                move.put(left, "item");
+                return true;
+              });
+              return List.of(first, tx.get(ahead));
+            }))
+        .hasMessageContaining("Upgrade the Java client");
+  }
+
+  @Test
   void a_writer_does_not_starve_an_older_java_client_within_one_shard() {
     var kv = client("sharded").kv();
     var found =
