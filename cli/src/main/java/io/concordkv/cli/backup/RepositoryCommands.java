@@ -61,6 +61,13 @@ final class RepositoryCommands {
       name = "list",
       description = "List the backups of a repository, with their restorable times")
   static final class ListAll extends OfEach {
+    /// The count at the start, and that at the end if it differs. Older indexes lack the latter.
+    private static String keyspaceCounts(Repository.Summary backup) {
+      int first = backup.keyspaces().size();
+      int last = backup.last().evidence().keyspaces().size();
+      return last == 0 || last == first ? Integer.toString(first) : first + ", then " + last;
+    }
+
     @Override
     void runOn(Repository repository) {
       var table =
@@ -94,7 +101,7 @@ final class RepositoryCommands {
                 id,
                 from,
                 to,
-                each.keyspaces().size(),
+                keyspaceCounts(each),
                 GoText.humanBytes(each.last().totalBytes()),
                 ShownText.of(missing));
             if (json()) {

@@ -100,16 +100,21 @@ final class RecoveryChecks {
           "Wait until concord backup status shows a proven restore.");
     }
     var time = Instant.ofEpochSecond(proven / 1000);
+    var limit =
+        schedule.getProof().getKeys() == 0
+            ? "That says nothing about later data, so the test repeats within an hour."
+            : "Later damage shows only in the next test restore.";
     return status.getTimeMillis() - proven - PROOF_GRACE.toMillis() > schedule.getProveMillis()
         ? failed(subject + " has proven no restore since " + time + ".", look)
         : passed(
-            "%s is current, and has proven a restore at %s, with %d keys and the hashes of %d of %d shards. Later damage shows only in the next test restore. A disaster loses about %s of writes."
+            "%s is current, and has proven a restore at %s, with %d keys and the hashes of %d of %d shards. %s A disaster loses about %s of writes."
                 .formatted(
                     subject,
                     time,
                     schedule.getProof().getKeys(),
                     schedule.getProof().getComparedShards(),
                     schedule.getProof().getShards(),
+                    limit,
                     loss));
   }
 

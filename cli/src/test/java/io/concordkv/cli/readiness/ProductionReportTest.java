@@ -226,6 +226,9 @@ final class ProductionReportTest {
 
   @Test
   void a_backup_must_be_current_and_proven() {
+    expect(ProductionCheck.BACKUP, PASSED, "says nothing about later data");
+    schedule.getProofBuilder().setKeys(1);
+    expect(ProductionCheck.BACKUP, PASSED, "Later damage shows only");
     schedule.getProofBuilder().setTimeMillis(92 * DAY - 1);
     expect(ProductionCheck.BACKUP, FAILED, "no restore since");
     schedule.clearProof();

@@ -155,6 +155,7 @@ final class BackupIT {
       assertThat(EncryptionCommand.run(List.of("status", repository.toString()))).isOne();
       assertThat(member.refused("backup list", repository)).contains("encrypted with the key k1");
       member.environment.put("CONCORD_BACKUP_KEY_FILE", keys.toString());
+      assertThat(member.ok("backup list", repository)).contains(" 2, then 1 ");
       assertThat(member.refused("backup restore --keyspace=team", repository))
           .contains("give an earlier --time");
       member.ok("backup restore --keyspace=team --time", before, repository);
