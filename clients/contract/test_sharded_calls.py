@@ -84,6 +84,7 @@ def test_a_new_keyspace_has_its_shards_partitioning_and_replicas(
     assert len(created["shards"]) == max(shards, 1)
     assert created.get("partitioning") == partitioning
     assert created["settings"].get("replicas", 0) == replicas
+    assert created["settings"].get("transactions", False) == (shards > 0)
     assert do.failure("create", client, name, shards, by, replicas).kind == "refused"
 
 
@@ -122,8 +123,10 @@ def test_a_cursor_has_one_form_in_all_languages(do, server, name):
     cursor = "shards:" + base64.b64encode(field(2, field(3, revision) + field(4, number))).decode()
     assert do("cursor", do.new("snapshot", client, "k/")) == [cursor]
     keyspace.put("k/a", 2)
-    assert do("scan", do.new("snapshot", client, "k/", cursor)) == ["k/a=1"]
-    for text in (cursor, revision):
+    # The tab stands for the line break of a file, which would end the command.
+    for text in (cursor, f"\t{cursor}\t"):
+        assert do("scan", do.new("snapshot", client, "k/", text)) == ["k/a=1"]
+    for text in (cursor, revision, f"{cursor}\t", f"{revision}\t"):
         assert do.events(do.new("watch_after", client, "k/", text), 1) == ["put:k/a=2"]
 
 

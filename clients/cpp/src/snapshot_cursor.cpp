@@ -57,6 +57,9 @@ Result<v1::SnapshotReadResponse> call_snapshot(Core& core, const KeyRange& range
 }  // namespace
 
 std::optional<SnapshotCursor> SnapshotCursor::parse(std::string_view text) {
+  constexpr std::string_view spaces = " \t\r\n";
+  text = text.substr(0, text.find_last_not_of(spaces) + 1);
+  text.remove_prefix(std::min(text.find_first_not_of(spaces), text.size()));
   if (!text.starts_with(shards_mark)) {
     std::int64_t number = 0;
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);

@@ -36,6 +36,7 @@ func cursorOf(positions []*storepb.WatchPosition) cursor {
 
 // parseCursor reads the text form, which all ConcordKV clients share.
 func parseCursor(text string) (_ cursor, valid bool) {
+	text = strings.TrimSpace(text)
 	encoded, sharded := strings.CutPrefix(text, shardsMark)
 	if !sharded {
 		revision, err := strconv.ParseUint(text, 10, 63)

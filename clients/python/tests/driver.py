@@ -310,7 +310,7 @@ class Commands:
 def main() -> None:
     commands = Commands()
     for line in sys.stdin:
-        command, *words = line.split()
+        command, *words = filter(None, line.rstrip("\n").split(" "))
         try:
             result = getattr(commands, command)(*words)
         except Exception as error:

@@ -17,7 +17,7 @@ export class Cursor {
   /** @param after a revision, or the text of a cursor */
   constructor(after: bigint | string | undefined) {
     if (after === undefined) return;
-    const text = String(after);
+    const text = String(after).trim();
     this.advance(/^\d+$/.test(text) && BigInt(text) < MAX_REVISION ? BigInt(text) : toPositions(text));
     if (!this.nextRevision && this.#positions.size === 0) {
       throw new RangeError(`after is "${text}": give a revision, or the cursor of a snapshot or a watch`);
@@ -44,7 +44,8 @@ export function toCursor(positions: WatchPosition[]): string {
 }
 
 /** Returns none for a text that does not come from {@link toCursor}. */
-export function toPositions(cursor: string): WatchPosition[] {
+export function toPositions(text: string): WatchPosition[] {
+  const cursor = text.trim();
   if (!cursor.startsWith(SHARDS)) return [];
   const bytes = Buffer.from(cursor.slice(SHARDS.length), "base64");
   if (SHARDS + bytes.toString("base64") !== cursor) return []; // the decoder skips wrong characters

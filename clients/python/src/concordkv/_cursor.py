@@ -17,6 +17,7 @@ def to_cursor(positions: Iterable[WatchPosition]) -> str:
 
 def to_positions(cursor: str) -> Sequence[WatchPosition]:
     """Returns none for any other text."""
+    cursor = cursor.strip()
     with suppress(ValueError, DecodeError):
         if cursor.startswith(_SHARDS):
             return WatchRangeRequest.FromString(base64.b64decode(cursor.removeprefix(_SHARDS), validate=True)).cursor

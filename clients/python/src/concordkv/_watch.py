@@ -117,7 +117,7 @@ class AsyncWatch(Resource):
 
     def _restore(self, cursor: str) -> None:
         self._advance(to_positions(cursor))
-        if cursor.isdecimal() and int(cursor) < _MAX_REVISION:
+        if cursor.strip().isdecimal() and int(cursor) < _MAX_REVISION:
             self._next_revision = int(cursor) + 1
         if self._next_revision <= 0 and not self._positions:
             raise ValueError(f"after is {cursor!r}: give a revision, or the cursor of a snapshot or a watch")

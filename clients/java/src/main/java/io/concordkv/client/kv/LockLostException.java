@@ -4,6 +4,9 @@ package io.concordkv.client.kv;
 /// written.
 public final class LockLostException extends IllegalStateException {
   LockLostException(String key) {
-    super("the lock or leadership with the key " + key + " is lost, so nothing was written");
+    super(
+        "the lock or leadership with the key "
+            + key
+            + " is lost, or is in another keyspace, so nothing was written");
   }
 }
