@@ -104,6 +104,35 @@ def test_a_member_starts_without_the_secret_of_root():
     assert [each["name"] for each in volumes if each.get("secret", {}).get("optional")] == ["root-tls"]
 
 
+def metrics_sources(values):
+    rules = find(render(values), "NetworkPolicy")["spec"]["ingress"]
+    (rule,) = [each for each in rules if each["ports"] == [{"port": 2381}]]
+    return rule.get("from")
+
+
+def test_only_the_pods_of_a_new_release_reach_its_metrics():
+    (own,) = metrics_sources({})
+    assert own["podSelector"]["matchLabels"]["app.kubernetes.io/instance"] == "concord"
+    assert metrics_sources(EVERYTHING) == EVERYTHING["networkPolicy"]["metricsFrom"]
+    assert metrics_sources({"monitoring": {"serviceMonitor": True}}) is None
+
+
+def test_the_documented_rendering_rejects_fewer_replicas():
+    flags = re.findall(
+        r"--(?:set|namespace)=\S+",
+        (ROOT / "docs/reference/helm-chart.md").read_text().split("| kubectl apply")[0].split("helm template")[-1],
+    )
+    objects = render({}, *flags)
+    policy, binding = find(objects, "ValidatingAdmissionPolicy"), find(objects, "ValidatingAdmissionPolicyBinding")
+    (rule,) = policy["spec"]["matchConstraints"]["resourceRules"]
+    assert (rule["resources"], rule["resourceNames"]) == (["statefulsets"], ["concord"])
+    assert policy["spec"]["matchConstraints"]["namespaceSelector"]["matchLabels"] == {
+        "kubernetes.io/metadata.name": "store"
+    }
+    assert policy["spec"]["validations"][0]["expression"] == "object.spec.replicas >= oldObject.spec.replicas"
+    assert binding["spec"] == {"policyName": policy["metadata"]["name"], "validationActions": ["Deny"]}
+
+
 def test_optional_objects_can_be_omitted():
     objects = render({"rbac": {"create": False}, "podDisruptionBudget": {"enabled": False}})
     assert {each["kind"] for each in objects} == {"ConfigMap", "NetworkPolicy", "Service", "StatefulSet", "Job"}

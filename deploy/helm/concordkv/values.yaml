@@ -12,8 +12,12 @@ fullnameOverride: ""
 commonLabels: {}
 commonAnnotations: {}
 
-# The number of members. Change it with `helm upgrade`: `kubectl scale` removes no member.
+# The number of members. Change it with `helm upgrade`: `kubectl scale` removes no member,
+# and `kubectl apply` of a rendering deletes the pods before their members are removed.
 replicas: 3
+# Set it for `helm template | kubectl apply`: an admission policy then rejects fewer replicas until the members are removed.
+# It needs Kubernetes 1.30, and permission to create the policy. Leave it off for Argo CD, which runs the hook first.
+scaleDownGuard: false
 
 image:
   # Build the image from deploy/Dockerfile, and push it to your registry. Include the registry: global.imageRegistry is ignored.
@@ -118,7 +122,8 @@ networkPolicy:
   enabled: true
   # The allowed sources, as in `from` of a NetworkPolicy. Empty: all.
   clientsFrom: []
-  # The metrics need no certificate, and show the names and the load of all keyspaces.
+  # The metrics need no certificate, and show the names and the load of all keyspaces. Empty: only the pods of the release,
+  # but all with monitoring.serviceMonitor, or if the installed release admits all.
   metricsFrom: []
 
 # Both need the Prometheus Operator.

@@ -81,3 +81,24 @@ Looks up the installed objects once, and stores these facts in .installed:
   "statefulSet" (get $setsByName $name | default dict) "claims" (get $claims $name | default list)) -}}
 {{- end -}}
 {{- end }}
+
+{{/*
+"true" if any pod may read the metrics. The chart does not know the namespace of Prometheus, so it closes
+the port neither for a ServiceMonitor nor in an installed release that has it open.
+*/}}
+{{- define "concordkv.hasOpenMetrics" -}}
+{{- $name := include "concordkv.name" . -}}
+{{- $isOpen := not .Values.networkPolicy.enabled -}}
+{{- if not (or $isOpen .Values.networkPolicy.metricsFrom) -}}
+{{- $wasOpen := not (empty .installed.pod) -}}
+{{- if $wasOpen -}}
+{{- range dig "spec" "ingress" list (lookup "networking.k8s.io/v1" "NetworkPolicy" .Release.Namespace $name) -}}
+{{- if and .from (contains "2381" (toJson .ports)) -}}
+{{- $wasOpen = false -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- $isOpen = or $wasOpen .Values.monitoring.serviceMonitor -}}
+{{- end -}}
+{{- if $isOpen }}true{{ end -}}
+{{- end }}

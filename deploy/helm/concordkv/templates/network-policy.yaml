@@ -17,7 +17,7 @@ spec:
     - ports: [{port: 2380}]
       from: [{{ toJson $own }}]
     - ports: [{port: 2381}]
-      {{- with .Values.networkPolicy.metricsFrom }}
-      from: {{ toJson . }}
+      {{- if not (include "concordkv.hasOpenMetrics" .) }}
+      from: {{ .Values.networkPolicy.metricsFrom | default (list $own) | toJson }}
       {{- end }}
 {{- end }}
