@@ -38,6 +38,7 @@ public final class SimDisk {
   private long deathAt = Long.MAX_VALUE;
   private boolean deathByPowerCut;
   private long spaceBytes = Long.MAX_VALUE;
+  private boolean inodesExhausted;
   private @Nullable AstrayWrite astray;
   private @Nullable String through;
   boolean everDamaged;
@@ -134,6 +135,11 @@ public final class SimDisk {
   /// again.
   public void limitSpace(long bytes) {
     spaceBytes = bytes;
+  }
+
+  /// While `exhausted`, the creation of a file fails with [FileException.Kind#NO_SPACE].
+  public void exhaustInodes(boolean exhausted) {
+    inodesExhausted = exhausted;
   }
 
   /// Flips bit `bit` (0 to 7) of the byte at `offset`.
@@ -299,6 +305,9 @@ public final class SimDisk {
     needDirectory("create", path);
     if (directories.contains(path)) {
       throw new FileException(Kind.EXISTS, "create", path, null);
+    }
+    if (inodesExhausted) {
+      throw new FileException(Kind.NO_SPACE, "create", path, null);
     }
     var inode = new SimInode();
     names.put(path, inode);

@@ -120,8 +120,11 @@ final class DiskReserve extends GrowthLimit {
   }
 
   private String describe(long heldBytes) {
-    return "the disk of the member has %d bytes free, and it keeps %d for its log and for compactions"
-        .formatted(freeBytes(), reserveBytes(heldBytes));
+    return "the disk of the member has %d bytes free, and it keeps %d for its log and for compactions%s"
+        .formatted(
+            freeBytes(),
+            reserveBytes(heldBytes),
+            sampledBytes == 0 ? ". A disk without free inodes also counts as full" : "");
   }
 
   private long freeBytes() {

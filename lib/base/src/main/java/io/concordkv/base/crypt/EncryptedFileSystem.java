@@ -219,7 +219,7 @@ public final class EncryptedFileSystem implements FileSystem {
       }
       copy.sync();
     } catch (FileException failed) {
-      if (failed.kind() == FileException.Kind.NO_SPACE) {
+      if (failed.kind() == FileException.Kind.NO_SPACE && files.exists(name)) {
         files.delete(name);
       }
       throw failed;

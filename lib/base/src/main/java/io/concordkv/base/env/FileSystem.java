@@ -83,7 +83,7 @@ public interface FileSystem {
   }
 
   /// The number of bytes that can still be written; more than any disk has if the file system tells
-  /// no size.
+  /// no size. It is 0 if the disk is known to lack inodes.
   long usableSpace();
 
   /// The location of `path` for messages, for example its absolute path.

@@ -260,6 +260,9 @@ final class RealFileSystem implements FileSystem {
 
   @Override
   public long usableSpace() {
+    if (FreeInodes.areScarce(root)) {
+      return 0;
+    }
     // A `FileStore` needs the table of mounts, which not every container has.
     var directory = root.toFile();
     long usable = directory.getUsableSpace();

@@ -236,7 +236,9 @@ final class LogWriter {
       next.write(0, buffer(first.encode()));
       next.sync();
     } catch (FileException failed) {
-      if (failed.kind() == FileException.Kind.NO_SPACE && path.endsWith(UNPREPARED)) {
+      if (failed.kind() == FileException.Kind.NO_SPACE
+          && path.endsWith(UNPREPARED)
+          && files.exists(path)) {
         files.delete(path);
       }
       throw failed;

@@ -139,7 +139,10 @@ final class SegmentPool {
         throw e;
       }
     }
-    env.files().delete(spare.path());
+    // Without a free inode, the file was not created.
+    if (env.files().exists(spare.path())) {
+      env.files().delete(spare.path());
+    }
     return new SpareSegment(spare.path(), 0);
   }
 

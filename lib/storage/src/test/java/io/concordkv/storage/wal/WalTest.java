@@ -231,6 +231,29 @@ class WalTest {
   }
 
   @Test
+  void a_disk_without_inodes_is_reported_as_full() {
+    world(WalWorld.small());
+    world.disk().exhaustInodes(true);
+    fill(4, 600);
+    assertThat(world.wal().outOfSpace()).isTrue();
+    world.disk().exhaustInodes(false);
+    world.settle();
+    assertThat(world.wal().outOfSpace()).isFalse();
+    fill(10, 600);
+    assertThat(world.failures()).isEmpty();
+  }
+
+  @Test
+  void a_log_that_cannot_create_its_next_segment_names_the_full_disk() {
+    world(WalWorld.small());
+    world.disk().exhaustInodes(true);
+    fill(5, 600);
+    world.append(1500);
+    assertThat(world.syncAndWait()).isFalse();
+    assertThat(world.failures()).singleElement().asString().contains("no space is left");
+  }
+
+  @Test
   void a_full_disk_without_a_prepared_segment_stops_the_node() {
     world(WalWorld.small());
     world.disk().limitSpace(100);
