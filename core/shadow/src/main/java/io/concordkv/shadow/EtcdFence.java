@@ -27,11 +27,14 @@ record EtcdFence(EtcdAccess.Calls etcd, long cluster, long id) {
     return etcd.alarms().stream().filter(alarm -> isFence(alarm, shadow)).toList();
   }
 
-  /// The active alarms that no member has raised, for a caller that does not know the shadow.
-  static List<AlarmMember> activeOfAnyShadow(EtcdAccess.Calls etcd) {
+  /// The active alarms that may be fences, for a caller that does not know the shadow. The alarm
+  /// `CORRUPT` of a removed member looks the same.
+  static List<AlarmMember> possible(EtcdAccess.Calls etcd) {
     var members = etcd.members();
-    return etcd.alarms().stream()
+    var alarms = etcd.alarms();
+    return alarms.stream()
         .filter(alarm -> alarm.getMemberID() >> Integer.SIZE > 0)
+        .filter(alarm -> alarms.contains(alarm.toBuilder().setAlarm(AlarmType.CORRUPT).build()))
         .filter(alarm -> members.stream().noneMatch(each -> each.getID() == alarm.getMemberID()))
         .toList();
   }

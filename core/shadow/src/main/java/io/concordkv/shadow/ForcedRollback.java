@@ -1,9 +1,13 @@
 package io.concordkv.shadow;
 
+import io.concordkv.proto.etcdserverpb.AlarmMember;
 import io.concordkv.proto.v1.ShadowReport;
 import io.concordkv.proto.v1.ShadowStatus;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Returns the clients to etcd although it may lack revisions. It needs neither ConcordKV nor a
 /// follower, and may be repeated.
@@ -23,9 +27,9 @@ public record ForcedRollback(
     long cluster = calls.header().getClusterId();
     var first = ifAvailable(operator::current);
     first.ifPresent(status -> requireTarget(ShadowReports.upgraded(status), cluster));
-    if (!liftsFence && !EtcdFence.activeOfAnyShadow(calls).isEmpty()) {
-      throw ShadowObstacle.unchanged(
-          "this etcd is fenced, so it lacks all writes since the switch. Give the etcd of `concord shadow reverse`, or add --lift-fence to lose them");
+    var fences = fences(first);
+    if (!fences.isEmpty()) {
+      requireLifting(fences, first.isPresent());
     }
     var earlier = RollbackMarker.all(calls);
     earlier.forEach(
@@ -44,7 +48,7 @@ public record ForcedRollback(
     }
     // A follower that has missed the marker stops writing within this time.
     host.sleep(FollowerTerm.TAKEOVER);
-    EtcdFence.activeOfAnyShadow(calls).forEach(calls::disarm);
+    fences(first).forEach(calls::disarm);
     if (!calls.alarms().isEmpty()) {
       throw new ShadowObstacle(
           ShadowObstacle.Outcome.UNKNOWN,
@@ -67,6 +71,36 @@ public record ForcedRollback(
         closed.orElseThrow(() ->
             ShadowObstacle.incomplete(
                 "the keyspace is not closed, and may have later revisions. Keep clients away from ConcordKV, and repeat this command when it runs again")));
+  }
+
+  /// Only the report has the ids that tell a fence from the alarm of a removed member.
+  private List<AlarmMember> fences(Optional<ShadowStatus> status) {
+    return status
+        .map(ShadowReports::upgraded)
+        .map(report ->
+            Stream.of(report.getId(), report.getOldEtcd().getFence())
+                .distinct()
+                .flatMap(shadow -> EtcdFence.active(etcd.any(), shadow).stream())
+                .toList())
+        .orElseGet(() -> EtcdFence.possible(etcd.any()));
+  }
+
+  private void requireLifting(List<AlarmMember> fences, boolean certain) {
+    var found =
+        certain
+            ? "this etcd is fenced, so it lacks all writes since the switch"
+            : "the alarm CORRUPT of %s is a fence, unless that is the ID of a removed member. If this etcd is fenced, it lacks all writes since the switch"
+                .formatted(
+                    fences.stream()
+                        .map(alarm -> Long.toHexString(alarm.getMemberID()))
+                        .distinct()
+                        .collect(Collectors.joining(", ")));
+    if (!liftsFence) {
+      throw ShadowObstacle.unchanged(
+          found + ". Give the etcd of `concord shadow reverse`, or add --lift-fence to lose them");
+    } else if (!certain) {
+      operator.terminal().say("Warning: " + found + ". This command disarms the alarm.");
+    }
   }
 
   private Optional<ShadowStatus> ifAvailable(Supplier<ShadowStatus> call) {

@@ -127,6 +127,9 @@ public record ShadowOperator(ShadowHost host, ShadowStore keyspace, Terminal ter
     } else if (ShadowReports.hasUncopiedRevisions(first)
         && ShadowReports.needsAcknowledgement(first)) {
       throw ShadowObstacle.unchanged(doubts + ". Save them, and run `concord shadow acknowledge`");
+    } else if (report.getLossesCount() > 0 && ShadowReports.needsAcknowledgement(first)) {
+      throw ShadowObstacle.unchanged(
+          doubts + ". A stop deletes this record, so run `concord shadow acknowledge` first");
     }
     if (!doubts.isEmpty()) {
       terminal.say("Warning: " + doubts + ".");

@@ -8,6 +8,8 @@ import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.node.command.ShadowCommand;
+import io.concordkv.proto.etcdserverpb.AlarmMember;
+import io.concordkv.proto.etcdserverpb.AlarmType;
 import io.concordkv.proto.v1.ShadowReport.Phase;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -18,6 +20,8 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /// The commands of a shadow, with a server of this project in the place of etcd.
 final class ShadowIT {
@@ -99,9 +103,35 @@ final class ShadowIT {
       var repeated = target.run("shadow switch");
       assertThat(repeated.err()).contains("accepted changes after the switch");
       assertThat(repeated.exit()).isEqualTo(7);
+      assertThat(target.refused("shadow stop --yes"))
+          .contains("accepted changes after the switch", "concord shadow acknowledge");
+      assertThat(target.run("shadow status").out()).contains("accepted changes after the switch");
+      target.ok("shadow acknowledge --yes");
       assertThat(target.ok("shadow stop --yes")).doesNotContain("no keys");
       assertThat(target.ok("get next")).contains("next");
     }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"NOSPACE", "CORRUPT"})
+  @Tag("long")
+  void the_alarm_of_a_removed_member_is_no_fence(AlarmType type) {
+    try (var _ = follower("").says("loaded")) {
+      var _ = Stores.awaitShadow(into, now -> now.getReport().getPhase() == Phase.FOLLOWING);
+      assertThat(target.run("shadow switch --yes --wait=0s").out()).contains("is open");
+    }
+    var alarm = AlarmMember.newBuilder().setMemberID(0x1234_5678_9abc_def0L).setAlarm(type).build();
+    var _ = from.maintenance().raise(alarm);
+    var force = "shadow rollback --yes --force --etcd=" + etcd.endpoints();
+
+    assertThat(target.refused(force + " --lift-fence")).contains("etcd has an alarm");
+    assertThat(from.maintenance().alarms().getAlarmsList()).containsExactly(alarm);
+    assertThat(target.refused(force)).contains("etcd has an alarm").doesNotContain("is fenced");
+
+    target.member(0).stop();
+    var blind = new RunningCommand(target, force + " --command-timeout=1s --dial-timeout=1s");
+    blind.says(type == AlarmType.CORRUPT ? "123456789abcdef0" : "etcd has an alarm").close();
+    assertThat(from.maintenance().alarms().getAlarmsList()).containsExactly(alarm);
   }
 
   @Test
