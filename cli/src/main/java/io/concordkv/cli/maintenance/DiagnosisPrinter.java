@@ -44,6 +44,9 @@ record DiagnosisPrinter(ResultOutput out, OutputFormat format) {
             wrap("%25s ".formatted("next:"), result.nextStep());
           }
         });
+    if (report.results().values().stream().anyMatch(each -> each.nextStep().contains("Restart"))) {
+      out.line("").line("Restart a member only after `concord member can-stop NAME` succeeds.");
+    }
   }
 
   private void members(DescribeResponse cluster) {

@@ -94,7 +94,8 @@ public final class EndpointCommand {
       name = "health",
       description = {
         "Check whether each endpoint can serve a linearizable read and has no alarm",
-        "It checks one keyspace, that of --keyspace or the default one. concord doctor checks all."
+        "The exit code covers one keyspace, that of --keyspace or the default one.",
+        "It warns of missing replicas in any keyspace. Before a restart, use member can-stop."
       })
   static final class Health extends Question {
     private static final RangeRequest ANY_KEY =
@@ -114,6 +115,11 @@ public final class EndpointCommand {
               });
       healthPrinter().print(replies);
       out().flush();
+      replies.stream()
+          .filter(reply -> reply.failure() == null)
+          .findFirst()
+          .flatMap(reply -> ReplicaWarning.of(options.withEndpoints(List.of(reply.endpoint()))))
+          .ifPresent(this::warn);
       if (replies.stream().anyMatch(reply -> !HealthPrinter.problem(reply).isEmpty())) {
         throw new CommandFailure(ExitCode.ERROR, "unhealthy cluster");
       }

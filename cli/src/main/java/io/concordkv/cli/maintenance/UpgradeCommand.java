@@ -101,7 +101,9 @@ public final class UpgradeCommand {
       return switch (upgrade.getState()) {
         case FINALIZED, UNRECOGNIZED -> "";
         case FOUNDING -> "Start all initial members with this release.";
-        case INCOMPLETE -> "Start %s with the new release.%s".formatted(behind, automatic);
+        case INCOMPLETE ->
+            "Start %s with the new release. Stop each only after `concord member can-stop NAME` succeeds.%s"
+                .formatted(behind, automatic);
         case READY -> "Run `concord upgrade finalize` to keep this release. It cannot be undone.";
       };
     }

@@ -31,7 +31,7 @@ final class Runbook implements AutoCloseable {
 
   /// The commands that wait for work in the background, and change nothing.
   private static final Pattern REPEATABLE =
-      Pattern.compile("concord (doctor|endpoint health .*|\\S+ get .*)");
+      Pattern.compile("concord (doctor|endpoint health .*|member can-stop .*|\\S+ get .*)");
 
   private final ArrayDeque<String> blocks = new ArrayDeque<>();
   private final Map<String, String> variables = new HashMap<>();

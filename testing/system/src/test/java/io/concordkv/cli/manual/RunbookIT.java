@@ -8,7 +8,14 @@ import io.concordkv.cli.programs.InProcessServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -20,6 +27,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 final class RunbookIT {
   private static final String READ = "--keyspace=shop get order/1 --print-value-only";
+  private static final String ENDPOINTS =
+      "https://10.0.1.1:2379,https://10.0.1.2:2379,https://10.0.1.3:2379";
 
   @TempDir Path directory;
 
@@ -63,10 +72,10 @@ final class RunbookIT {
       long lost = east.await("e3").member();
       east.loseDisks("e3");
       try (var runbook = new Runbook("Lost member", east.environment)) {
+        runbook.set("NEXT", "e1");
         runbook.step();
       }
       assertThat(east.await("e3").member()).isNotEqualTo(lost);
-      east.follow("concord member can-stop e1");
       east.follow("concord backup status --wait=1m");
 
       east.loseDisks("e2", "e3");
@@ -93,6 +102,50 @@ final class RunbookIT {
         assertThat(runbook.step()).contains("shipped");
       }
     }
+  }
+
+  @Test
+  void all_disks_are_replaced_in_turn_under_writes_to_a_sharded_keyspace() throws IOException {
+    try (var east = new ProductionClusters(directory)) {
+      east.setUpPrimary();
+      east.follow("concord keyspace create shop --shards=8");
+      var acknowledged = new ConcurrentLinkedQueue<String>();
+      var done = new AtomicBoolean();
+      try (var threads = Executors.newSingleThreadExecutor()) {
+        var writer =
+            threads.submit(() -> {
+              for (int i = 0; !done.get(); i++) {
+                var put = "concord --keyspace=shop --command-timeout=3s put k%d v".formatted(i);
+                if (east.run(put + " --endpoints=" + ENDPOINTS).exit() == 0) {
+                  acknowledged.add("k" + i);
+                }
+                LockSupport.parkNanos(Duration.ofMillis(100).toNanos());
+              }
+            });
+        try {
+          var order = List.of("e3", "e2", "e1", "e3");
+          for (int i = 0; i < 3; i++) {
+            awaitWrites(acknowledged);
+            east.loseDisks(order.get(i));
+            try (var runbook = new Runbook("Lost member", east.environment)) {
+              runbook.set("NEXT", order.get(i + 1));
+              runbook.step();
+            }
+          }
+          awaitWrites(acknowledged);
+        } finally {
+          done.set(true);
+        }
+        assertThat(writer).succeedsWithin(TestCluster.READY);
+      }
+      assertThat(east.run("concord --keyspace=shop get k --prefix --keys-only").succeeded().lines())
+          .containsAll(acknowledged);
+    }
+  }
+
+  private static void awaitWrites(Collection<String> acknowledged) {
+    int wanted = acknowledged.size() + 10;
+    Eventually.holds("writes succeed", TestCluster.READY, () -> acknowledged.size() >= wanted);
   }
 
   @Test
@@ -145,6 +198,7 @@ final class RunbookIT {
         var finding = runbook.step();
         assertThat(finding).contains("recovery.md#lost-member");
         runbook.set("ID", find("member replace (\\w+)", finding));
+        runbook.set("NEXT", "n1");
         runbook.set("PEER_URL", cluster.peerUrl(3));
         var members = find("INITIAL_CLUSTER=\"(.*)\"", runbook.step());
         cluster.startInProcess(
