@@ -1,9 +1,13 @@
 package io.concordkv.cli.keyspace;
 
+import com.google.protobuf.ByteString;
 import io.concordkv.cli.command.ClientCommand;
 import io.concordkv.cli.print.OutputFormat;
+import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.KeyspaceClient;
+import io.concordkv.proto.etcdserverpb.CompactionRequest;
+import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.v1.Keyspace;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import java.util.List;
@@ -253,17 +257,31 @@ public final class KeyspaceCommand {
     }
   }
 
-  @Command(
-      name = "compact",
-      description = "Delete the history of a sharded keyspace; its keys stay: NAME")
+  @Command(name = "compact", description = "Delete the history of a keyspace; its keys stay: NAME")
   static final class Compact extends OfOne {
     @Override
     public void run() {
       var name = name();
-      keyspaces().compact(name);
+      // The keyspace comes first, because its own root cannot log in to the default one.
+      try {
+        compactCurrentRevision(name);
+      } catch (ClientException.Rejected refused) {
+        if (refused.errorName().equals("KEYSPACE_IS_SHARDED")) {
+          keyspaces().compact(name);
+        } else if (!refused.errorName().equals("COMPACTED")) {
+          throw refused;
+        }
+      }
       if (format() == OutputFormat.SIMPLE) {
         out().line("History of " + name + " deleted");
       }
+    }
+
+    private void compactCurrentRevision(String name) {
+      var kv = session().client(options().client(session()).withKeyspace(name)).kv();
+      var anyKey = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(name));
+      long revision = kv.range(anyKey.setCountOnly(true).build()).getHeader().getRevision();
+      kv.compact(CompactionRequest.newBuilder().setRevision(revision).build());
     }
   }
 

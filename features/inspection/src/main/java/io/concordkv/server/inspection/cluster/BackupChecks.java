@@ -99,11 +99,13 @@ final class BackupChecks {
             .setCause(
                 (saved == 0 ? "" : newest(saved) + " ")
                     + "Replicas do not protect against a wrong deletion, or the loss of all members.")
-            .setRemedy("Save a backup, or let the cluster do so with `concord backup schedule`.")
+            .setRemedy(
+                "Save a backup, or let the cluster do so with `concord backup schedule`."
+                    + " After the first backup, releases without backups cannot open the data.")
             .setCommand(
                 status.getTargetsCount() == 0
-                    ? "concord backup save ./backups"
-                    : "concord backup schedule " + status.getTargets(0)));
+                    ? "concord backup save ./backups --yes"
+                    : "concord backup schedule " + status.getTargets(0) + " --yes"));
   }
 
   static Stream<Finding.Builder> unfinishedRestore(ClusterFacts facts) {

@@ -16,6 +16,10 @@ record ClusterFacts(DescribeResponse description) {
   /// Limit of the names in one sentence.
   private static final int MAX_NAMED = 5;
 
+  /// The end of each remedy that stops running members.
+  static final String IN_TURN =
+      " Stop a member only after `concord member can-stop NAME` succeeds.";
+
   private static final List<String> UNITS = List.of("B", "KiB", "MiB", "GiB", "TiB");
 
   List<MemberDescription> members() {

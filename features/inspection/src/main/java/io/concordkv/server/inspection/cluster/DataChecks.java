@@ -3,6 +3,7 @@ package io.concordkv.server.inspection.cluster;
 import static io.concordkv.proto.v1.Finding.Severity.NOTICE;
 import static io.concordkv.proto.v1.Finding.Severity.SERIOUS;
 import static io.concordkv.proto.v1.Finding.Severity.WARNING;
+import static io.concordkv.server.inspection.cluster.ClusterFacts.IN_TURN;
 import static io.concordkv.server.inspection.cluster.ClusterFacts.counted;
 import static io.concordkv.server.inspection.cluster.ClusterFacts.finding;
 import static io.concordkv.server.inspection.cluster.ClusterFacts.size;
@@ -45,11 +46,9 @@ final class DataChecks {
                 .setRemedy(
                     "Delete keys or raise the quota; if the log names the memory or the disk, add that instead."
                         + " Then delete the history and disarm the alarm"
-                        + " with these commands.")
-                .setCommand(
-                    shard.getRevision() > shard.getCompactRevision()
-                        ? compaction(shard, shard.getRevision()) + " && " + disarming(shard)
-                        : disarming(shard)));
+                        + " with these commands."
+                        + IN_TURN)
+                .setCommand(compaction(shard) + " && " + disarming(shard)));
   }
 
   static Stream<Finding.Builder> corruptAlarm(ClusterFacts facts) {
@@ -71,7 +70,8 @@ final class DataChecks {
                   (member == 0
                           ? "Restore a snapshot, or replace the wrong members"
                           : "Replace that member")
-                      + ". Then disarm the alarm with this command.")
+                      + ". Then disarm the alarm with this command."
+                      + (member == 0 ? IN_TURN : ""))
               .setCommand(disarming(shard));
         });
   }
@@ -107,16 +107,13 @@ final class DataChecks {
                 .setKeyspace(shard.getKeyspace())
                 .setCause(usage(shard) + " At the quota, it rejects writes.")
                 .setRemedy(
-                    "Delete keys and compact the history, or raise %s."
+                    "Delete keys and then compact the history with this command, or raise %s"
                         .formatted(
                             shard.getId() == ShardMap.DEFAULT_SHARD
-                                ? "--quota-backend-bytes of all members"
-                                : "the quota with `concord keyspace alter %s --quota-bytes=N`"
+                                ? "--quota-backend-bytes of all members." + IN_TURN
+                                : "the quota with `concord keyspace alter %s --quota-bytes=N`."
                                     .formatted(shard.getKeyspace())))
-                .setCommand(
-                    shard.getRevision() > shard.getCompactRevision()
-                        ? compaction(shard, shard.getRevision())
-                        : ""));
+                .setCommand(compaction(shard)));
   }
 
   static Stream<Finding.Builder> noCompaction(ClusterFacts facts) {
@@ -141,8 +138,12 @@ final class DataChecks {
                             counted(shard.getRevision() - shard.getCompactRevision(), "revision")))
                 .setRemedy(
                     "Start the members with --auto-compaction-retention=1h, unless a client such as"
-                        + " Kubernetes compacts. This command deletes the old history once.")
-                .setCommand(compaction(shard, shard.getRevision() - KEPT_REVISIONS)));
+                        + " Kubernetes compacts. This command deletes the old history once."
+                        + IN_TURN)
+                .setCommand(
+                    shard.getSharded()
+                        ? compaction(shard)
+                        : program(shard) + " compact " + (shard.getRevision() - KEPT_REVISIONS)));
   }
 
   /// The first matching shard of each keyspace.
@@ -171,10 +172,9 @@ final class DataChecks {
             shard.getQuotaBytes() == 0 ? "" : " of " + size(shard.getQuotaBytes()));
   }
 
-  private static String compaction(ShardDescription shard, long revision) {
-    return shard.getSharded()
-        ? "concord keyspace compact " + shard.getKeyspace()
-        : program(shard) + " compact " + revision;
+  /// Names no revision, because the operator deletes keys after the diagnosis.
+  private static String compaction(ShardDescription shard) {
+    return "concord keyspace compact " + shard.getKeyspace();
   }
 
   private static String disarming(ShardDescription shard) {

@@ -2,6 +2,7 @@ package io.concordkv.server.inspection.cluster;
 
 import static io.concordkv.proto.v1.Finding.Severity.NOTICE;
 import static io.concordkv.proto.v1.Finding.Severity.WARNING;
+import static io.concordkv.server.inspection.cluster.ClusterFacts.IN_TURN;
 import static io.concordkv.server.inspection.cluster.ClusterFacts.counted;
 import static io.concordkv.server.inspection.cluster.ClusterFacts.finding;
 import static io.concordkv.server.inspection.cluster.ClusterFacts.listed;
@@ -75,7 +76,8 @@ final class MemberChecks {
                     "The 99th percentile of its recent log syncs is %d ms. Writes wait for such syncs."
                         .formatted(member.getReport().getLogSyncP99Micros() / 1000))
                 .setRemedy(
-                    "Keep other programs off its disk, or move its data directory to a faster one."));
+                    "Keep other programs off its disk, or move its data directory to a faster one."
+                        + IN_TURN));
   }
 
   static Stream<Finding.Builder> lowDisk(ClusterFacts facts) {
@@ -124,7 +126,7 @@ final class MemberChecks {
     return Stream.of(
         finding("mixed-versions", NOTICE, "The members run different releases")
             .setCause(groups + " New features are unavailable until all members support them.")
-            .setRemedy("Finish the rolling upgrade."));
+            .setRemedy("Finish the rolling upgrade." + IN_TURN));
   }
 
   static Stream<Finding.Builder> openUpgrade(ClusterFacts facts) {
@@ -181,7 +183,8 @@ final class MemberChecks {
                     .formatted(listed(open)))
             .setRemedy(
                 "Start the members with --cors set to the origins of your own pages, or with"
-                    + " --enable-grpc-gateway=false. Or enable authentication with these commands.")
+                    + " --enable-grpc-gateway=false. Or enable authentication with these commands."
+                    + IN_TURN)
             .setCommand("concord user add root && concord auth enable"));
   }
 }

@@ -1,5 +1,6 @@
 package io.concordkv.server.inspection.cluster;
 
+import static io.concordkv.server.inspection.cluster.ClusterFacts.IN_TURN;
 import static io.concordkv.server.inspection.cluster.ClusterFacts.size;
 
 import io.concordkv.node.limits.MemoryShare;
@@ -19,7 +20,8 @@ final class MemoryChecks {
   private static final double FULL_RATIO = 0.99;
   private static final int MAX_REPORTED = 10;
   private static final String REMEDY =
-      "Reduce the keys, leases or watches of %s, move keyspaces to other members, or set a larger heap with CONCORD_JAVA_OPTS=-Xmx...";
+      "Reduce the keys, leases or watches of %s, move keyspaces to other members, or set a larger heap with CONCORD_JAVA_OPTS=-Xmx..."
+          + IN_TURN;
 
   private MemoryChecks() {}
 

@@ -3,6 +3,7 @@ package io.concordkv.server.inspection.cluster;
 import static io.concordkv.proto.v1.Finding.Severity.NOTICE;
 import static io.concordkv.proto.v1.Finding.Severity.SERIOUS;
 import static io.concordkv.proto.v1.Finding.Severity.WARNING;
+import static io.concordkv.server.inspection.cluster.ClusterFacts.IN_TURN;
 import static io.concordkv.server.inspection.cluster.ClusterFacts.counted;
 import static io.concordkv.server.inspection.cluster.ClusterFacts.finding;
 import static io.concordkv.server.inspection.cluster.ClusterFacts.listed;
@@ -108,7 +109,8 @@ final class QuorumChecks {
                 .setRemedy(
                     "During a move to TLS, continue with the next member. Otherwise check the"
                         + " firewall and the peer certificates. If its URL has changed, run this"
-                        + " command.")
+                        + " command."
+                        + IN_TURN)
             : finding("member-moved", WARNING, name(member) + " runs at another peer URL")
                 .setCause(cause + " It advertises " + advertised + ".")
                 .setRemedy(
@@ -145,7 +147,8 @@ final class QuorumChecks {
                         .formatted(listed(member.getPeerUrlsList())))
                 .setRemedy(
                     "Start it again with its data directory; it then catches up. If its data is"
-                        + " lost, replace it while the cluster has a quorum: docs/operate/recovery.md#lost-member.")
+                        + " lost, replace it while the cluster has a quorum: docs/operate/recovery.md#lost-member."
+                        + " Then start the new member with the printed settings.")
                 .setCommand(
                     "concord member replace %x NEW_NAME --peer-urls=NEW_URL"
                         .formatted(member.getId())));
@@ -194,7 +197,8 @@ final class QuorumChecks {
                     case REFUSED ->
                         "Remove the cause of this error. A member that has restarted knows no earlier token: log in again.";
                     default ->
-                        "Give it --advertise-client-urls at which the other members reach it.";
+                        "Give it --advertise-client-urls at which the other members reach it."
+                            + IN_TURN;
                   })
               .setCommand("concord endpoint health --cluster");
         });
@@ -240,7 +244,7 @@ final class QuorumChecks {
                 NOTICE,
                 "The cluster has %d voters, an even number".formatted(voters))
             .setCause("It survives no more failures than a cluster of %d.".formatted(voters - 1))
-            .setRemedy("Add a member or a witness.")
+            .setRemedy("Add a member or a witness, and start it with the printed settings.")
             .setCommand("concord member add NEW_NAME --peer-urls=NEW_URL"));
   }
 
@@ -291,7 +295,8 @@ final class QuorumChecks {
                           worst.getWantedCopies()))
               .setRemedy(
                   "Start the members that are down, end a drain, or add a member. Otherwise lower"
-                      + " --replicas of the keyspace.")
+                      + " --replicas of the keyspace."
+                      + IN_TURN)
               .setCommand("concord shard list");
         });
   }

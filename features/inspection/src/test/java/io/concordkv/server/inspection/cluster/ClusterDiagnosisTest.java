@@ -352,10 +352,10 @@ class ClusterDiagnosisTest {
     only(three.shard(2, shard -> shard.setUsedBytes(800)), "quota", WARNING);
     three.shard(2, shard -> shard.addAlarms(ShardAlarm.newBuilder().setType("NOSPACE")));
     assertThat(only(three, "alarm-nospace", SERIOUS).getCommand())
-        .isEqualTo("concord --keyspace=a compact 7 && concord --keyspace=a alarm disarm");
+        .isEqualTo("concord keyspace compact a && concord --keyspace=a alarm disarm");
     three.shard(2, shard -> shard.setCompactRevision(7));
     assertThat(only(three, "alarm-nospace", SERIOUS).getCommand())
-        .isEqualTo("concord --keyspace=a alarm disarm");
+        .startsWith("concord keyspace compact a && ");
   }
 
   @Test

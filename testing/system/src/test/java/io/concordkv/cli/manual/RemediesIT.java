@@ -1,0 +1,419 @@
+package io.concordkv.cli.manual;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.cluster.TestCluster;
+import io.concordkv.cli.shadow.RunningCommand;
+import io.concordkv.proto.etcdserverpb.AlarmMember;
+import io.concordkv.proto.etcdserverpb.AlarmType;
+import java.io.IOException;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.Executors;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Causes the findings of `concord doctor` that have a command, follows their remedies, and waits
+/// for their end. A cluster has an ordinary and a sharded keyspace besides `default`.
+final class RemediesIT {
+  private static final Path ROOT = Path.of(System.getProperty("concord.root", "../.."));
+  private static final Path CHECKS =
+      ROOT.resolve("features/inspection/src/main/java/io/concordkv/server/inspection/cluster");
+
+  /// The findings that these clusters cannot hold: they last only seconds, or need a faulty
+  /// network, a wrong clock, a day's wait or an older release. Their commands only read.
+  private static final Set<String> NOT_CAUSED =
+      Set.of(
+          "no-leader",
+          "shard-no-leader",
+          "peers-apart",
+          "lag",
+          "lagging-watches",
+          "backup-gap",
+          "backup-future",
+          "upgrade-not-finalized");
+
+  /// The findings that a test must cause and see end.
+  @Retention(RetentionPolicy.RUNTIME)
+  @interface Ends {
+    String[] value();
+  }
+
+  @TempDir Path directory;
+  private final Set<String> ended = new HashSet<>();
+  private final List<TestCluster> clusters = new ArrayList<>();
+
+  @AfterEach
+  void checkEndedFindings(TestInfo test) {
+    clusters.forEach(TestCluster::close);
+    var ends = test.getTestMethod().orElseThrow().getAnnotation(Ends.class);
+    assertThat(ended).containsExactlyInAnyOrder(ends == null ? new String[0] : ends.value());
+  }
+
+  private TestCluster described(int size, String... flags) throws IOException {
+    clusters.add(TestCluster.in(Files.createTempDirectory(directory, "cluster"), size, flags));
+    return clusters.getLast();
+  }
+
+  private TestCluster started(int size, String... flags) throws IOException {
+    return filled(described(size, flags).found());
+  }
+
+  private static TestCluster filled(TestCluster cluster) {
+    cluster.ok("keyspace create plain");
+    cluster.ok("keyspace create parts --shards=2 --transactions");
+    write(cluster);
+    return cluster;
+  }
+
+  private static void write(TestCluster cluster) {
+    for (var keyspace : List.of("default", "plain", "parts")) {
+      var _ =
+          Eventually.until(
+              () -> cluster.run("put k v --keyspace=" + keyspace), ran -> ran.exit() == 0);
+    }
+  }
+
+  private static List<String> groups(String pattern, String text) {
+    return Pattern.compile(pattern).matcher(text).results().map(each -> each.group(1)).toList();
+  }
+
+  /// The source of each method of the checks that sets a command, by the kinds of its findings.
+  private static Map<String, String> checksWithCommands() throws IOException {
+    var checks = new TreeMap<String, String>();
+    try (var files = Files.list(CHECKS)) {
+      for (var file : files.toList()) {
+        for (var method : Files.readString(file).split("\n  }\n", -1)) {
+          if (method.contains(".setCommand(")) {
+            var kinds = groups("finding\\(\\s*\"([a-z-]+)\"", method);
+            assertThat(kinds).as("the literal kinds in %s", method).isNotEmpty();
+            kinds.forEach(kind -> checks.put(kind, method));
+          }
+        }
+      }
+    }
+    return checks;
+  }
+
+  @Test
+  void each_finding_with_a_command_has_a_case() throws IOException {
+    var covered = new HashSet<>(NOT_CAUSED);
+    Stream.of(RemediesIT.class.getDeclaredMethods())
+        .filter(method -> method.isAnnotationPresent(Ends.class))
+        .flatMap(method -> Stream.of(method.getAnnotation(Ends.class).value()))
+        .forEach(kind -> covered.add(kind.startsWith("uneven-") ? "uneven-" : kind));
+    assertThat(checksWithCommands().keySet()).containsExactlyInAnyOrderElementsOf(covered);
+  }
+
+  @Test
+  void the_commands_of_the_findings_without_a_cause_succeed() throws IOException {
+    var doctor = new PrintedRemedies(started(1), ended);
+    var checks = checksWithCommands();
+    for (var kind : NOT_CAUSED) {
+      assertThat(groups("setCommand\\(\"([^\"]+)\"\\)", checks.getOrDefault(kind, "")))
+          .singleElement()
+          .satisfies(doctor::succeed);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"default", "plain", "parts"})
+  @Ends({"quota", "alarm-nospace", "alarm-corrupt"})
+  void a_keyspace_accepts_writes_again(String keyspace) throws IOException {
+    var cluster = started(1, "--quota-backend-bytes=400000");
+    var doctor = new PrintedRemedies(cluster, ended);
+    var client = cluster.client(cluster.options(0).withKeyspace(keyspace));
+    Runnable fill =
+        () ->
+            assertThatThrownBy(
+                    () -> {
+                      for (int i = 0; i < 100; i++) {
+                        var _ = client.kv().put("large/" + i, "x".repeat(10_000));
+                      }
+                    })
+                .hasMessageContaining("space exceeded");
+    var deletion = "del large/ --prefix --keyspace=" + keyspace;
+
+    fill.run();
+    var command = doctor.await("alarm-nospace");
+    cluster.ok(deletion);
+    doctor.succeed(command);
+    doctor.awaitEnd("alarm-nospace");
+    var _ = client.kv().put("large/again", "x".repeat(100_000));
+
+    fill.run();
+    cluster.ok("alarm disarm --keyspace=" + keyspace);
+    command = doctor.await("quota");
+    cluster.ok(deletion);
+    doctor.succeed(command);
+    doctor.awaitEnd("quota");
+    doctor.succeed(command);
+
+    var _ =
+        client.maintenance().raise(AlarmMember.newBuilder().setAlarm(AlarmType.CORRUPT).build());
+    doctor.follow("alarm-corrupt");
+    doctor.awaitEnd("alarm-corrupt");
+    write(cluster);
+  }
+
+  @Test
+  @Ends("alarm-nospace")
+  void the_root_of_a_keyspace_ends_its_alarm() throws IOException {
+    var cluster = described(1, "--bcrypt-cost=4").withUsers().found();
+    cluster.ok("keyspace create own --root-password=other --quota-bytes=100000");
+    var doctor = new PrintedRemedies(cluster, ended);
+    doctor.logIn(TestCluster.PASSWORD);
+    var tenant = " --user=root:other --keyspace=own";
+    var value = "x".repeat(60_000);
+    cluster.ok("put a" + tenant, value);
+    assertThat(cluster.refused("put b" + tenant, value)).contains("space exceeded");
+
+    var command = doctor.await("alarm-nospace");
+    cluster.ok("del a" + tenant);
+    doctor.logIn("other");
+    doctor.succeed(command);
+    doctor.awaitEnd("alarm-nospace");
+    cluster.ok("put b" + tenant, value);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"plain", "parts"})
+  @Tag("long")
+  @Ends("no-compaction")
+  void a_long_history_is_compacted(String keyspace) throws IOException {
+    var cluster = started(1);
+    var kv = cluster.client(cluster.options(0).withKeyspace(keyspace)).kv();
+    try (var writers = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (int i = 0; i < 100; i++) {
+        writers.execute(() -> IntStream.range(0, 1001).forEach(_ -> kv.put("k", "")));
+      }
+    }
+    var doctor = new PrintedRemedies(cluster, ended);
+    doctor.follow("no-compaction");
+    doctor.awaitEnd("no-compaction");
+  }
+
+  @Test
+  @Ends("open-to-web-pages")
+  void authentication_closes_the_gateway() throws IOException {
+    var doctor = new PrintedRemedies(started(1, "--bcrypt-cost=4"), ended);
+    doctor.follow("open-to-web-pages");
+    doctor.logIn(TestCluster.PASSWORD);
+    doctor.awaitEnd("open-to-web-pages");
+  }
+
+  @Test
+  @Tag("long")
+  @Ends({"no-backup", "restore-unfinished"})
+  void a_backup_is_saved_and_its_restore_is_canceled() throws IOException {
+    var cluster = started(1);
+    var doctor = new PrintedRemedies(cluster, ended);
+    var repository = directory.resolve("backups");
+    doctor.succeed(doctor.await("no-backup").replace("./backups", repository.toString()));
+    doctor.awaitEnd("no-backup");
+
+    // A link to itself is a failure of the target, and no damage.
+    try (var files = Files.walk(repository)) {
+      for (var file : files.filter(each -> each.toString().contains("/data-")).toList()) {
+        var link = Files.createSymbolicLink(directory.resolve("link"), file);
+        Files.move(link, file, StandardCopyOption.REPLACE_EXISTING);
+      }
+    }
+    cluster.refused("backup restore --keyspace=parts --as=copy", repository);
+    assertThat(doctor.run(doctor.await("restore-unfinished")).out()).contains("--cancel");
+    cluster.ok("backup restore --cancel");
+    doctor.awaitEnd("restore-unfinished");
+  }
+
+  @Test
+  @Tag("long")
+  @Ends({"no-backup", "backup-failing"})
+  void a_schedule_starts_and_outlasts_a_failure() throws IOException {
+    var repository = directory.resolve("backups");
+    var cluster = started(1, "--backup-target=nightly=" + repository);
+    var doctor = new PrintedRemedies(cluster, ended);
+    doctor.follow("no-backup");
+    doctor.awaitEnd("no-backup");
+
+    cluster.ok("backup status --wait=1m");
+    var aside = Files.move(repository, directory.resolve("aside"));
+    Files.createFile(repository);
+    write(cluster);
+    assertThat(doctor.run(doctor.await("backup-failing")).out()).contains("nightly");
+    Files.delete(repository);
+    Files.move(aside, repository);
+    doctor.awaitEnd("backup-failing");
+  }
+
+  @Test
+  @Tag("long")
+  @Ends({"member-down", "missing-replicas", "member-unstarted", "no-quorum"})
+  void lost_members_are_replaced_removed_or_left_behind() throws IOException {
+    var cluster = filled(described(5).found(3));
+    var doctor = new PrintedRemedies(cluster, ended);
+    doctor.succeed("concord member add n5 --learner --peer-urls=" + cluster.peerUrl(4));
+    doctor.follow("member-unstarted");
+    doctor.awaitEnd("member-unstarted");
+
+    cluster.member(2).stop();
+    assertThat(doctor.follow("missing-replicas")).contains("plain", "parts");
+    join(cluster, 3, doctor, doctor.await("member-down"));
+    doctor.awaitEnd("member-down");
+    doctor.awaitEnd("missing-replicas");
+
+    var _ = Eventually.until(() -> cluster.run("member can-stop n2"), ran -> ran.exit() == 0);
+    cluster.member(1).stop();
+    cluster.member(3).stop();
+    var command = doctor.await("no-quorum");
+    cluster.member(0).stop();
+    doctor.succeed(command.replace("DIRECTORY", cluster.dataDirectory(0).toString()));
+    cluster.restart(0);
+    cluster.member(0).awaitReady(TestCluster.READY);
+    doctor.awaitEnd("no-quorum");
+    write(cluster);
+  }
+
+  /// Runs a command that adds a member, and starts that member with the printed settings.
+  private static void join(TestCluster cluster, int index, PrintedRemedies doctor, String command) {
+    var printed =
+        doctor.succeed(
+            command
+                .replace("NEW_NAME", TestCluster.name(index))
+                .replace("NEW_URL", cluster.peerUrl(index)));
+    var members = groups("INITIAL_CLUSTER=\"(.*)\"", printed).getFirst();
+    cluster
+        .startInProcess(index, "--initial-cluster=" + members, "--initial-cluster-state=existing")
+        .awaitReady(TestCluster.READY);
+  }
+
+  @Test
+  @Tag("long")
+  @Ends({"member-moved", "member-undialed", "member-silent"})
+  void wrong_addresses_are_corrected() throws IOException {
+    var cluster = filled(described(4).found(2));
+    var doctor = new PrintedRemedies(cluster, ended);
+    restart(cluster, "--listen-peer-urls=" + cluster.peerUrl(2));
+    doctor.follow("member-moved");
+    doctor.awaitEnd("member-moved");
+
+    var listen = "--listen-peer-urls=" + cluster.peerUrl(3);
+    restart(cluster, listen, "--initial-advertise-peer-urls=" + cluster.peerUrl(2));
+    doctor.succeed(doctor.await("member-undialed").replace("NEW_URL", cluster.peerUrl(3)));
+    doctor.awaitEnd("member-undialed");
+
+    restart(cluster, listen, "--advertise-client-urls=" + cluster.url(2));
+    var health = doctor.run(doctor.await("member-silent") + " --command-timeout=2s");
+    assertThat(health.err()).contains(cluster.address(2) + " is unhealthy");
+    restart(cluster, listen);
+    doctor.awaitEnd("member-silent");
+  }
+
+  private static void restart(TestCluster cluster, String... flags) {
+    cluster.member(1).stop();
+    cluster.startInProcess(1, flags).awaitReady(TestCluster.READY);
+  }
+
+  @Test
+  @Tag("long")
+  @Ends({"even-voters", "fully-replicated"})
+  void four_members_get_fewer_replicas_and_a_fifth_member() throws IOException {
+    var cluster = described(5).found(4);
+    cluster.ok("keyspace create plain");
+    cluster.ok("keyspace create parts --shards=2 --replicas=0");
+    var doctor = new PrintedRemedies(cluster, ended);
+    doctor.follow("fully-replicated");
+    doctor.awaitEnd("fully-replicated");
+    join(cluster, 4, doctor, doctor.await("even-voters"));
+    doctor.awaitEnd("even-voters");
+  }
+
+  @Test
+  @Tag("long")
+  @Ends({"uneven-replicas", "uneven-leaders"})
+  void shards_are_balanced() throws IOException {
+    var cluster = described(3, "--balancing=off").found();
+    var doctor = new PrintedRemedies(cluster, ended);
+    cluster.ok("node drain n3");
+    cluster.ok("keyspace create thin --shards=9 --replicas=1");
+    cluster.ok("node accept n3");
+    doctor.follow("uneven-replicas");
+    doctor.awaitEnd("uneven-replicas");
+
+    cluster.ok("keyspace drop thin");
+    cluster.ok("keyspace create wide --shards=9");
+    var _ = Eventually.until(() -> cluster.run("member can-stop n2"), ran -> ran.exit() == 0);
+    restart(cluster);
+    doctor.follow("uneven-leaders");
+    doctor.awaitEnd("uneven-leaders");
+  }
+
+  @Test
+  @Tag("long")
+  @Ends({"cluster-waiting", "standby-failing", "standby-differs"})
+  void a_standby_follows_and_returns() throws IOException {
+    var east = described(1, "--backup-target=nightly=" + directory.resolve("east"));
+    var west = described(1, "--backup-target=nightly=" + directory.resolve("west"));
+    east.startInProcess(0, east.all(), "--peer-cluster=west=" + west.url(0))
+        .awaitReady(TestCluster.READY);
+    filled(east).ok("backup schedule nightly --yes");
+    west.startInProcess(0, west.all(), "--peer-cluster=east=" + east.url(0))
+        .awaitReady(TestCluster.READY);
+    var doctor = new PrintedRemedies(west, ended);
+    west.ok("standby follow east");
+    var _ = Eventually.until(() -> west.run("standby verify"), ran -> ran.exit() == 0);
+
+    var status = doctor.run(doctor.await("standby-differs"));
+    assertThat(status.out() + status.err()).contains("schedule");
+    west.ok("backup schedule nightly --yes");
+    doctor.awaitEnd("standby-differs");
+
+    east.member(0).stop();
+    assertThat(doctor.run(doctor.await("standby-failing")).err()).contains("has a problem");
+    east.restart(0);
+    doctor.awaitEnd("standby-failing");
+
+    west.member(0).stop();
+    TestCluster.delete(west.dataDirectory(0));
+    west.restart(0);
+    west.member(0).awaitReady(TestCluster.READY);
+    status = doctor.run(doctor.await("cluster-waiting"));
+    assertThat(status.out() + status.err()).contains("standby follow");
+    west.ok("standby follow east");
+    doctor.awaitEnd("cluster-waiting");
+  }
+
+  @Test
+  @Tag("long")
+  @Ends("shadow-failing")
+  void a_shadow_gets_a_follower_again() throws IOException {
+    var etcd = described(1).found();
+    var cluster = described(1).found();
+    cluster.ok("keyspace create team");
+    var doctor = new PrintedRemedies(cluster, ended);
+    var start = "shadow start --keyspace=team --etcd=" + etcd.endpoints();
+    new RunningCommand(cluster, start).says("loaded").close();
+    assertThat(doctor.run(doctor.await("shadow-failing")).out()).contains("no follower");
+    try (var _ = new RunningCommand(cluster, start)) {
+      doctor.awaitEnd("shadow-failing");
+    }
+  }
+}
