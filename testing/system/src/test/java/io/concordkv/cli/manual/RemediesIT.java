@@ -3,11 +3,19 @@ package io.concordkv.cli.manual;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.cli.shadow.RunningCommand;
 import io.concordkv.proto.etcdserverpb.AlarmMember;
 import io.concordkv.proto.etcdserverpb.AlarmType;
+import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
+import io.concordkv.proto.etcdserverpb.WatchGrpc;
+import io.concordkv.proto.etcdserverpb.WatchRequest;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ManagedChannelBuilder;
+import io.grpc.Metadata;
 import java.io.IOException;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
@@ -47,7 +55,6 @@ final class RemediesIT {
           "shard-no-leader",
           "peers-apart",
           "lag",
-          "lagging-watches",
           "backup-gap",
           "backup-future",
           "upgrade-not-finalized");
@@ -210,6 +217,28 @@ final class RemediesIT {
     var doctor = new PrintedRemedies(cluster, ended);
     doctor.follow("no-compaction");
     doctor.awaitEnd("no-compaction");
+  }
+
+  @Test
+  @Ends("lagging-watches")
+  void a_client_that_reads_no_events_is_found() throws IOException {
+    var cluster = started(1);
+    var doctor = new PrintedRemedies(cluster, ended);
+    var kv = cluster.client().kv();
+    IntStream.range(0, 40).forEach(_ -> kv.put("unread", "x".repeat(500_000)));
+    var channel = ManagedChannelBuilder.forTarget(cluster.address(0)).usePlaintext().build();
+    try {
+      var call = channel.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
+      call.start(new ClientCall.Listener<>() {}, new Metadata());
+      var watch = WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8("unread"));
+      call.sendMessage(
+          WatchRequest.newBuilder().setCreateRequest(watch.setStartRevision(1)).build());
+      assertThat(doctor.follow("lagging-watches")).contains("unread");
+      call.request(Integer.MAX_VALUE);
+      doctor.awaitEnd("lagging-watches");
+    } finally {
+      channel.shutdownNow();
+    }
   }
 
   @Test
