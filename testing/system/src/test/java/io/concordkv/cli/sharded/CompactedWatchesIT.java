@@ -1,5 +1,6 @@
 package io.concordkv.cli.sharded;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -126,8 +127,7 @@ final class CompactedWatchesIT {
   }
 
   private static String nextKey(Watcher watcher) throws InterruptedException {
-    var message = watcher.poll(TestCluster.READY);
-    assertThat(message).isNotNull();
+    var message = requireNonNull(watcher.poll(TestCluster.READY), "no event");
     return message.getEvents(0).getKv().getKey().toStringUtf8();
   }
 

@@ -1,5 +1,6 @@
 package io.concordkv.cli.transaction;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -176,7 +177,8 @@ final class StoreLoginsIT {
     for (int member = 0; member < NODES.size(); member++) {
       for (var selected : List.of("default", "open", "closed", "tenant")) {
         var store =
-            StoreGrpc.newBlockingStub(caller(member, selected, LOGINS.get("root-certificate")));
+            StoreGrpc.newBlockingStub(
+                caller(member, selected, requireNonNull(LOGINS.get("root-certificate"))));
         var read = ReadRequest.newBuilder().addRanges(RANGE.toBuilder().setKeyspace("tenant"));
         assertThat(isAdmitted(() -> store.read(read.build()))).as(selected).isFalse();
         assertThat(isAdmitted(() -> store.identify(IdentifyRequest.getDefaultInstance())))
