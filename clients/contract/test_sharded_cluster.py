@@ -61,6 +61,7 @@ def test_an_error_names_the_shard_that_is_down(do, nodes, name, place):
             assert "check the endpoints" not in error.message.lower()
             assert "cannot reach" not in error.message or not any(each.endpoint in error.message for each in survivors)
             assert command != "snapshot" or error.code == "SNAPSHOT_UNAVAILABLE"
+            assert error.kind != "unknown", f"{command}: {error}"
     finally:
         victim.start()
         await_all_shards(nodes, name)

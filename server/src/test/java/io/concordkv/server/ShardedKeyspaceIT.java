@@ -220,6 +220,12 @@ final class ShardedKeyspaceIT {
         code,
         "each shard has revisions",
         () -> kv(to).range(everything().toBuilder().setMinModRevision(2).build()));
+    for (var target : List.of(RangeRequest.SortTarget.CREATE, RangeRequest.SortTarget.MOD)) {
+      refused(
+          code,
+          "each shard has revisions",
+          () -> kv(to).range(everything().toBuilder().setSortTarget(target).build()));
+    }
     refused(
         code,
         "concord keyspace compact",

@@ -1,8 +1,10 @@
 package io.concordkv.client.coordination;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
+import io.concordkv.proto.etcdserverpb.RangeResponse;
 import io.concordkv.proto.v3electionpb.LeaderResponse;
 import java.time.Duration;
 import java.util.Optional;
@@ -37,8 +39,7 @@ public final class Elections {
 
   /// Returns the current leader's key and value, or an empty result if there is no candidate.
   public Optional<LeaderResponse> leader(String name) {
-    var answer = client.kv().range(first(QueuedCandidacy.prefix(name)));
-    client.keyspaces().checkLockName(name);
+    var answer = readFirst(client, name);
     return answer.getKvsList().stream()
         .findFirst()
         .map(pair -> LeaderResponse.newBuilder().setHeader(answer.getHeader()).setKv(pair).build());
@@ -49,7 +50,23 @@ public final class Elections {
     return new LeaderObserver(client, name);
   }
 
-  static RangeRequest first(ByteString prefix) {
+  /// Reads the first candidate. The name is checked afterwards, when the client knows the kind of
+  /// its keyspace.
+  static RangeResponse readFirst(ConcordClient client, String name) {
+    RangeResponse answer;
+    try {
+      answer = client.kv().range(first(QueuedCandidacy.prefix(name)));
+    } catch (ClientException.Rejected refused) {
+      if (refused.errorName().equals("KEYSPACE_IS_SHARDED")) {
+        client.keyspaces().checkLockName(name);
+      }
+      throw refused;
+    }
+    client.keyspaces().checkLockName(name);
+    return answer;
+  }
+
+  private static RangeRequest first(ByteString prefix) {
     return RangeRequest.newBuilder()
         .setKey(prefix)
         .setRangeEnd(QueuedCandidacy.end(prefix))

@@ -59,8 +59,7 @@ public final class LeaderObserver implements AutoCloseable {
 
   /// Reads the leader, and watches its key. Without a leader, it watches for the first candidate.
   private void find() {
-    var answer = client.kv().range(Elections.first(prefix));
-    client.keyspaces().checkLockName(name);
+    var answer = Elections.readFirst(client, name);
     long next = answer.getHeader().getRevision() + 1;
     vacant = answer.getKvsCount() == 0;
     if (vacant) {

@@ -31,7 +31,10 @@ final class CallProgress extends ClientStreamTracer.Factory {
   /// handshake, the status says so, and the reason is logged.
   Status explain(Status failure, String address) {
     var code = failure.getCode();
-    if (sent || code == Status.Code.CANCELLED || code == Status.Code.DEADLINE_EXCEEDED) {
+    if (sent && !responded && failure.getCause() == null) {
+      // A cause marks a lost connection, but gRPC gives none after a failed keepalive.
+      return failure.withCause(failure.asException());
+    } else if (sent || code == Status.Code.CANCELLED || code == Status.Code.DEADLINE_EXCEEDED) {
       return failure;
     }
     var cause = failure.getCause();

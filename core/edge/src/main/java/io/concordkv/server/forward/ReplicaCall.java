@@ -28,13 +28,17 @@ import org.slf4j.LoggerFactory;
 /// | the connection ends, or the replica has stopped | next member | fails |
 /// | the member is silent, and another one responds | that member | waits |
 ///
-/// A watch or a stream of lease renewals at a silent member ends, and its client resumes it.
+/// A call that waits 10 s for its connection fails. A watch or a stream of lease renewals at a
+/// silent member ends, and its client resumes it.
 ///
 /// Invariants: a write is handed to a connection at most once. Each member gets at most one
 /// attempt.
 final class ReplicaCall<A> extends ClientCall<byte[], A> {
   /// The silence after which a stream ends. Resuming it costs more than repeating a read.
   private static final long STREAM_PATIENCE_NANOS = 2_000_000_000;
+
+  /// A frozen member accepts a connection, but never completes it, and gRPC waits without a limit.
+  private static final long CONNECT_PATIENCE_NANOS = 10_000_000_000L;
 
   /// Younger calls cause no probe.
   private static final long QUICK_NANOS = 100_000_000;
@@ -193,14 +197,14 @@ final class ReplicaCall<A> extends ClientCall<byte[], A> {
     long patienceNanos = lasting ? STREAM_PATIENCE_NANOS : MemberLiveness.PATIENCE_NANOS;
     var step = choice.watch(calls.liveness, current.member, failed, patienceNanos, now);
     probe(step);
-    if (step.member().isEmpty()) {
-      return;
-    }
-    if (isRepeatable()) {
+    if (step.member().isPresent() && isRepeatable()) {
       abandon();
       send(step.member().getAsLong());
-    } else if (lasting && spec.effect() == MethodSpec.Effect.READS) {
+    } else if (step.member().isPresent() && lasting && spec.effect() == MethodSpec.Effect.READS) {
       close(SILENT, new Metadata());
+    } else if (!current.progress.sent() && now - current.beginNanos > CONNECT_PATIENCE_NANOS) {
+      // The connection may take the call at this moment, so its outcome is unknown.
+      close(ErrorStatuses.of(ErrorCode.TIMEOUT), new Metadata());
     }
   }
 
@@ -283,6 +287,7 @@ final class ReplicaCall<A> extends ClientCall<byte[], A> {
   private final class Attempt extends Listener<A> {
     final long member;
     final String address;
+    final long beginNanos = System.nanoTime();
     final CallProgress progress = new CallProgress();
     final ClientCall<byte[], A> call;
     boolean hasHeaders;

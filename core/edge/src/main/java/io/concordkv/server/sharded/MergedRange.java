@@ -183,6 +183,7 @@ public final class MergedRange {
         switch (request.getSortTarget()) {
           case KEY, UNRECOGNIZED -> BY_KEY;
           case VERSION -> Comparator.comparingLong(KeyValue::getVersion);
+          // Only for one shard.
           case CREATE -> Comparator.comparingLong(KeyValue::getCreateRevision);
           case MOD -> Comparator.comparingLong(KeyValue::getModRevision);
           case VALUE -> Comparator.comparing(KeyValue::getValue, BY_BYTES);

@@ -1,6 +1,10 @@
 package io.concordkv.server.sharded;
 
 import com.google.protobuf.MessageLite;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
+import io.concordkv.proto.etcdserverpb.PutRequest;
+import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.local.OneAnswer;
 import io.concordkv.server.memory.AssembledAnswer;
@@ -54,27 +58,35 @@ final class RoutedCall<A> {
         call.answer(answer);
       } catch (StatusException e) {
         memory.close();
-        failed(e.getStatus(), again);
+        failed(e.getStatus(), ErrorCode.SHARD_UNAVAILABLE, again);
       }
     });
   }
 
   private void pass(long shard, Runnable again) {
+    // No shard has executed a part of the call, and this name tells a client so.
+    var outage = isWrite() ? ErrorCode.UNHEALTHY : ErrorCode.SHARD_UNAVAILABLE;
     requests.pass(
         shard,
         method,
         request,
-        new OneAnswer<>(call::answer, status -> failed(status, again), call::whenSent));
+        new OneAnswer<>(call::answer, status -> failed(status, outage, again), call::whenSent));
   }
 
-  private void failed(Status status, Runnable again) {
+  private boolean isWrite() {
+    return request instanceof PutRequest
+        || request instanceof DeleteRangeRequest
+        || request instanceof TxnRequest;
+  }
+
+  private void failed(Status status, ErrorCode outage, Runnable again) {
     if (!SplitRetries.isRefusal(status)) {
       call.fail(status);
       return;
     }
     call.attemptAside(() -> {
       try {
-        retries.await(status);
+        retries.await(status, outage);
         again.run();
       } catch (StatusException e) {
         call.fail(e.getStatus());

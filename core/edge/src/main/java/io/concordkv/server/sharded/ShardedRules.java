@@ -72,7 +72,7 @@ public final class ShardedRules {
     return shards(WatchMessages.create(watch).span());
   }
 
-  /// Fails if a range over several shards asks for revisions.
+  /// Fails if a range over several shards asks for revisions, or for their order.
   public static void check(RangeRequest request) {
     if (request.getRevision() > 0) {
       throw refusal(NO_REVISION + "Read the latest state, or use a snapshot for one point in time");
@@ -80,10 +80,12 @@ public final class ShardedRules {
     if (request.getMinModRevision() != 0
         || request.getMaxModRevision() != 0
         || request.getMinCreateRevision() != 0
-        || request.getMaxCreateRevision() != 0) {
+        || request.getMaxCreateRevision() != 0
+        || request.getSortTarget() == RangeRequest.SortTarget.CREATE
+        || request.getSortTarget() == RangeRequest.SortTarget.MOD) {
       throw refusal(
           NO_REVISION
-              + "Compare the revisions of the returned keys yourself."
+              + "Filter and sort by revision only keys with one tag or path."
               + " For a lock or election, use a name such as {jobs} in a keyspace with --by=hash:tag");
     }
   }

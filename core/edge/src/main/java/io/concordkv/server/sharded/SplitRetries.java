@@ -63,18 +63,23 @@ public final class SplitRetries {
 
   /// Waits before the next attempt, or throws if there is to be none. Blocks.
   public void await(Status failure) throws StatusException {
+    await(failure, ErrorCode.SHARD_UNAVAILABLE);
+  }
+
+  /// @param outage the error if the shard stays unavailable
+  void await(Status failure, ErrorCode outage) throws StatusException {
     if (!isRefusal(failure) || ended.getAsBoolean()) {
       throw failure.asException();
     } else if (!pause(PAUSE, failure)) {
-      throw (ShardOutages.namesShard(failure) ? unavailable(failure) : INTERRUPTED).asException();
+      throw (ShardOutages.namesShard(failure) ? renamed(failure, outage) : INTERRUPTED)
+          .asException();
     }
   }
 
-  /// Unlike a refusal, this status does not promise that the call has had no effect.
-  private static Status unavailable(Status refusal) {
+  /// After the name of the refusal, a client would repeat the call at another member.
+  private static Status renamed(Status refusal, ErrorCode code) {
     var head = ErrorCode.NO_REPLICA_HERE.message();
     var text = String.valueOf(refusal.getDescription());
-    var code = ErrorCode.SHARD_UNAVAILABLE;
     return ErrorStatuses.of(code)
         .withDescription(code.message() + text.substring(text.indexOf(head) + head.length()));
   }
@@ -91,7 +96,7 @@ public final class SplitRetries {
       throw failed;
     } else if (!pause(READ_PAUSE, status)) {
       boolean absent = isRefusal(status) && ShardOutages.namesShard(status);
-      throw absent ? unavailable(status).asException() : failed;
+      throw absent ? renamed(status, ErrorCode.SHARD_UNAVAILABLE).asException() : failed;
     }
   }
 

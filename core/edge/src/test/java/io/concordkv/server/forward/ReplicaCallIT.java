@@ -14,8 +14,10 @@ import io.concordkv.proto.health.HealthGrpc;
 import io.concordkv.server.spec.EtcdMethods;
 import io.concordkv.server.spec.MethodSpec;
 import io.concordkv.server.wire.ErrorStatuses;
+import io.grpc.Attributes;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
+import io.grpc.ClientStreamTracer;
 import io.grpc.HandlerRegistry;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -32,6 +34,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -39,6 +42,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Calls to two members on real connections. Member 1 is preferred, and fails in different ways.
@@ -137,6 +141,11 @@ final class ReplicaCallIT {
   }
 
   private CompletableFuture<Status.Code> start(MethodSpec<?, ?> spec, MessageLite request) {
+    return start(calls, spec, request);
+  }
+
+  private CompletableFuture<Status.Code> start(
+      ReplicaCalls calls, MethodSpec<?, ?> spec, MessageLite request) {
     var method = spec.method().toBuilder(ENCODED, ENCODED).setSchemaDescriptor(spec).build();
     var call =
         calls
@@ -169,6 +178,32 @@ final class ReplicaCallIT {
 
     assertThat(write.join()).isEqualTo(Status.Code.UNAVAILABLE);
     assertThat(second.received).containsExactly("Range");
+  }
+
+  @Tag("long")
+  @Test
+  void a_call_does_not_wait_for_ever_for_its_connection() throws IOException {
+    try (var mute = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      var channel =
+          NettyChannelBuilder.forAddress(mute.getLocalSocketAddress()).usePlaintext().build();
+      try {
+        var toMute = new ReplicaCalls(new MemberLiveness(), _ -> channel);
+        assertThat(start(toMute, EtcdMethods.TXN, WRITING).join())
+            .isEqualTo(Status.Code.UNAVAILABLE);
+      } finally {
+        channel.shutdownNow();
+      }
+    }
+  }
+
+  @Test
+  void a_failed_keepalive_counts_as_a_lost_connection() {
+    var progress = new CallProgress();
+    progress
+        .newClientStreamTracer(ClientStreamTracer.StreamInfo.newBuilder().build(), new Metadata())
+        .streamCreated(Attributes.EMPTY, new Metadata());
+
+    assertThat(progress.explain(Status.UNAVAILABLE, "member").getCause()).isNotNull();
   }
 
   @Test
