@@ -1,6 +1,8 @@
 package io.concordkv.cli.mirror;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.cli.outcome.CommandFailure;
+import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
@@ -75,6 +77,13 @@ final class MirrorTarget {
           throw e;
         }
         Thread.sleep(RETRY);
+      } catch (ClientException.Rejected e) {
+        if (e.errorName().equals("KEYSPACE_IS_SHARDED")) {
+          throw new CommandFailure(
+              ExitCode.ERROR,
+              "the keyspace of the destination is sharded: add --max-txn-ops=1. The keys of a transaction then arrive one by one");
+        }
+        throw e;
       }
     }
     written += request.getSuccessCount();

@@ -48,7 +48,7 @@ public final class FailureText {
           ? "context deadline exceeded"
           : status.getCode().toString();
     }
-    if (status.getCode() == Status.Code.DEADLINE_EXCEEDED && !text.startsWith("etcdserver:")) {
+    if (status.getCode() == Status.Code.DEADLINE_EXCEEDED && !text.contains("etcdserver:")) {
       return "context deadline exceeded";
     }
     if (text.startsWith("HTTP status code ")) {

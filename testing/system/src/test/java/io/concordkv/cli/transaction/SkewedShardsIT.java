@@ -208,6 +208,14 @@ final class SkewedShardsIT {
   }
 
   @Test
+  void a_mirror_to_a_sharded_keyspace_names_the_option_that_works() {
+    var _ = keys(client("sharded"), "mirrored");
+    var ran =
+        NODE.runAt(0, "--keyspace=sharded make-mirror --dest-prefix=copy/ " + NODE.endpoint(0));
+    assertThat(ran.err()).contains("--max-txn-ops=1");
+  }
+
+  @Test
   void a_block_within_one_shard_needs_no_setting() {
     NODE.ok("keyspace create plain --shards=2 --by=hash:tag --transactions=false");
     var client = client("plain");
