@@ -28,16 +28,25 @@ import java.util.function.Consumer;
 /// certainly unchanged since that revision. Otherwise it fails as compacted, and the client runs
 /// the block again. If the next run starts in this shard, its revision is known to be right. If
 /// none does, the block spans shards, and finally fails with that reason.
+///
+/// In doubt, a read is served, so that a block within one shard never starves. So a block over
+/// shards with similar revisions can still get a wrong result.
 final class ForeignRevisions {
   /// Failed reads of a connection, without a first read in between, that prove a block to span
   /// shards. The client gives up after 100 runs.
   private static final int MAX_MISSES = 80;
 
+  /// Those reads must also take this long, because many blocks can fail at once.
+  private static final long MIN_MISSING_NANOS = 2_000_000_000L;
+
   private static final int MAX_CONNECTIONS = 256;
   private static final int MAX_REVISIONS = 64;
 
   /// The time after a failed read for which the first reads of its connection are noted.
-  private static final long NOTE_NANOS = 10_000_000_000L;
+  private static final long NOTE_NANOS = 60_000_000_000L;
+
+  /// The age at which the notes of a connection start anew.
+  private static final long KEEP_NANOS = 10 * NOTE_NANOS;
 
   private static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[1]);
 
@@ -48,8 +57,27 @@ final class ForeignRevisions {
 
   private static final class Reruns {
     final LinkedHashSet<Long> ownRevisions = new LinkedHashSet<>();
+    final long startNanos = System.nanoTime();
+    long firstMissNanos;
     long missNanos;
     int misses;
+
+    // The bounds of the revisions for which the set has no room.
+    long lowest = Long.MAX_VALUE;
+    long highest;
+
+    void add(long revision) {
+      ownRevisions.addLast(revision);
+      if (ownRevisions.size() > MAX_REVISIONS) {
+        long oldest = ownRevisions.removeFirst();
+        lowest = Math.min(lowest, oldest);
+        highest = Math.max(highest, oldest);
+      }
+    }
+
+    boolean mayInclude(long revision) {
+      return ownRevisions.contains(revision) || (lowest <= revision && revision <= highest);
+    }
   }
 
   /// Executes a transaction that only reads.
@@ -166,19 +194,18 @@ final class ForeignRevisions {
 
   private synchronized boolean isOwn(long connection, long revision) {
     var known = reruns.get(connection);
-    return known != null && known.ownRevisions.contains(revision);
+    if (known != null && System.nanoTime() - known.startNanos > KEEP_NANOS) {
+      reruns.remove(connection);
+      return false;
+    }
+    return known != null && known.mayInclude(revision);
   }
 
   private synchronized void note(long connection, long revision) {
     var known = reruns.get(connection);
-    if (known != null && System.nanoTime() - known.missNanos > NOTE_NANOS) {
-      reruns.remove(connection);
-    } else if (known != null) {
+    if (known != null && System.nanoTime() - known.missNanos <= NOTE_NANOS) {
       known.misses = 0;
-      known.ownRevisions.addLast(revision);
-      if (known.ownRevisions.size() > MAX_REVISIONS) {
-        known.ownRevisions.removeFirst();
-      }
+      known.add(revision);
     }
   }
 
@@ -188,10 +215,11 @@ final class ForeignRevisions {
       var _ = reruns.pollFirstEntry();
     }
     known.missNanos = System.nanoTime();
-    if (++known.misses < MAX_MISSES) {
+    known.firstMissNanos = known.misses == 0 ? known.missNanos : known.firstMissNanos;
+    if (++known.misses < MAX_MISSES || known.missNanos - known.firstMissNanos < MIN_MISSING_NANOS) {
       return new ConcordException(ErrorCode.COMPACTED);
     }
-    reruns.remove(connection);
+    known.misses = 0;
     return spansShards();
   }
 

@@ -304,6 +304,27 @@ final class SkewedShardsIT {
   }
 
   @Test
+  void other_blocks_of_an_older_java_client_do_not_starve_a_slow_one() {
+    try (var older = olderClient("grpc-java-netty/1")) {
+      var loop = new TransactionLoop(older.kv()::txn);
+      var level = IsolationLevel.SERIALIZABLE_SNAPSHOT;
+      var _ =
+          loop.run(
+              level,
+              slow -> {
+                assertThat(runs.incrementAndGet()).isLessThanOrEqualTo(2);
+                slow.get(AHEAD + "first");
+                for (int i = 0; i < 70; i++) {
+                  older.kv().put(AHEAD + "busy", "");
+                  loop.run(level, quick -> quick.get(AHEAD + "busy"), IllegalStateException::new);
+                }
+                return slow.get(AHEAD + "busy");
+              },
+              IllegalStateException::new);
+    }
+  }
+
+  @Test
   void a_current_client_reads_an_old_value_in_a_batch() {
     var kv = client("sharded").kv();
     long revision = kv.put(AHEAD + "old", "1").getHeader().getRevision();
