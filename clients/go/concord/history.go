@@ -63,8 +63,7 @@ func (h *history) reach(revision int64) { h.revision = max(h.revision, revision)
 func (c *Client) readHistory(ctx context.Context, op, key string) (history, error) {
 	return call(ctx, c, request{op: op, repeatable: true}, func(ctx context.Context, etcd *clientv3.Client) (history, error) {
 		var headers metadata.MD
-		// Without a limit, a sharded keyspace takes a count of the key "\x00" for the Revision call of 1.0.0 and rejects it.
-		read := &pb.RangeRequest{Key: []byte(key), CountOnly: true, Limit: 1}
+		read := &pb.RangeRequest{Key: []byte(key), CountOnly: true}
 		answer, err := pb.NewKVClient(etcd.ActiveConnection()).Range(ctx, read, grpc.Header(&headers))
 		return historyOf(headers, answer.GetHeader()), err
 	})

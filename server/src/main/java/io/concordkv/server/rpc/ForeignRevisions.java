@@ -21,7 +21,8 @@ import java.util.function.Consumer;
 /// Refuses the reads with which clients of 1.0.0 apply the revision of one shard to another. It
 /// belongs to one shard. Any thread may call it.
 ///
-/// Go's `Revision` counts the key `\0`, which is in an arbitrary shard.
+/// Go's `Revision` counts the key `\0`, which is in an arbitrary shard. A watch of all keys sends
+/// the same request when it reconnects, and ignores the revision. So only its use is refused.
 ///
 /// Java's `transact(block)` reads all keys at the revision of its first read. That is right within
 /// one shard, and the request does not show whether it is. So such a read is served if the keys are
@@ -32,6 +33,9 @@ import java.util.function.Consumer;
 /// In doubt, a read is served, so that a block within one shard never starves. So a block over
 /// shards with similar revisions can still get a wrong result.
 final class ForeignRevisions {
+  /// The next revision is negative, too, so Go starts no watch from it.
+  static final long NO_REVISION = -2;
+
   /// Failed reads of a connection, without a first read in between, that prove a block to span
   /// shards. The client gives up after 100 runs.
   private static final int MAX_MISSES = 80;
@@ -90,15 +94,20 @@ final class ForeignRevisions {
     this.hasSiblings = hasSiblings;
   }
 
-  /// Fails if the request asks for the revision of the whole keyspace.
+  /// Fails if the request reads at the result of Go's `Revision`.
   void check(RangeRequest request, UnaryCall<?> call) {
-    if (request.getCountOnly()
-        && request.equals(RangeRequest.newBuilder().setKey(FIRST_KEY).setCountOnly(true).build())
-        && isFrom("grpc-go", call)) {
+    if (request.getRevision() == NO_REVISION && isFrom("grpc-go", call)) {
       throw ShardedRules.refusal(
           "each shard has revisions of its own, so the keyspace has none. Use Snapshot, and scan"
               + " and watch from it");
     }
+  }
+
+  /// Whether the request may be that of Go's `Revision`. Its response gets [#NO_REVISION].
+  boolean asksForRevision(RangeRequest request, UnaryCall<?> call) {
+    return request.getCountOnly()
+        && request.equals(RangeRequest.newBuilder().setKey(FIRST_KEY).setCountOnly(true).build())
+        && isFrom("grpc-go", call);
   }
 
   /// Whether the request may be a read of Java's `transact(block)`. Later clients name themselves

@@ -65,14 +65,20 @@ final class KvService {
   private void range(RangeRequest request, UnaryCall<RangeResponse> call) {
     RequestChecks.check(request);
     foreign.check(request, call);
+    boolean hidesRevision = foreign.asksForRevision(request, call);
     call.acceptStaleness();
     store.range(
         KvRequests.range(request),
         request.getSerializable(),
         reply(
             call,
-            (answer, deleted) ->
-                withDeleted(request, KvAnswers.range(header(answer), answer.value()), deleted)));
+            (answer, deleted) -> {
+              var header = header(answer);
+              if (hidesRevision) {
+                header = header.toBuilder().setRevision(ForeignRevisions.NO_REVISION).build();
+              }
+              return withDeleted(request, KvAnswers.range(header, answer.value()), deleted);
+            }));
   }
 
   private static RangeResponse withDeleted(

@@ -339,8 +339,11 @@ final class SkewedShardsIT {
   void an_older_go_client_gets_no_revision_of_an_arbitrary_shard() {
     var count = RangeRequest.newBuilder().setKey(bytes("\0")).setCountOnly(true).build();
     try (var older = olderClient("grpc-go/1")) {
-      assertThatThrownBy(() -> older.kv().range(count)).hasMessageContaining("Use Snapshot");
+      long revision = older.kv().range(count).getHeader().getRevision();
+      assertThat(revision + 1).as("the start of a watch").isNegative();
+      var read = RangeRequest.newBuilder().setKey(bytes(AHEAD)).setRevision(revision).build();
+      assertThatThrownBy(() -> older.kv().range(read)).hasMessageContaining("Use Snapshot");
     }
-    assertThat(client("sharded").kv().range(count).getCount()).isZero();
+    assertThat(client("sharded").kv().range(count).getHeader().getRevision()).isPositive();
   }
 }
