@@ -158,6 +158,13 @@ final class FromEtcdCommand implements Callable<Integer> {
       run(session, log, source, target);
     } catch (MigrationTarget.TakenOver e) {
       throw e.failure();
+    } catch (ClientException.Rejected e) {
+      if (e.errorName().equals("KEYSPACE_IS_SHARDED")) {
+        throw new CommandFailure(
+            ExitCode.ERROR,
+            "a migration needs unsharded keyspaces at both ends. To copy keys to or from a sharded one, use `concord export` and `concord import`");
+      }
+      throw e;
     }
     session.out().flush();
     return ExitCode.OK.number();

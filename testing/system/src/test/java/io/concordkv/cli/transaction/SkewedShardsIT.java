@@ -216,6 +216,12 @@ final class SkewedShardsIT {
   }
 
   @Test
+  void a_migration_to_a_sharded_keyspace_names_the_commands_that_work() {
+    var ran = NODE.runAt(0, "migrate from-etcd --to-keyspace=sharded --to=" + NODE.endpoint(0));
+    assertThat(ran.err()).contains("unsharded keyspaces", "concord import");
+  }
+
+  @Test
   void a_block_within_one_shard_needs_no_setting() {
     NODE.ok("keyspace create plain --shards=2 --by=hash:tag --transactions=false");
     var client = client("plain");
