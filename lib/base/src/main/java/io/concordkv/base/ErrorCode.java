@@ -107,7 +107,7 @@ public enum ErrorCode {
   TIMEOUT_CONNECTION_LOST(
       Kind.UNAVAILABLE, "etcdserver: request timed out, possibly due to connection lost"),
   /// The member is still loading its state, a membership change would endanger the quorum, or a
-  /// commit needs a shard that is down. Start the missing members, and repeat the call later.
+  /// write needs a shard that is down. Start the missing members, and repeat the call later.
   UNHEALTHY(Kind.UNAVAILABLE, "etcdserver: unhealthy cluster"),
   /// Files of the member were deleted or replaced while it ran, so it did not execute the write.
   /// Try another member, and run `concord doctor`.
