@@ -187,6 +187,8 @@ final class ShardRoutes
   /// Passes a message on to the leader. Nodes with different knowledge would otherwise send it back
   /// and forth, so this happens once.
   void forward(long shard, Envelope envelope) {
+    // Two outdated notes could lose a repeated message for ever. The placement is current.
+    learned.remove(shard);
     long leader = leader(shard);
     if (!envelope.forwarded() && leader != 0 && leader != self) {
       transport.send(
