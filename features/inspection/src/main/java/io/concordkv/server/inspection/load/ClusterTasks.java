@@ -52,12 +52,18 @@ record ClusterTasks(
       out.accept(event(Kind.KEYSPACE, subject + end).setWarning(!failure.isEmpty()));
     }
     if (rollbackFormat == 0 && before.rollbackFormat != 0) {
-      var text = "The upgrade is finalized. A rollback to format %d is no longer possible.";
-      out.accept(event(Kind.MEMBER, text.formatted(before.rollbackFormat)));
+      out.accept(
+          event(
+              Kind.MEMBER,
+              "The upgrade is finalized. A rollback to format %d is no longer possible."
+                  .formatted(before.rollbackFormat)));
     }
     if (role != before.role) {
-      var text = "The cluster's replication role has changed from %s to %s.";
-      out.accept(event(Kind.MEMBER, text.formatted(name(before.role), name(role))));
+      out.accept(
+          event(
+              Kind.MEMBER,
+              "The cluster's replication role has changed from %s to %s."
+                  .formatted(name(before.role), name(role))));
     }
   }
 
