@@ -155,7 +155,9 @@ def test_the_handles_of_a_single_shard_stay_right_after_its_split(do, server, re
     client, first = do.open(relay.endpoint, keyspace=name), keyspace.revision() + 1
     snapshot, copy, lease = do.new("snapshot", client, "k/"), do.new("copy", client, "k/"), do.new("lease", client, TTL)
     watch, from_revision = do.new("watch", client, "k/"), do.new("watch", client, "k/", first)
-    assert do("next", from_revision, 300) == []
+    keyspace.put(KEYS[0], 0)
+    for each in (watch, from_revision):
+        assert do.events(each, 1) == [f"put:{KEYS[0]}=0"]
     server.split_a_shard(name)
     ahead, behind = (server.word_in_shard(name, place, "k/w") for place in (0, 1))
     for number in range(30):
@@ -165,11 +167,8 @@ def test_the_handles_of_a_single_shard_stay_right_after_its_split(do, server, re
     relay.lead_to(None)
     keyspace.put(behind, 1)
     relay.lead_to(server.endpoint)
-    assert do.events(watch, 1) == [f"put:{behind}=1"]
-    try:
-        assert do.events(from_revision, 1) == [f"put:{behind}=1"]
-    except ClientError as error:
-        require_refusal(error, "snapshot")
+    for each in (watch, from_revision):
+        assert do.events(each, 1) == [f"put:{behind}=1"]
     assert do("scan", snapshot) == [f"{key}=0" for key in KEYS]
     for key in (ahead, behind):
         do("attach", client, lease, key, 2)

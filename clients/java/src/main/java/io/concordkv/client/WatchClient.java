@@ -26,6 +26,9 @@ public final class WatchClient {
   /// watch, so that no later change is missed. It waits at most for the call timeout; after that,
   /// [Watcher#next] continues the search for a member, and the changes until then are missed.
   /// [Watcher#revision] is 0 in this case. [#key(String)] and [#prefix(String)] wait longer.
+  ///
+  /// In a sharded keyspace, a range with a start revision must be in one shard. If it also requests
+  /// progress notifications, it fails at its first reconnection after a split has divided it.
   public Watcher open(WatchCreateRequest request) {
     return open(request, List.of());
   }

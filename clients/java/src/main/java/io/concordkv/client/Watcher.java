@@ -5,15 +5,11 @@ import io.concordkv.client.failure.ErrorNames;
 import io.concordkv.client.failure.FailureText;
 import io.concordkv.client.failure.RetryBackoff;
 import io.concordkv.client.kv.CursorText;
-import io.concordkv.client.watch.ShardCursor;
 import io.concordkv.client.watch.WatchConnection;
 import io.concordkv.client.watch.WatchHistory;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
-import io.concordkv.proto.etcdserverpb.WatchGrpc;
-import io.concordkv.proto.etcdserverpb.WatchRequest;
 import io.concordkv.proto.etcdserverpb.WatchResponse;
-import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.proto.v1.WatchPosition;
 import io.grpc.CallOptions;
 import io.grpc.Deadline;
@@ -57,14 +53,7 @@ public final class Watcher implements AutoCloseable {
 
   private final CallRouter calls;
   private final WatchCreateRequest request;
-  private final io.concordkv.client.watch.WatchPosition position;
-
-  /// The position in a sharded keyspace, instead of the other one.
-  private final ShardCursor cursor;
-
-  /// Whether the watch uses the cursor.
-  private boolean overShards;
-
+  private final WatchProgress progress;
   private final LinkedBlockingQueue<Item> items = new LinkedBlockingQueue<>();
   private final WatchHistory history = new WatchHistory();
   private volatile @Nullable Stream stream;
@@ -98,15 +87,13 @@ public final class Watcher implements AutoCloseable {
   Watcher(CallRouter calls, WatchCreateRequest request, List<WatchPosition> start) {
     this.calls = calls;
     this.request = request;
-    this.position = new io.concordkv.client.watch.WatchPosition(request.getStartRevision());
-    this.cursor = new ShardCursor(start);
-    this.overShards = cursor.known();
+    this.progress = new WatchProgress(request, start);
   }
 
   /// Waits until a member has registered the watch, at most for `timeout`. A watch that starts with
   /// the next change would otherwise miss earlier changes.
   void begin(Duration timeout) throws InterruptedException {
-    if (!position.known() && !cursor.known()) {
+    if (!progress.known()) {
       awaitMember(timeout);
     }
   }
@@ -124,7 +111,7 @@ public final class Watcher implements AutoCloseable {
   }
 
   private boolean isRegistered() {
-    return greeted && (position.known() || cursor.known());
+    return greeted && progress.known();
   }
 
   /// Returns the next message with events, or a progress notification if requested. Waits without a
@@ -179,17 +166,17 @@ public final class Watcher implements AutoCloseable {
   }
 
   /// Returns the first revision that is not completely delivered. It is 0 until a member has
-  /// registered a watch that starts with the next change, and always in a sharded keyspace. Only
-  /// the reader may call this.
+  /// registered a watch that starts with the next change, and in a sharded keyspace, unless the
+  /// watch has started at a revision and is in one shard. Only the reader may call this.
   public long revision() {
-    return position.revision();
+    return progress.revision();
   }
 
   /// Returns the position in each shard of a sharded keyspace, after the last message.
   /// [WatchClient#resume] continues there, also in another process. Empty in other keyspaces. Only
   /// the reader may call this.
   public List<WatchPosition> cursor() {
-    return cursor.positions();
+    return progress.cursor();
   }
 
   /// Returns the position after the last message as text, for storing it. Any client can resume the
@@ -197,10 +184,10 @@ public final class Watcher implements AutoCloseable {
   ///
   /// @throws IllegalStateException if no member has registered the watch yet
   public String cursorText() {
-    if (!cursor.known() && !position.known()) {
+    if (!progress.known()) {
       throw new IllegalStateException("no member has registered the watch yet");
     }
-    return CursorText.of(cursor.positions(), position.revision() - 1);
+    return CursorText.of(progress.cursor(), progress.revision() - 1);
   }
 
   /// Asks for a progress notification, which [#poll] returns if the watch requests them. It arrives
@@ -270,6 +257,10 @@ public final class Watcher implements AutoCloseable {
     if (!message.getCanceled()) {
       history.note(from.call.history(), message);
     }
+    if (progress.locate(got.cursor())) {
+      disconnect("the watch continues with a cursor");
+      return null;
+    }
     return accept(message, got.cursor());
   }
 
@@ -325,11 +316,7 @@ public final class Watcher implements AutoCloseable {
           Status.CANCELLED.withDescription(message.getCancelReason()).asRuntimeException());
     }
     refusedTokens = 0;
-    cursor.advance(positions);
-    var fresh = overShards ? ShardCursor.filter(request, message) : position.advance(message);
-    return fresh == null || (fresh.getEventsCount() == 0 && !request.getProgressNotify())
-        ? null
-        : fresh;
+    return progress.advance(message, positions);
   }
 
   /// Searches for a member, starting with the current one.
@@ -418,10 +405,11 @@ public final class Watcher implements AutoCloseable {
 
   private void connect(MemberConnection member, boolean leaderKnown) {
     disconnect("the watch continues at another member");
-    // The search has shown whether the keyspace is sharded. A start revision is that of one shard.
-    overShards |= calls.shards().sharded() && !position.known();
-    var fresh = overShards ? watchShards(member) : watchKeyspace(member);
-    if (!(overShards && interruption instanceof ClientException.Rejected)) {
+    // The search has shown whether the keyspace is sharded.
+    var fresh =
+        progress.connect(
+            member, token, calls.shards().sharded(), arrival -> items.add(new Arrived(arrival)));
+    if (!(progress.overShards() && interruption instanceof ClientException.Rejected)) {
       interruption = null;
     }
     greeted = false;
@@ -430,22 +418,6 @@ public final class Watcher implements AutoCloseable {
       // The thread that closed the watcher in the meantime did not see this connection.
       fresh.cancel("closed");
     }
-  }
-
-  private WatchConnection watchKeyspace(MemberConnection member) {
-    // Progress notifications keep the position of a quiet watch ahead of compactions.
-    var create = position.resume(request).toBuilder().setProgressNotify(true);
-    return WatchConnection.ofKeyspace(
-        member.call(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT, false, token),
-        WatchRequest.newBuilder().setCreateRequest(create).build(),
-        arrival -> items.add(new Arrived(arrival)));
-  }
-
-  private WatchConnection watchShards(MemberConnection member) {
-    return WatchConnection.ofShards(
-        member.call(StoreGrpc.getWatchMethod(), CallOptions.DEFAULT, false, token),
-        cursor.resume(request),
-        arrival -> items.add(new Arrived(arrival)));
   }
 
   private void disconnect(String reason) {
@@ -465,12 +437,15 @@ public final class Watcher implements AutoCloseable {
     switch (failure.code()) {
       case OK, UNAVAILABLE, UNKNOWN, INTERNAL, CANCELLED -> {
         calls.moveOnFrom(member);
-        if (failure.named() && overShards && !failure.name().equals("STOPPED")) {
+        if (failure.named() && progress.overShards() && !failure.name().equals("STOPPED")) {
           interruption = withoutLeader; // it names a shard that no member serves
         }
       }
       case OUT_OF_RANGE -> {
         // Only a watch over shards ends in this way.
+        if (progress.fallBack()) {
+          return;
+        }
         close();
         throw new ClientException.Compacted(
             FailureText.of(status.getStatus()).replace(OLDER_ADVICE, ""),
