@@ -117,7 +117,8 @@ public final class EtcdServices implements KeyspaceStreams {
       List<ServerFeature> features,
       KnownValidators validators,
       ProcessLimits process,
-      StoreGateway gateway) {}
+      StoreGateway gateway,
+      BlockReruns reruns) {}
 
   /// @deprecated give the features of the server
   @Deprecated
@@ -192,7 +193,8 @@ public final class EtcdServices implements KeyspaceStreams {
                 server.node().transactions(),
                 server.keyspaces(),
                 server.methods(),
-                server.limits())),
+                server.limits()),
+            new BlockReruns(System::nanoTime)),
         server.node().defaultShard(),
         auth,
         null,
@@ -259,7 +261,7 @@ public final class EtcdServices implements KeyspaceStreams {
                     limits,
                     streams,
                     validation,
-                    new ForeignRevisions(() -> hasSiblings(name)))
+                    new ForeignRevisions(name, () -> hasSiblings(name), shared.reruns))
                 .bind(service(KVGrpc.SERVICE_NAME)),
             service(WatchGrpc.SERVICE_NAME).stream(
                     EtcdMethods.WATCH,

@@ -12,8 +12,6 @@ import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.secure.PassedClient;
 import io.concordkv.server.sharded.ShardedRules;
 import io.concordkv.server.wire.ErrorStatuses;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -36,53 +34,11 @@ final class ForeignRevisions {
   /// The next revision is negative, too, so Go starts no watch from it.
   static final long NO_REVISION = -2;
 
-  /// Failed reads of a connection, without a first read in between, that prove a block to span
-  /// shards. The client gives up after 100 runs.
-  private static final int MAX_MISSES = 80;
-
-  /// Those reads must also take this long, because many blocks can fail at once.
-  private static final long MIN_MISSING_NANOS = 2_000_000_000L;
-
-  private static final int MAX_CONNECTIONS = 256;
-  private static final int MAX_REVISIONS = 64;
-
-  /// The time after a failed read for which the first reads of its connection are noted.
-  private static final long NOTE_NANOS = 60_000_000_000L;
-
-  /// The age at which the notes of a connection start anew.
-  private static final long KEEP_NANOS = 10 * NOTE_NANOS;
-
   private static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[1]);
 
+  private final String shard;
   private final BooleanSupplier hasSiblings;
-
-  /// By connection. Guarded by this.
-  private final LinkedHashMap<Long, Reruns> reruns = new LinkedHashMap<>(0);
-
-  private static final class Reruns {
-    final LinkedHashSet<Long> ownRevisions = new LinkedHashSet<>();
-    final long startNanos = System.nanoTime();
-    long firstMissNanos;
-    long missNanos;
-    int misses;
-
-    // The bounds of the revisions for which the set has no room.
-    long lowest = Long.MAX_VALUE;
-    long highest;
-
-    void add(long revision) {
-      ownRevisions.addLast(revision);
-      if (ownRevisions.size() > MAX_REVISIONS) {
-        long oldest = ownRevisions.removeFirst();
-        lowest = Math.min(lowest, oldest);
-        highest = Math.max(highest, oldest);
-      }
-    }
-
-    boolean mayInclude(long revision) {
-      return ownRevisions.contains(revision) || (lowest <= revision && revision <= highest);
-    }
-  }
+  private final BlockReruns reruns;
 
   /// Executes a transaction that only reads.
   interface Reader {
@@ -90,7 +46,9 @@ final class ForeignRevisions {
   }
 
   /// @param hasSiblings whether the keyspace has further shards
-  ForeignRevisions(BooleanSupplier hasSiblings) {
+  ForeignRevisions(String shard, BooleanSupplier hasSiblings, BlockReruns reruns) {
+    this.shard = shard;
+    this.reruns = reruns;
     this.hasSiblings = hasSiblings;
   }
 
@@ -130,14 +88,14 @@ final class ForeignRevisions {
 
   /// Completes a call for which [#isBlockRead] is true.
   void serve(TxnRequest request, UnaryCall<TxnResponse> call, Reader reader) {
-    long connection = call.connection();
+    var client = new BlockReruns.Reader(shard, call.connection());
     long revision = revision(request);
     Consumer<ConcordException> fail = why -> call.fail(ErrorStatuses.of(why));
-    if (revision <= 0 || isOwn(connection, revision)) {
+    if (revision <= 0 || reruns.mayHaveStartedAt(client, revision)) {
       reader.read(
           request,
           response -> {
-            note(connection, revision > 0 ? revision : response.getHeader().getRevision());
+            reruns.startedAt(client, revision > 0 ? revision : response.getHeader().getRevision());
             call.answer(response);
           },
           fail);
@@ -152,7 +110,7 @@ final class ForeignRevisions {
                   if (isUnchanged(request, past, present)) {
                     call.answer(past);
                   } else {
-                    fail.accept(miss(connection));
+                    fail.accept(miss(client));
                   }
                 },
                 fail),
@@ -160,7 +118,7 @@ final class ForeignRevisions {
             fail.accept(
                 switch (why.code()) {
                   case FUTURE_REVISION -> spansShards();
-                  case COMPACTED -> miss(connection);
+                  case COMPACTED -> miss(client);
                   default -> why;
                 }));
   }
@@ -201,35 +159,8 @@ final class ForeignRevisions {
         .toList();
   }
 
-  private synchronized boolean isOwn(long connection, long revision) {
-    var known = reruns.get(connection);
-    if (known != null && System.nanoTime() - known.startNanos > KEEP_NANOS) {
-      reruns.remove(connection);
-      return false;
-    }
-    return known != null && known.mayInclude(revision);
-  }
-
-  private synchronized void note(long connection, long revision) {
-    var known = reruns.get(connection);
-    if (known != null && System.nanoTime() - known.missNanos <= NOTE_NANOS) {
-      known.misses = 0;
-      known.add(revision);
-    }
-  }
-
-  private synchronized ConcordException miss(long connection) {
-    var known = reruns.computeIfAbsent(connection, _ -> new Reruns());
-    if (reruns.size() > MAX_CONNECTIONS) {
-      var _ = reruns.pollFirstEntry();
-    }
-    known.missNanos = System.nanoTime();
-    known.firstMissNanos = known.misses == 0 ? known.missNanos : known.firstMissNanos;
-    if (++known.misses < MAX_MISSES || known.missNanos - known.firstMissNanos < MIN_MISSING_NANOS) {
-      return new ConcordException(ErrorCode.COMPACTED);
-    }
-    known.misses = 0;
-    return spansShards();
+  private ConcordException miss(BlockReruns.Reader client) {
+    return reruns.missed(client) ? spansShards() : new ConcordException(ErrorCode.COMPACTED);
   }
 
   private static ConcordException spansShards() {
