@@ -4,11 +4,12 @@ import random
 import re
 import threading
 from concurrent.futures import ThreadPoolExecutor
+from urllib.error import HTTPError
 
 import pytest
 
 from driver import ClientError, Driver, eventually
-from servers import Gateway, only_concordkv, running
+from servers import Gateway, encoded, only_concordkv, running
 
 pytestmark = only_concordkv
 ACCOUNTS = [f"account/{number:02}" for number in range(12)]
@@ -64,6 +65,29 @@ def test_an_error_names_the_shard_that_is_down(do, nodes, name, place):
             assert error.kind != "unknown", f"{command}: {error}"
     finally:
         victim.start()
+        await_all_shards(nodes, name)
+
+
+def test_an_error_names_the_shard_that_is_frozen(do, nodes, name):
+    nodes[0].create_keyspace(name, 3, settings={"replicas": 1})
+    await_all_shards(nodes, name)
+    shard, key = nodes[0].shards_in_order(name)[0], nodes[0].word_in_shard(name, 0)
+    victim = next(node for node in nodes if node.id() in shard["placement"])
+    survivors = [node for node in nodes if node is not victim]
+    client = do.open(endpoints(survivors), keyspace=name, timeout=4000)
+    eventually(lambda: succeeds(do, "put", client, key, 1))
+    victim.freeze()
+    try:
+        for node in survivors:
+            eventually(node.serves)
+        for command, *words in (["get", key], ["copy", "K", "w"], ["transact", f"put:{key}=2"]):
+            error = do.failure(command, client, *words)
+            assert re.search(rf"shard {shard['id']}\b", error.message), f"{command}: {error}"
+        with pytest.raises(HTTPError) as refused:
+            Gateway(survivors[0].endpoint, name).call("concordkv/store/watch", range={"key": encoded(key)})
+        assert f"shard {shard['id']} of" in refused.value.read().decode()
+    finally:
+        victim.thaw()
         await_all_shards(nodes, name)
 
 

@@ -16,6 +16,7 @@ import io.concordkv.server.call.PacedCall;
 import io.concordkv.server.call.ReceivedMessage;
 import io.concordkv.server.keyspace.KeyspaceShards;
 import io.concordkv.server.memory.KeyspaceMemory;
+import io.concordkv.server.sharded.ShardOutages;
 import io.concordkv.server.sharded.ShardRequests;
 import io.concordkv.server.sharded.ShardWatches;
 import io.concordkv.server.store.KeyspaceCalls;
@@ -31,8 +32,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -58,6 +62,9 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
   /// The time for which a new watch waits for an unavailable shard. Its client then tries again.
   private static final long START_NANOS = 500_000_000;
 
+  /// A new watch ends if none of its remaining shards begins for this long, as on a frozen member.
+  private static final long STALL_MILLIS = 2500;
+
   private final long startNanos = System.nanoTime();
   private final StoreGateway gateway;
   private final KeyspaceCalls calls;
@@ -68,6 +75,7 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
 
   private final List<WatchPosition> begun = new ArrayList<>();
   private final Queue<ShardWatches> parts = new ConcurrentLinkedQueue<>();
+  private final Set<Long> silent = ConcurrentHashMap.newKeySet();
   private final AtomicInteger missing = new AtomicInteger();
   private final CountDownLatch all = new CountDownLatch(1);
   private volatile @Nullable ShardRequests requests;
@@ -100,10 +108,13 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
             gateway.methods(), keyspace, calls.headers(keyspace), call().getAttributes());
     requests = shardRequests;
     gateway.shards(
-        keyspace, shards -> begin(request, shards, shardRequests), e -> end(ErrorStatuses.of(e)));
+        keyspace,
+        shards -> begin(request, keyspace, shards, shardRequests),
+        e -> end(ErrorStatuses.of(e)));
   }
 
-  private void begin(WatchRangeRequest request, KeyspaceShards keyspace, ShardRequests requests) {
+  private void begin(
+      WatchRangeRequest request, String name, KeyspaceShards keyspace, ShardRequests requests) {
     var range = request.getRange();
     var shards = keyspace.router().shards(KvRequests.span(range.getKey(), range.getRangeEnd()));
     long bytes = KeyspaceMemory.STREAM_BYTES * shards.size();
@@ -135,6 +146,7 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
                 start(half::run);
               });
       parts.add(one);
+      silent.add(shard.id());
       works.add(one::run);
       one.add(1, watch.setStartRevision(start).build(), new Part(shard.cursorId(), shard));
     }
@@ -142,6 +154,18 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
       end(EMPTY_RANGE);
     }
     works.forEach(this::start);
+    start(() -> requireProgress(name));
+  }
+
+  private void requireProgress(String keyspace) throws StatusException {
+    int before = missing.get();
+    while (!awaitAll(STALL_MILLIS)) {
+      var first = silent.stream().min(Long::compare);
+      if (missing.get() == before && first.isPresent()) {
+        throw ShardOutages.silence(keyspace, first.get()).asException();
+      }
+      before = missing.get();
+    }
   }
 
   /// Sends the responses of one shard.
@@ -160,7 +184,8 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
       if (response.getCanceled()) {
         throw canceled(response).asException();
       } else if (response.getCreated()) {
-        awaitAll(position);
+        silent.remove(shard.id());
+        begun(position);
       } else {
         sendPaced(
             WatchRangeResponse.newBuilder()
@@ -181,6 +206,8 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
         throws StatusException {
       if (revision < 0) {
         missing.addAndGet(halves.size() - 1);
+        silent.remove(shard.id());
+        halves.forEach(half -> silent.add(half.id()));
       } else {
         var cursor = halves.stream().map(half -> position(keyspace, half, revision)).toList();
         sendPaced(WatchRangeResponse.newBuilder().addAllCursor(cursor).build());
@@ -238,7 +265,7 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
   }
 
   /// Waits until all shards have begun. The first response has all positions.
-  private void awaitAll(WatchPosition position) throws StatusException {
+  private void begun(WatchPosition position) throws StatusException {
     synchronized (begun) {
       begun.add(position);
     }
@@ -246,8 +273,12 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
       sendPaced(WatchRangeResponse.newBuilder().addAllCursor(begun).build());
       all.countDown();
     }
+    var _ = awaitAll(Long.MAX_VALUE);
+  }
+
+  private boolean awaitAll(long millis) throws StatusException {
     try {
-      all.await();
+      return all.await(millis, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw ErrorStatuses.of(ErrorCode.CANCELED).asException();

@@ -88,6 +88,17 @@ public final class ShardOutages {
         : deadline.offset(-margin, TimeUnit.NANOSECONDS);
   }
 
+  /// Returns the error for a shard that has not responded to the start of a stream.
+  public static Status silence(String keyspace, long shard) {
+    var code = ErrorCode.SHARD_UNAVAILABLE;
+    var remark = remark(keyspace, Long.toString(shard), "is slow or unavailable");
+    return ErrorStatuses.of(code).withDescription(code.message() + remark);
+  }
+
+  private static String remark(String keyspace, String shard, String state) {
+    return " (shard %s of keyspace %s %s%s".formatted(shard, keyspace, state, ADVICE);
+  }
+
   /// Whether an error names a shard that is unavailable.
   static boolean namesShard(Status status) {
     var text = status.getDescription();
@@ -124,8 +135,7 @@ public final class ShardOutages {
     }
 
     private String remark(String state) {
-      return " (shard %s of keyspace %s %s%s"
-          .formatted(shard.shard(), shard.keyspace(), state, ADVICE);
+      return ShardOutages.remark(shard.keyspace(), String.valueOf(shard.shard()), state);
     }
 
     @Override

@@ -74,6 +74,10 @@ final class CommitGateway {
     final Runnable waits;
     final long endNanos;
     boolean resent;
+
+    /// The coordinating shard of the latest attempt without an answer; 0: none.
+    long silent;
+
     int attempts;
 
     /// The current attempt; null during a pause.
@@ -271,7 +275,8 @@ final class CommitGateway {
       pending.remove(each.getKey());
       if (plan != null) {
         commit.resent = true;
-        coordinators.silent(plan.parts().getLast().shard());
+        commit.silent = plan.parts().getLast().shard();
+        coordinators.silent(commit.silent);
       }
       if (late) {
         commit.reply.failed(timeout(commit));
@@ -285,6 +290,9 @@ final class CommitGateway {
   /// until their deadline interrupts it, and then not know its outcome either.
   private ConcordException timeout(Pending commit) {
     var outage = coordinators.outage(commit.parts);
+    if (outage == null && commit.silent != 0) {
+      outage = "the leader of shard " + commit.silent + " has not responded";
+    }
     if (outage == null) {
       return new ConcordException(commit.resent ? ErrorCode.TIMEOUT : ErrorCode.LOCK_TIMEOUT);
     }
