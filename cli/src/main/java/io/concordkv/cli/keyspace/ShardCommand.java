@@ -3,7 +3,10 @@ package io.concordkv.cli.keyspace;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.cli.print.OutputFormat;
+import io.concordkv.node.transaction.Transactions;
 import io.concordkv.proto.v1.BalanceRequest.Strategy;
+import io.concordkv.proto.v1.ShardState;
+import java.util.List;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -61,7 +64,9 @@ public final class ShardCommand {
         tell("Shard " + shard() + " is not being split");
         return;
       }
+      var before = placement.shards();
       var halves = placement.split(shard());
+      warnOfTransactionLimit(before);
       if (!noWait && !placement.awaitSplit(shard())) {
         throw new ConcordException(
             ErrorCode.CANNOT_SPLIT,
@@ -75,6 +80,22 @@ public final class ShardCommand {
                   shard(),
                   noWait ? "being split" : "split",
                   halves.stream().map(String::valueOf).collect(Collectors.joining(" and "))));
+    }
+
+    private void warnOfTransactionLimit(List<ShardState> before) {
+      var keyspace =
+          before.stream()
+              .filter(each -> each.getId() == shard())
+              .map(ShardState::getKeyspace)
+              .toList();
+      if (before.stream().filter(each -> keyspace.contains(each.getKeyspace())).count()
+          >= Transactions.MAX_SHARDS) {
+        session()
+            .err()
+            .printf(
+                "warning: a transaction can span %d shards, and keyspace %s gets more. Those that scan or write all its shards will fail%n",
+                Transactions.MAX_SHARDS, keyspace.getFirst());
+      }
     }
   }
 

@@ -19,6 +19,9 @@ import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RequestOp;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +31,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -216,9 +220,47 @@ final class SkewedShardsIT {
   }
 
   @Test
-  void a_migration_to_a_sharded_keyspace_names_the_commands_that_work() {
+  void a_range_of_one_shard_keeps_its_revisions_in_a_watch() throws InterruptedException {
+    NODE.ok("keyspace create single --shards=1");
+    var client = client("single");
+    long first = client.kv().put("w/a", "1").getHeader().getRevision();
+    client.kv().put("w/b", "2");
+    try (var watcher = client.watch().prefix("w/", first + 1)) {
+      var message = watcher.next();
+      assertThat(message.getEventsList())
+          .extracting(each -> each.getKv().getModRevision())
+          .containsExactly(first + 1);
+      assertThat(message.getHeader().getRevision()).isEqualTo(first + 1);
+      assertThat(watcher.revision()).isEqualTo(first + 2);
+      assertThat(watcher.cursor()).hasSize(1);
+    }
+
+    NODE.ok("keyspace compact single");
+    try (var watcher = client.watch().prefix("w/", first)) {
+      assertThatThrownBy(watcher::next)
+          .isInstanceOfSatisfying(
+              ClientException.Compacted.class,
+              compacted -> assertThat(compacted.revision()).isGreaterThan(first));
+    }
+    try (var watcher = client("sharded").watch().prefix("w/", first)) {
+      assertThatThrownBy(watcher::next).hasMessageContaining("snapshot");
+    }
+  }
+
+  @Test
+  void a_migration_to_a_sharded_keyspace_names_the_commands_that_work(@TempDir Path directory)
+      throws IOException {
     var ran = NODE.runAt(0, "migrate from-etcd --to-keyspace=sharded --to=" + NODE.endpoint(0));
     assertThat(ran.err()).contains("unsharded keyspaces", "concord import");
+
+    IntStream.range(0, 20).forEach(i -> client("other").kv().put("migrated/" + i, "v" + i));
+    var file =
+        Files.writeString(
+            directory.resolve("keys.jsonl"), NODE.ok("--keyspace=other export migrated/"));
+    NODE.ok("--keyspace=sharded import " + file);
+    assertThat(client("sharded").kv().scanPrefix("migrated/").texts())
+        .hasSize(20)
+        .isEqualTo(client("other").kv().scanPrefix("migrated/").texts());
   }
 
   @Test
