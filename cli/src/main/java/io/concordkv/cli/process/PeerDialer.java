@@ -28,6 +28,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /// Connects to the other members, and follows changes of the member list and the peer URLs.
 final class PeerDialer implements MemberDialer {
@@ -37,6 +38,10 @@ final class PeerDialer implements MemberDialer {
   private final ServerOptions options;
   private final Consumer<Expulsion> expelled;
   private final PeerCertificates tls;
+  private final PeerProblems problems =
+      new PeerProblems(
+          System::nanoTime,
+          (warning, line) -> LOG.atLevel(warning ? Level.WARN : Level.INFO).log("{}", line));
   private UnaryOperator<String> pages = _ -> "";
   private @Nullable PeerTransport transport;
   private long self;
@@ -75,7 +80,7 @@ final class PeerDialer implements MemberDialer {
   /// Opens the peer port for its paths alone. It refuses all members.
   PeerTransport listenWithoutCluster() {
     var listen = ListenAddresses.of(options.listenPeer());
-    var config = PeerConfig.of(1, 0, 0, "", listen, env.random("wait"), PeerDialer::report);
+    var config = PeerConfig.of(1, 0, 0, "", listen, env.random("wait"), problems::report);
     var opened = PeerTransport.open(env.loop(), config, wire(), env.fileBudget());
     var page = new Roster.Page(0, "[]", this::probe);
     opened.roster(new Roster(new TreeMap<>(), new TreeMap<>(), new TreeSet<>(), page));
@@ -99,17 +104,13 @@ final class PeerDialer implements MemberDialer {
                         : "%s:%d".formatted(advertised.getHostString(), advertised.getPort()),
                     ListenAddresses.of(options.listenPeer()),
                     env.random("dial"),
-                    PeerDialer::report)
+                    problems::report)
                 .withQueuesUpTo(env.memory().limitBytes(MemoryUse.LOG)),
             wire(),
             env.fileBudget());
     opened.onExpelled(expelled);
     transport = opened;
     return new MeasuredTransport(opened, env.clock(), options.server().httpRules().metrics());
-  }
-
-  private static void report(String problem) {
-    LOG.warn("peers problem=\"{}\"", problem);
   }
 
   private Wire.Maker wire() {
@@ -129,6 +130,7 @@ final class PeerDialer implements MemberDialer {
         members.size(),
         learners(members),
         removed.size());
+    problems.members(members, options.advertisePeer());
     last = members;
     lastRemoved = removed;
     updateRoster(members);

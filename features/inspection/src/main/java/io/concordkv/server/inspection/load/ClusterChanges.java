@@ -6,8 +6,8 @@ import io.concordkv.node.command.MemberType;
 import io.concordkv.proto.v1.ClusterEvent;
 import io.concordkv.proto.v1.ClusterEvent.Kind;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// change that is undone before the next view has no event. One thread calls it.
 final class ClusterChanges {
   private static final int MAX_DAMAGE_CHARS = 200;
+  private static final int MAX_REMOVED = 100;
 
   /// Successive views without a leader of the cluster that no ordinary election explains.
   private static final int VIEWS_WITHOUT_QUORUM = 5;
@@ -37,7 +38,12 @@ final class ClusterChanges {
   private final Consumer<ClusterEvent.Builder> events;
   private final Set<Long> lost = new HashSet<>();
 
-  /// The names in this view and the last, which still has removed members.
+  /// The shards that have had no leader for one view. A transfer of leadership is no outage.
+  private final Set<Long> electing = new HashSet<>();
+
+  /// The names of the latest removed members, the oldest first.
+  private final LinkedHashMap<Long, String> removed = new LinkedHashMap<>();
+
   private Map<Long, String> names = Map.of();
 
   private @Nullable View last;
@@ -51,8 +57,7 @@ final class ClusterChanges {
   void see(View now) {
     var before = last;
     last = now;
-    names = new HashMap<>(before == null ? Map.of() : before.names());
-    names.putAll(now.names());
+    names = now.names();
     if (before == null) {
       events.accept(event(Kind.MEMBER, self, "Member " + name(self) + " has started."));
       var cluster = now.shards().get(Node.GROUP);
@@ -64,7 +69,17 @@ final class ClusterChanges {
       }
       return;
     }
+    eachNew(names.keySet(), before.names().keySet(), id -> removed.put(id, before.names().get(id)));
+    while (removed.size() > MAX_REMOVED) {
+      var _ = removed.pollFirstEntry();
+    }
+    names.forEach((member, name) -> {
+      if (member != self && !name.isEmpty() && before.names().getOrDefault(member, "").isEmpty()) {
+        firstStart(member, name);
+      }
+    });
     lost.retainAll(now.names().keySet());
+    electing.retainAll(now.shards().keySet());
     eachNew(
         now.connected(),
         before.connected(),
@@ -82,12 +97,12 @@ final class ClusterChanges {
             events.accept(event(Kind.MEMBER, member, name(member) + " is connected again."));
           }
         });
-    eachNew(before.keyspaces(), now.keyspaces(), name -> keyspace(name, "created"));
-    eachNew(now.keyspaces(), before.keyspaces(), name -> keyspace(name, "dropped"));
+    eachNew(before.keyspaces(), now.keyspaces(), name -> keyspace(name, true));
+    eachNew(now.keyspaces(), before.keyspaces(), name -> keyspace(name, false));
     now.shards()
         .forEach((id, facts) -> {
           var earlier = before.shards().get(id);
-          if (earlier != null && !earlier.equals(facts)) {
+          if (earlier != null && (!earlier.equals(facts) || electing.contains(id))) {
             shard(id, earlier, facts);
           }
         });
@@ -95,6 +110,16 @@ final class ClusterChanges {
     if (cluster != null) {
       quorum(cluster, now.connected());
     }
+  }
+
+  private void firstStart(long member, String name) {
+    var text =
+        removed.reversed().entrySet().stream()
+            .filter(each -> each.getValue().equals(name))
+            .findFirst()
+            .map(each -> ", and replaces the removed member %x.".formatted(each.getKey()))
+            .orElse(".");
+    events.accept(event(Kind.MEMBER, member, "The new member " + name + " has started" + text));
   }
 
   private void quorum(ShardFacts cluster, Set<Long> connected) {
@@ -124,18 +149,28 @@ final class ClusterChanges {
     return event(Kind.ELECTION, shard.leader(), text);
   }
 
-  private void keyspace(String name, String verb) {
-    events.accept(
-        event(Kind.KEYSPACE, 0, "Keyspace " + name + " was " + verb + ".").setKeyspace(name));
+  /// A name with a tilde belongs to a copy in progress, or to the keyspace that it has replaced.
+  private void keyspace(String stored, boolean created) {
+    boolean replaced = created && stored.contains("~replaced-");
+    if (replaced || !stored.contains("~")) {
+      var name = stored.replaceFirst("~.*", "");
+      var verb =
+          replaced ? "replaced, and has lost its former contents" : created ? "created" : "dropped";
+      events.accept(
+          event(Kind.KEYSPACE, 0, "Keyspace " + name + " was " + verb + ".").setKeyspace(name));
+    }
   }
 
   private void shard(long id, ShardFacts before, ShardFacts now) {
     var subject = (now.sharded() ? "shard " + id + " of " : "keyspace ") + now.keyspace();
     Consumer<ClusterEvent.Builder> out =
         event -> events.accept(event.setKeyspace(now.keyspace()).setShard(id));
+    boolean wasElecting = electing.remove(id);
     if (now.leader() != 0 && (now.leader() != before.leader() || now.term() != before.term())) {
       out.accept(election(now, subject));
     } else if (now.leader() == 0 && before.leader() != 0) {
+      electing.add(id);
+    } else if (now.leader() == 0 && wasElecting) {
       out.accept(
           event(Kind.ELECTION, 0, "No leader is known for " + subject + ".").setWarning(true));
     }
@@ -143,8 +178,8 @@ final class ClusterChanges {
       var text = "The history of " + subject + " is compacted to revision " + now.compactRevision();
       out.accept(event(Kind.COMPACTION, 0, text + "."));
     }
-    // A new replica has no members until it has applied its first entries.
-    if (!before.members().isEmpty()) {
+    // A new replica replays the changes before its own admission.
+    if (before.members().containsKey(self)) {
       members(id == Node.GROUP ? "the cluster" : subject, before.members(), now.members(), out);
     }
     eachNew(
@@ -185,8 +220,9 @@ final class ClusterChanges {
             out.accept(event(Kind.MOVE, member, name(member) + " has left " + subject + ".")));
   }
 
-  private static ClusterEvent.Builder alarm(Alarm alarm, String subject, String verb) {
-    var text = "The alarm " + alarm.typeName() + " of " + subject + " is " + verb + ".";
+  private ClusterEvent.Builder alarm(Alarm alarm, String subject, String verb) {
+    var on = alarm.member() == 0 ? "" : " on " + name(alarm.member());
+    var text = "The alarm " + alarm.typeName() + " of " + subject + on + " is " + verb + ".";
     return event(Kind.ALARM, alarm.member(), text);
   }
 
@@ -195,8 +231,11 @@ final class ClusterChanges {
   }
 
   private String name(long member) {
-    var name = names.getOrDefault(member, "");
-    return name.isEmpty() ? Long.toHexString(member) : name;
+    var name = names.getOrDefault(member, removed.getOrDefault(member, ""));
+    if (name.isEmpty()) {
+      return Long.toHexString(member);
+    }
+    return names.containsKey(member) ? name : name + " (removed)";
   }
 
   private static ClusterEvent.Builder event(Kind kind, long member, String message) {

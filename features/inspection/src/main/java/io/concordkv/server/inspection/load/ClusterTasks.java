@@ -1,9 +1,11 @@
 package io.concordkv.server.inspection.load;
 
 import io.concordkv.node.Node;
+import io.concordkv.node.journal.ClusterCopies;
 import io.concordkv.node.journal.PairRole;
 import io.concordkv.proto.v1.ClusterEvent;
 import io.concordkv.proto.v1.ClusterEvent.Kind;
+import java.time.Instant;
 import java.util.Locale;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -12,7 +14,7 @@ import java.util.stream.Collectors;
 /// in a pair of clusters.
 ///
 /// @param restore the number of the latest restore; 0: none
-/// @param restored its keyspaces, as far as they are known while it runs
+/// @param restored words for its keyspaces and its backup, as far as they are known while it runs
 /// @param failure why it was cancelled; empty: it was not
 /// @param rollbackFormat the format to which the cluster can roll back; 0: none
 record ClusterTasks(
@@ -31,23 +33,36 @@ record ClusterTasks(
     return new ClusterTasks(
         sink.plan() == null ? 0 : sink.task(),
         sink.isRestoring(),
-        copies.keyspaces().values().stream()
-            .limit(sink.isRestoring() ? MAX_NAMES : 0)
-            .map(keyspace -> keyspace.name())
-            .collect(Collectors.joining(", ")),
+        sink.isRestoring() ? describe(copies) : "",
         sink.failure(),
         node.upgrade().rollbackFormat(),
         copies.pair().role());
+  }
+
+  private static String describe(ClusterCopies copies) {
+    var names =
+        copies.keyspaces().values().stream()
+            .limit(MAX_NAMES)
+            .map(keyspace -> keyspace.name())
+            .collect(Collectors.joining(", "));
+    var request = copies.sink().request();
+    return (names.isEmpty() ? "" : " of " + names)
+        + (request == null
+            ? ""
+            : " as of "
+                + Instant.ofEpochMilli(request.millis())
+                + " from backup "
+                + request.backup());
   }
 
   /// Reports the changes since `before`.
   void report(ClusterTasks before, Consumer<ClusterEvent.Builder> out) {
     boolean started = restore != 0 && restore != before.restore;
     if (started) {
-      out.accept(event(Kind.KEYSPACE, "A restore" + names() + " has started."));
+      out.accept(event(Kind.KEYSPACE, "A restore" + restored + " has started."));
     }
     if (!restoring && (started || before.restoring)) {
-      var subject = "The restore" + (started ? "" : before.names());
+      var subject = "The restore" + (started ? "" : before.restored);
       var end = failure.isEmpty() ? " has finished." : " has ended: " + failure + ".";
       out.accept(event(Kind.KEYSPACE, subject + end).setWarning(!failure.isEmpty()));
     }
@@ -65,10 +80,6 @@ record ClusterTasks(
               "The cluster's replication role has changed from %s to %s."
                   .formatted(name(before.role), name(role))));
     }
-  }
-
-  private String names() {
-    return restored.isEmpty() ? "" : " of " + restored;
   }
 
   private static String name(PairRole role) {

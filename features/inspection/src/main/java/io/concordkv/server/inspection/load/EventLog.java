@@ -87,12 +87,14 @@ final class EventLog {
     var names = String.join(",", burst.keyspaces.stream().limit(MAX_NAMES).toList());
     write(
         topic,
-        "%s Similar events are omitted. omitted=%d keyspaces=%s%s"
-            .formatted(
-                burst.latest,
-                burst.omitted - 1,
-                names,
-                burst.keyspaces.size() > MAX_NAMES ? ",..." : ""));
+        burst.omitted == 1
+            ? burst.latest
+            : "%s Similar events are omitted. omitted=%d keyspaces=%s%s"
+                .formatted(
+                    burst.latest,
+                    burst.omitted - 1,
+                    names,
+                    burst.keyspaces.size() > MAX_NAMES ? ",..." : ""));
     burst.omitted = 0;
     burst.keyspaces.clear();
   }

@@ -11,6 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /// Events from the views of a member, and their merge over members.
@@ -41,15 +43,60 @@ final class ClusterChangesTest {
         .containsExactly(
             "Member a has started.",
             "The connection to b is lost.",
-            "No leader is known for keyspace k.",
-            "The alarm NOSPACE of keyspace k is raised.",
+            "The alarm NOSPACE of keyspace k on a is raised.",
             "Data of keyspace k on a is damaged: bad block",
+            "No leader is known for keyspace k.",
             "b is connected again.",
             "a leads keyspace k in term 4.",
             "The history of keyspace k is compacted to revision 9.",
             "b has left keyspace k.",
-            "The alarm NOSPACE of keyspace k is disarmed.",
+            "The alarm NOSPACE of keyspace k on a is disarmed.",
             "The data of keyspace k on a is repaired.");
+  }
+
+  private static ShardFacts led(long leader, long term, long... members) {
+    var voters = new TreeMap<Long, MemberType>();
+    LongStream.of(members).forEach(each -> voters.put(each, MemberType.VOTER));
+    return new ShardFacts("k", false, leader, term, 0, voters, List.of(), List.of());
+  }
+
+  private static List<String> messages(ClusterChanges.View... views) {
+    var messages = new ArrayList<String>();
+    List.of(views).forEach(new ClusterChanges(1, event -> messages.add(event.getMessage()))::see);
+    return messages.subList(1, messages.size());
+  }
+
+  private static ClusterChanges.View named(
+      Map<Long, String> names, ShardFacts shard, String... keyspaces) {
+    return new ClusterChanges.View(names, Set.of(), Set.of(keyspaces), Map.of(7L, shard));
+  }
+
+  @Test
+  void a_replacement_has_the_names_of_both_members() {
+    assertThat(
+            messages(
+                named(Map.of(1L, "a", 2L, "b"), led(1, 2, 1, 2)),
+                named(Map.of(1L, "a", 3L, ""), led(1, 2, 1, 2)),
+                named(Map.of(1L, "a", 3L, "b"), led(1, 2, 1, 2)),
+                named(Map.of(1L, "a", 3L, "b"), led(1, 2, 1, 3))))
+        .containsExactly(
+            "The new member b has started, and replaces the removed member 2.",
+            "b has joined keyspace k as a voter.",
+            "b (removed) has left keyspace k.");
+  }
+
+  @Test
+  void a_replayed_log_a_transfer_and_a_copy_in_progress_are_no_events() {
+    var names = Map.of(1L, "a", 2L, "b", 3L, "c");
+    assertThat(
+            messages(
+                named(names, led(2, 2, 2), "k"),
+                named(names, led(2, 2, 1, 2, 3), "k", "k~restoring-1.3"),
+                named(names, led(0, 3, 1, 2, 3), "k", "k~replaced-2"),
+                named(names, led(1, 3, 1, 2, 3), "k")))
+        .containsExactly(
+            "Keyspace k was replaced, and has lost its former contents.",
+            "a leads keyspace k in term 3.");
   }
 
   private static EventsResponse seen(EventsRequest request, long observer, long... times) {

@@ -50,7 +50,7 @@ final class EventLogTest {
     var states =
         List.of(
             new ClusterTasks(0, false, "", "", 9, PairRole.ALONE),
-            new ClusterTasks(1, true, "shop", "", 9, PairRole.ALONE),
+            new ClusterTasks(1, true, " of shop", "", 9, PairRole.ALONE),
             new ClusterTasks(1, false, "", "", 0, PairRole.ALONE),
             new ClusterTasks(2, false, "", "cancelled", 0, PairRole.PRIMARY),
             new ClusterTasks(2, false, "", "cancelled", 0, PairRole.PRIMARY));
