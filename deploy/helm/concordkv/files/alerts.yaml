@@ -320,6 +320,15 @@ groups:
           summary: "The memory of {{ $labels.instance }} was nearly full, so it has refused or cancelled large calls."
           description: "Set a larger heap with CONCORD_JAVA_OPTS=-Xmx..., and see docs/reference/limits.md."
 
+      - alert: ConcordCertificateUnusable
+        expr: concordkv_certificate_has_problem > 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} cannot load its TLS files, or its peers would reject its certificate."
+          description: "Restart no member until the files are fixed. `concord doctor` names the cause."
+
       - alert: ConcordCertificateExpiring
         expr: concordkv_certificate_expiry_timestamp_seconds - time() < 21 * 86400
         for: 10m

@@ -17,6 +17,7 @@ import java.util.List;
 /// certificates would let them return.
 public record StopCheck(ConcordClient client) {
   private static final int MAX_NAMED = 10;
+  private static final int ATTEMPTS = 3;
 
   /// Fails unless that is certain.
   ///
@@ -45,7 +46,18 @@ public record StopCheck(ConcordClient client) {
 
   /// A restarted member needs new connections to all others, so each member's certificate counts.
   private void requireReturn(List<Long> stopped, String who) {
-    for (var member : descriptions()) {
+    var members = descriptions();
+    // The first call to a member also connects to it, and may be late.
+    for (int i = 1; i < ATTEMPTS && members.stream().anyMatch(StopCheck::lacksReport); i++) {
+      members = descriptions();
+    }
+    for (var member : members) {
+      if (lacksReport(member)) {
+        throw new CommandFailure(
+            ExitCode.ERROR,
+            "%s has not reported on its certificates, so %s may be unable to return after a stop. Try again; `concord doctor` shows problems"
+                .formatted(ShownText.of(member.getName()), who));
+      }
       for (var condition : member.getReport().getConditionsList()) {
         var kind = condition.getKind();
         if (kind.equals(MemberTls.REJECTED)
@@ -58,6 +70,13 @@ public record StopCheck(ConcordClient client) {
         }
       }
     }
+  }
+
+  /// Whether a member runs, but has not told whether its certificates work. A witness never does.
+  static boolean lacksReport(MemberDescription member) {
+    return member.getState() == MemberDescription.State.CONNECTED
+        && member.getType() != MemberDescription.Type.WITNESS
+        && member.getPeerUrlsList().stream().anyMatch(url -> url.startsWith("https:"));
   }
 
   private List<MemberDescription> descriptions() {

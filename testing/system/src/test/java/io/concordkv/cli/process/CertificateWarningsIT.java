@@ -6,12 +6,19 @@ import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.tls.IssuedCertificate;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyStore;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -79,14 +86,32 @@ final class CertificateWarningsIT {
         ran -> ran.exit() != 0 && ran.err().contains(reason));
   }
 
+  private static void awaitMetric(TestCluster cluster, int value) throws Exception {
+    var trusted = KeyStore.getInstance(KeyStore.getDefaultType());
+    trusted.load(null);
+    trusted.setCertificateEntry("ca", ROOT.certificate());
+    var trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+    trust.init(trusted);
+    var tls = SSLContext.getInstance("TLS");
+    tls.init(null, trust.getTrustManagers(), null);
+    var request = HttpRequest.newBuilder(URI.create(cluster.url(1) + "/metrics")).build();
+    try (var http = HttpClient.newBuilder().sslContext(tls).build()) {
+      Eventually.until(
+          () -> http.sendAsync(request, HttpResponse.BodyHandlers.ofString()).join().body(),
+          text -> text.contains("concordkv_certificate_has_problem " + value));
+    }
+  }
+
   @Test
-  void a_member_that_could_not_return_says_so_until_its_files_are_fixed() throws IOException {
+  void a_member_that_could_not_return_says_so_until_its_files_are_fixed() throws Exception {
     try (var cluster = cluster(3, List.of())) {
       awaitCanStop(cluster, "n2");
+      awaitMetric(cluster, 0);
 
       write("n2", issue("n2.example.com", 365, ROOT), "");
       Eventually.until(cluster.member(1)::output, log -> log.contains("its peers would reject"));
       awaitRefusal(cluster, "n2", "its common name must be n1 or n2 or n3");
+      awaitMetric(cluster, 1);
       // A restarted n3 could not connect to n2 either.
       awaitRefusal(cluster, "n3", "n2.example.com");
       var doctor = cluster.run("doctor --strict");
@@ -98,6 +123,7 @@ final class CertificateWarningsIT {
 
       Files.writeString(directory.resolve("n2.key"), ROOT.keyPem());
       awaitRefusal(cluster, "n2", "does not belong to the first certificate");
+      awaitMetric(cluster, 1);
       assertThat(cluster.run("doctor").out()).contains("n2 could not start");
       awaitCanStop(cluster, "n3");
 

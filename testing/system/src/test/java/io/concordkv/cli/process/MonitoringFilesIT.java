@@ -49,7 +49,8 @@ final class MonitoringFilesIT {
     // Only a shadow has these. ShadowIT reads them.
     List.of("lag_seconds", "has_problem")
         .forEach(name -> labels.put("concordkv_shadow_" + name, Set.of("job", "keyspace")));
-    // Only a member with TLS has this. The tests of the chart read it.
+    // Only a member with TLS has these. The tests of the chart and CertificateWarningsIT read them.
+    labels.put("concordkv_certificate_has_problem", ADDED);
     labels.put("concordkv_certificate_expiry_timestamp_seconds", ADDED);
     // Only a schedule has this. BackupEvidenceIT reads it.
     labels.put("concordkv_backup_gap_seconds", Set.of("job", "instance", "schedule"));

@@ -58,11 +58,18 @@ public final class OwnCertificates {
   MemberReport.Builder report() {
     checkPeerRules();
     var report = MemberReport.newBuilder().addAllCertificates(expiries());
-    files.stream()
-        .flatMap(each -> each.context().fileProblem().stream())
-        .findFirst()
+    fileProblem()
         .ifPresent(why -> report.addConditionsBuilder().setKind(MemberTls.UNUSABLE).setText(why));
     return report;
+  }
+
+  private Optional<String> fileProblem() {
+    return files.stream().flatMap(each -> each.context().fileProblem().stream()).findFirst();
+  }
+
+  /// Whether the member could not start with its files, or its peers would reject it.
+  boolean hasProblem() {
+    return latestRejection.isPresent() || fileProblem().isPresent();
   }
 
   boolean hasPeerRules() {
