@@ -47,6 +47,7 @@ final class ChargedMethodsIT {
           // The writes that cause their events count.
           "Watch/Watch",
           "Store/Watch",
+          "Store/Watches",
           // Steps of a commit, which counts itself.
           "Store/Identify",
           "Validators/Admit",

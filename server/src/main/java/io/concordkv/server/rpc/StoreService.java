@@ -32,6 +32,8 @@ import io.concordkv.proto.v1.SnapshotReadResponse;
 import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.proto.v1.WatchRangeRequest;
 import io.concordkv.proto.v1.WatchRangeResponse;
+import io.concordkv.proto.v1.WatchesRequest;
+import io.concordkv.proto.v1.WatchesResponse;
 import io.concordkv.server.call.CallCredentials;
 import io.concordkv.server.call.OpenStreams;
 import io.concordkv.server.call.ServiceBuilder;
@@ -75,6 +77,9 @@ final class StoreService {
   private static final MethodSpec<WatchRangeRequest, WatchRangeResponse> WATCH =
       MethodSpec.reads(StoreGrpc.getWatchMethod(), CONTENT)
           .that(CHECKS_KEYS, NAMES_KEYSPACES, WAITS);
+
+  private static final MethodSpec<WatchesRequest, WatchesResponse> WATCHES =
+      MethodSpec.reads(StoreGrpc.getWatchesMethod(), CONTENT).that(CHECKS_KEYS, WAITS).at();
 
   private static final MethodSpec<LockRequest, LockResponse> LOCK =
       MethodSpec.writes(StoreGrpc.getLockMethod(), CONTENT)
@@ -131,6 +136,10 @@ final class StoreService {
             WATCH,
             (call, headers) ->
                 new RangeWatchCall(call, headers, streams, gateway, watches, keyspace).begin())
+        .stream(
+            WATCHES,
+            (call, headers) ->
+                new SharedWatchesCall(call, headers, streams, gateway.methods(), keyspace).begin())
         .unary(SNAPSHOT, this::snapshot)
         .unary(LOCK, this::lock)
         .unary(RELEASE, this::release)

@@ -167,6 +167,8 @@ final class MethodPermissions implements AutoCloseable {
       check(WatchGrpc.getWatchMethod(), "create_request {" + keys + "}", readers);
       check(StoreGrpc.getReadMethod(), "ranges {" + keys + "}", readers);
       check(StoreGrpc.getWatchMethod(), "range {" + keys + "}", readers);
+      check(StoreGrpc.getWatchesMethod(), "range {range {" + keys + "}}", readers);
+      check(StoreGrpc.getWatchesMethod(), "keys {" + keys + "}", readers);
       check(KVGrpc.getDeleteRangeMethod(), keys, writers);
       check(KVGrpc.getDeleteRangeMethod(), keys + " prev_kv: true");
       check(StoreGrpc.getCommitMethod(), commit("writes {delete_range {" + keys + "}}"), writers);

@@ -35,6 +35,7 @@ import io.concordkv.proto.v1.ReadAuditRequest;
 import io.concordkv.proto.v1.ReadRequest;
 import io.concordkv.proto.v1.ScanUsageRequest;
 import io.concordkv.proto.v1.WatchRangeRequest;
+import io.concordkv.proto.v1.WatchesRequest;
 import io.concordkv.proto.v1.Write;
 import io.concordkv.proto.v3electionpb.CampaignRequest;
 import io.concordkv.proto.v3electionpb.LeaderRequest;
@@ -46,6 +47,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.LongStream;
 
 /// The most expensive calls of each method, for a keyspace with the data of [SmallMembers].
 ///
@@ -177,6 +179,14 @@ final class WorstCalls {
               new Call(List.of(watch(ALL, 0)), 2000));
       case "Store/Watch" ->
           List.of(unread(2000, WatchRangeRequest.newBuilder().setRange(all()).setPrevKv(true)));
+      case "Store/Watches" -> {
+        var range = WatchRangeRequest.newBuilder().setRange(all()).setPrevKv(true);
+        var many =
+            LongStream.range(0, 5000)
+                .mapToObj(id -> WatchesRequest.newBuilder().setId(id).setRange(range).build())
+                .toList();
+        yield List.of(new Call(many, 2), new Call(many.subList(0, 1), 2000));
+      }
       case "Inspection/ListWatchers" -> List.of(unread(300, ListWatchersRequest.newBuilder()));
       case "Inspection/ListConnections" ->
           List.of(unread(300, ListConnectionsRequest.newBuilder()));
