@@ -11,9 +11,14 @@ import io.concordkv.proto.v1.Keyspace;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.Stack;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 
 /// The options of `create` and `alter` that control access to a keyspace.
@@ -35,12 +40,29 @@ public final class TenantOptions {
       names = "--root-password",
       arity = "0..1",
       fallbackValue = ASK,
+      preprocessor = NoFlagAsPassword.class,
       paramLabel = "PASSWORD",
       description = {
         "set the password of the keyspace's root, enable authentication, and revoke all tokens.",
         "Prompts if no value is given; -: one line of standard input"
       })
   private @Nullable String rootPassword;
+
+  /// The value is optional, so a mistyped flag after it would silently become the password.
+  static final class NoFlagAsPassword implements CommandLine.IParameterPreprocessor {
+    @Override
+    public boolean preprocess(
+        Stack<String> arguments, CommandSpec command, ArgSpec option, Map<String, Object> info) {
+      var next = arguments.isEmpty() ? "" : arguments.peek();
+      boolean known = command.optionsMap().containsKey(next.replaceFirst("=.*", ""));
+      if (" ".equals(info.get("separator")) && next.matches("--.+") && !known) {
+        throw new CommandLine.ParameterException(
+            command.commandLine(),
+            "an unknown flag follows --root-password. If it is the password, write --root-password=PASSWORD");
+      }
+      return false;
+    }
+  }
 
   KeyspaceSettings.Builder addTo(KeyspaceSettings.Builder settings) {
     return closed == null ? settings : settings.setClosed(closed);
