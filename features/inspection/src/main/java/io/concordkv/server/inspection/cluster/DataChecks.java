@@ -46,7 +46,7 @@ final class DataChecks {
                 .setRemedy(
                     "Delete keys or raise the quota; if the log names the memory or the disk, add that instead."
                         + " Then delete the history and disarm the alarm"
-                        + " with these commands."
+                        + " with these commands. If the keyspace has its own users, add --user=root to both."
                         + IN_TURN)
                 .setCommand(compaction(shard) + " && " + disarming(shard)));
   }
