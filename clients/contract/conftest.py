@@ -1,11 +1,13 @@
 import itertools
+import os
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, closing
 from typing import Any
 
 import pytest
 
-from driver import Driver
+from driver import DETOURS, Driver
+from proxies import Proxy
 from relays import Relay
 from servers import Node, running
 
@@ -15,7 +17,10 @@ _numbers = itertools.count()
 @pytest.fixture(scope="session")
 def server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
     """A cluster of one member, which no scenario stops."""
-    with running(1, tmp_path_factory.mktemp("single")) as (node,):
+    with running(1, tmp_path_factory.mktemp("single")) as (node,), ExitStack() as stack:
+        if kind := os.environ.get("CONCORD_TEST_PROXY"):
+            proxy = stack.enter_context(closing(Proxy(kind, node.endpoint, tmp_path_factory.mktemp("proxy"))))
+            DETOURS[node.endpoint] = proxy.endpoint
         yield node
 
 

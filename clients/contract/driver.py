@@ -11,6 +11,8 @@ from collections.abc import Callable
 PATIENCE = 60
 """The seconds within which everything must happen, also on a busy machine."""
 LONG = PATIENCE * 1000
+DETOURS: dict[str, str] = {}
+"""The proxies through which clients reach these endpoints."""
 
 
 class ClientError(Exception):
@@ -49,6 +51,7 @@ class Driver:
 
     def open(self, endpoints: str, **options: object) -> str:
         client = next(self._names)
+        endpoints = endpoints if "proxy" in options else DETOURS.get(endpoints, endpoints)
         self("open", client, endpoints, *(f"{name}={value}" for name, value in options.items()))
         self._handles.append(client)
         return client

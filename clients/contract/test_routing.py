@@ -170,3 +170,15 @@ def test_a_user_with_one_permission_gets_routes_and_locks(do, nodes, name):
         assert do("contend", client, "k/{jobs}", 3, 3, 60_000) == ["9"]
     finally:
         root.call("auth/disable")
+
+
+def test_a_new_client_loads_its_routes_before_a_burst(do, nodes, name):
+    def forwarded():
+        return sum(node.metric("concordkv_server_proxied_calls_total") for node in nodes)
+
+    nodes[0].create_keyspace(name, 3, settings={"replicas": 1})
+    await_direct_calls(do, do.open(endpoints(nodes), keyspace=name), nodes)
+    before = forwarded()
+    results = do("put_many", do.open(endpoints(nodes), keyspace=name), *(f"b/{number}=1" for number in range(64)))
+    assert all(each.isdecimal() for each in results)
+    assert forwarded() - before <= 6

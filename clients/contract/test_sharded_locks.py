@@ -51,7 +51,7 @@ def test_an_observer_follows_the_shard_of_its_election(do, server, stop_later, n
         keyspace.put("\0", number)  # another shard is ahead
     member = stop_later(PassingMember(server.endpoint))
     election = threading.Timer(0.2, keyspace.put, ("{a}/1", "ann"))
-    member.on_request = lambda method, _: method.endswith("/Watch") and not election.ident and election.start()
+    member.on_request = lambda method, _: "/Watch" in method and not election.ident and election.start()
     assert do("observe", do.open(member.endpoint, keyspace=name), "{a}", "ann") == []
 
 

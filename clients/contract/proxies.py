@@ -1,0 +1,70 @@
+"""Real reverse proxies on loopback, with their default limits or with the configurations of the manual."""
+
+import os
+import re
+import shutil
+import signal
+import socket
+import subprocess
+from contextlib import suppress
+from pathlib import Path
+
+import pytest
+
+from driver import eventually
+from servers import ROOT, free_addresses
+
+KINDS = ["nginx", "haproxy"]
+_BARE = {
+    "nginx": "server { listen 2379 http2; location / { grpc_pass grpc://10.0.0.1:2379; } }",
+    "haproxy": "defaults\n mode http\n timeout connect 5s\n timeout client 50s\n timeout server 50s\n"
+    "listen concord\n bind :2379 proto h2\n server n1 10.0.0.1:2379 proto h2\n",
+}
+_TEMPORARY = "".join(f"{each}_temp_path .;" for each in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
+
+
+def documented(kind: str) -> str:
+    (block,) = re.findall(rf"```{kind}\n(.*?)```", (ROOT / "docs/operate/proxies.md").read_text(), re.DOTALL)
+    return str(block)
+
+
+class Proxy:
+    def __init__(self, kind: str, target: str, directory: Path, bare: bool = True) -> None:
+        program = shutil.which(kind, path=f"{os.environ['PATH']}:/usr/sbin")
+        if not program:
+            pytest.skip(f"{kind} is not installed")
+        (self.endpoint,) = free_addresses(1)
+        text = re.sub(r"10\.0\.0\.\d:2379", target, _BARE[kind] if bare else documented(kind))
+        text = re.sub(r"(listen|bind) :?2379", rf"\1 {self.endpoint}", text)
+        file = directory / f"{kind}.conf"
+        if kind == "nginx":
+            text = f"daemon off; pid pid; events {{ }} http {{ access_log off; {_TEMPORARY} {text} }}"
+            command = [program, "-p", str(directory), "-e", "stderr", "-c", str(file)]
+        else:
+            command = [program, "-W", "-db", "-f", str(file)]
+        file.write_text(text + "\n")
+        self._reload = signal.SIGHUP if kind == "nginx" else signal.SIGUSR2
+        with (directory / f"{kind}.log").open("a") as log:
+            self._process = subprocess.Popen(command, stdout=log, stderr=log, start_new_session=True)
+        eventually(self._listens)
+
+    def _listens(self) -> bool:
+        assert self._process.poll() is None, "the proxy has ended"
+        with suppress(OSError), socket.create_connection(("127.0.0.1", int(self.endpoint.rpartition(":")[2]))):
+            return True
+        return False
+
+    def _workers(self) -> set[str]:
+        pid = self._process.pid
+        return set(Path(f"/proc/{pid}/task/{pid}/children").read_text().split())
+
+    def reload(self) -> None:
+        """Returns when a new worker runs. The old ones finish their streams."""
+        old = self._workers()
+        self._process.send_signal(self._reload)
+        eventually(lambda: bool(self._workers() - old))
+
+    def close(self) -> None:
+        with suppress(ProcessLookupError):
+            os.killpg(self._process.pid, signal.SIGKILL)
+        self._process.wait()

@@ -1,0 +1,64 @@
+"""The routine limits and reloads of reverse proxies cost no write, event or lock."""
+
+import threading
+import time
+
+import pytest
+
+from proxies import KINDS, Proxy
+
+TTL = 10
+
+
+@pytest.fixture(
+    params=[(kind, bare) for bare in (True, False) for kind in KINDS], ids=lambda each: f"{each[0]}-{each[1]}"
+)
+def proxy(request, server, stop_later, tmp_path):
+    kind, bare = request.param
+    return stop_later(Proxy(kind, server.endpoint, tmp_path, bare))
+
+
+def put_all(do, client, name, count):
+    for start in range(0, count, 500):
+        results = do("put_many", client, *(f"{name}/{number}=1" for number in range(start, start + 500)))
+        assert [each for each in results if not each.isdecimal()] == []
+
+
+def test_no_write_fails_when_the_proxy_retires_a_connection(do, server, proxy, name):
+    """nginx sends GOAWAY after 1,000 requests."""
+    before = server.revision()
+    put_all(do, do.open(proxy.endpoint), name, 2500)
+    assert server.revision() - before == 2500
+
+
+def test_watches_locks_and_writes_continue_across_reloads(do, server, proxy, name):
+    client = do.open(proxy.endpoint)
+    watches = [do.new("watch_key", client, f"{name}/{number}") for number in range(140)]
+    lock = do.new("lock", client, f"{name}-lock", TTL, 0)
+    done = threading.Event()
+
+    def reload():
+        while not done.wait(1):
+            proxy.reload()
+
+    reloads = threading.Thread(target=reload)
+    reloads.start()
+    try:
+        proxy_time = time.monotonic() + 2.5
+        put_all(do, client, name, 500)
+        while time.monotonic() < proxy_time:
+            put_all(do, client, f"{name}-more", 500)
+    finally:
+        done.set()
+        reloads.join()
+    for number, watch in enumerate(watches):
+        assert do.events(watch, 1) == [f"put:{name}/{number}=1"]
+    assert do.holds("guarded", client, lock, f"{name}-guarded", 1)
+
+
+def test_a_value_that_the_proxy_rejects_is_no_unknown_outcome(do, server, stop_later, tmp_path, name):
+    proxy = stop_later(Proxy("nginx", server.endpoint, tmp_path))
+    error = do.failure("put", do.open(proxy.endpoint), name, "x" * 1_200_000)
+    assert error.kind == "refused"
+    assert "413" in error.message
+    assert server.pairs(name) == []
