@@ -80,7 +80,7 @@ func (s KeyspaceSettings) request(name string) *storepb.CreateKeyspaceRequest {
 		create.Settings.Transactions = &s.Transactions
 	}
 	if s.Shards > 0 {
-		create.Partitioning = &storepb.Partitioning{Input: int32(s.Partitioning), PathParts: uint32(s.PathSegments)}
+		create.Partitioning = &storepb.Partitioning{Input: int64(s.Partitioning), PathParts: uint32(s.PathSegments)}
 	}
 	return create
 }

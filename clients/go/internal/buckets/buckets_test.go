@@ -28,7 +28,7 @@ func TestBucketsMatchTheSharedVectors(t *testing.T) {
 		if err := errors.Join(badParts, badKey, badEnd); err != nil {
 			t.Fatal(err)
 		}
-		got, partitioning := "-", &storepb.Partitioning{Input: int32(input), PathParts: uint32(parts)}
+		got, partitioning := "-", &storepb.Partitioning{Input: int64(input), PathParts: uint32(parts)}
 		if bucket, common := Of(partitioning, []byte(key), []byte(end)); common {
 			got = strconv.Itoa(int(bucket))
 		}

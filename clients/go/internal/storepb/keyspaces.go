@@ -10,7 +10,7 @@ const (
 // Partitioning selects the hashed part of a key.
 type Partitioning struct {
 	tagged
-	Input     int32  `protobuf:"varint,1,opt,name=input,proto3"`
+	Input     int64  `protobuf:"varint,1,opt,name=input,proto3"`
 	PathParts uint32 `protobuf:"varint,2,opt,name=path_parts,proto3"`
 }
 
