@@ -95,7 +95,7 @@ type PutResult struct {
 // The options apply to all puts; [Previous] is not possible.
 //
 // Puts of the same key apply in their order. So after an unknown outcome, the later puts of that key fail with
-// [ErrSkipped].
+// [ErrSkipped]. For the same reason, [Repeatable] applies only to the last put of a key.
 func (c *Client) PutMany(ctx context.Context, pairs []Pair, options ...PutOption) []PutResult {
 	byKey := map[string][]int{}
 	keys := make(chan string, len(pairs))
@@ -128,13 +128,19 @@ func (c *Client) putInOrder(ctx context.Context, pairs []Pair, indexes []int, op
 	if settingsOf(options).previous != nil {
 		unsent = &Error{Op: op, Err: errors.New("PutMany returns no previous state"), Next: "use Previous with Put"}
 	}
-	for _, i := range indexes {
+	// After a successful repetition, an earlier attempt could still arrive and overwrite the next put.
+	once := append(slices.Clip(options), putOption(func(s *putSettings) { s.repeatable = false }))
+	for n, i := range indexes {
 		if results[i].Err = unsent; unsent != nil {
 			continue
 		}
+		applied := once
+		if n == len(indexes)-1 {
+			applied = options
+		}
 		// A shard that is down must not use up the time of the other puts.
 		limited, cancel := context.WithTimeout(ctx, c.cfg.RequestTimeout)
-		results[i].Revision, results[i].Err = c.Put(limited, pairs[i].Key, pairs[i].Value, options...)
+		results[i].Revision, results[i].Err = c.Put(limited, pairs[i].Key, pairs[i].Value, applied...)
 		cancel()
 		if errors.Is(results[i].Err, ErrOutcomeUnknown) {
 			unsent = &Error{Op: op, Err: ErrSkipped, Next: "retry with a condition"}

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"google.golang.org/grpc"
@@ -18,22 +19,29 @@ import (
 )
 
 func TestPutManySendsNoPutThatAnUnknownOneCouldOverwrite(t *testing.T) {
-	puts := 0
-	loseAnswers := grpc.WithChainUnaryInterceptor(func(
+	var puts atomic.Int32
+	loseFirstAnswer := grpc.WithChainUnaryInterceptor(func(
 		ctx context.Context, method string, in, out any, to *grpc.ClientConn, send grpc.UnaryInvoker, more ...grpc.CallOption,
 	) error {
 		err := send(ctx, method, in, out, to, more...)
 		if strings.HasSuffix(method, "/Put") && err == nil {
-			puts++
-			return status.Error(codes.Unavailable, "the answer is lost")
+			if puts.Add(1) == 1 {
+				return status.Error(codes.Unavailable, "the answer is lost")
+			}
 		}
 		return err
 	})
-	client := openWith(t, concord.Config{DialOptions: []grpc.DialOption{loseAnswers}})
-	results := client.PutMany(limited(t), []concord.Pair{{Key: "many/a"}, {Key: "many/a"}})
-	equal(t, "first is unknown", errors.Is(results[0].Err, concord.ErrOutcomeUnknown), true)
-	equal(t, "second is skipped", errors.Is(results[1].Err, concord.ErrSkipped), true)
-	equal(t, "puts", puts, 1)
+	client := openWith(t, concord.Config{DialOptions: []grpc.DialOption{loseFirstAnswer}})
+	// After a successful repetition, the first attempt could still arrive.
+	for _, options := range [][]concord.PutOption{nil, {concord.Repeatable()}} {
+		puts.Store(0)
+		results := client.PutMany(limited(t), []concord.Pair{{Key: "many/a"}, {Key: "many/a"}}, options...)
+		equal(t, "first is unknown", errors.Is(results[0].Err, concord.ErrOutcomeUnknown), true)
+		equal(t, "second is skipped", errors.Is(results[1].Err, concord.ErrSkipped), true)
+		equal(t, "puts", puts.Load(), 1)
+	}
+	puts.Store(0)
+	must(t, client.PutMany(limited(t), []concord.Pair{{Key: "many/a"}}, concord.Repeatable())[0].Err)
 }
 
 func TestCallsForManyKeysRejectBadInput(t *testing.T) {
