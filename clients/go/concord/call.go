@@ -122,8 +122,11 @@ func traced(ctx context.Context, t *trace) context.Context {
 	return context.WithValue(ctx, traceKey{}, t)
 }
 
-// traceHandler fills the trace in the context of a request, and notes the answers of a sharded keyspace.
-type traceHandler struct{ sharded *atomic.Bool }
+// traceHandler fills the trace in the context of a request, and notes whether the keyspace of the client is sharded.
+type traceHandler struct {
+	keyspace string
+	sharded  *atomic.Bool
+}
 
 func (traceHandler) TagRPC(ctx context.Context, _ *stats.RPCTagInfo) context.Context { return ctx }
 
@@ -139,7 +142,7 @@ func (h traceHandler) HandleRPC(ctx context.Context, event stats.RPCStats) {
 		if leader, found := idIn(event.Header, "concord-leader"); found {
 			t.leader.Store(&leader)
 		}
-		h.answered(t, event.Header)
+		h.answered(ctx, t, event.Header)
 	case *stats.InTrailer:
 		if names := event.Trailer["concord-error"]; len(names) > 0 {
 			t.name.Store(&names[0])
@@ -147,13 +150,13 @@ func (h traceHandler) HandleRPC(ctx context.Context, event stats.RPCStats) {
 		if limits := event.Trailer["concord-limit"]; len(limits) > 0 {
 			t.limit.Store(&limits[0])
 		}
-		h.answered(t, event.Trailer)
+		h.answered(ctx, t, event.Trailer)
 	}
 }
 
-func (h traceHandler) answered(t *trace, headers metadata.MD) {
+func (h traceHandler) answered(ctx context.Context, t *trace, headers metadata.MD) {
 	t.answered.Store(true)
-	if headers["concord-member"] != nil {
+	if headers["concord-member"] != nil && selectedKeyspace(ctx, h.keyspace) == h.keyspace {
 		h.sharded.Store(true)
 	}
 }

@@ -29,6 +29,13 @@ type anonymousKey struct{}
 // keyspaceKey marks the context of a request for another keyspace. Its value is the name.
 type keyspaceKey struct{}
 
+// selectedKeyspace returns the keyspace of a request. It is own unless the context names another one.
+func selectedKeyspace(ctx context.Context, own string) string {
+	ofLogin, _ := ctx.Value(anonymousKey{}).(string)
+	other, _ := ctx.Value(keyspaceKey{}).(string)
+	return cmp.Or(ofLogin, other, own)
+}
+
 func newLogin(keyspace string, user User) *login {
 	return &login{keyspace: keyspace, user: user, turn: make(chan struct{}, 1)}
 }
@@ -36,9 +43,8 @@ func newLogin(keyspace string, user User) *login {
 // GetRequestMetadata adds the keyspace and the token to each request. It implements credentials.PerRPCCredentials.
 func (l *login) GetRequestMetadata(ctx context.Context, _ ...string) (map[string]string, error) {
 	headers := map[string]string{}
-	keyspace, anonymous := ctx.Value(anonymousKey{}).(string)
-	other, _ := ctx.Value(keyspaceKey{}).(string)
-	if keyspace = cmp.Or(keyspace, other, l.keyspace); keyspace != "" {
+	_, anonymous := ctx.Value(anonymousKey{}).(string)
+	if keyspace := selectedKeyspace(ctx, l.keyspace); keyspace != "" {
 		headers["concord-keyspace"] = keyspace
 	}
 	if s := l.session.Load(); s != nil && s.token != "" && !anonymous {

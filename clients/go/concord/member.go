@@ -125,7 +125,7 @@ func (c *Client) newMember(endpoint string) (*member, error) {
 			MaxCallSendMsgSize:   math.MaxInt32, // the server has a limit and a clear answer
 			MaxCallRecvMsgSize:   math.MaxInt32,
 			DialOptions: append(append([]grpc.DialOption{route}, cfg.DialOptions...),
-				grpc.WithStatsHandler(traceHandler{&c.sharded}),
+				grpc.WithStatsHandler(traceHandler{cfg.Keyspace, &c.sharded}),
 				grpc.WithChainUnaryInterceptor(failFast),
 				grpc.WithPerRPCCredentials(c.login),
 				grpc.WithConnectParams(grpc.ConnectParams{

@@ -142,3 +142,20 @@ func TestIgnoredGuardPreventsTheCommit(t *testing.T) {
 	err := client.TransactAcross(ctx, func(all *concord.Keyspaces) error { return careless(all.In("")) })
 	equal(t, "lost across keyspaces", errors.Is(err, concord.ErrLeaseLost), true)
 }
+
+func TestLoginToAShardedKeyspaceLeavesTheOwnOneUnsharded(t *testing.T) {
+	manage(t, "keyspace create own --transactions")
+	manage(t, "keyspace create foreign --shards=2")
+	users := map[string]concord.User{"foreign": {Username: "root", Password: "secret"}}
+	client, ctx := openWith(t, concord.Config{Keyspace: "own", KeyspaceUsers: users}), limited(t)
+	must(t, client.TransactAcross(ctx, func(tx *concord.Keyspaces) error {
+		return errors.Join(tx.In("").Put("a", nil), tx.In("").Put("b", nil), tx.In("foreign").Put("a", nil))
+	}))
+	scanned := 0
+	for _, err := range client.Scan(ctx, concord.AllKeys(), concord.PageSize(1)) {
+		must(t, err)
+		must(t, second(client.Put(ctx, "c", nil)))
+		scanned++
+	}
+	equal(t, "keys at the revision of the first page", scanned, 2)
+}
