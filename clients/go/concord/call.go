@@ -27,11 +27,11 @@ import (
 //     check that the member answers and knows a leader, so that it is not lost in a frozen process.
 //  2. If the member has not executed the request, the next one gets it. That is certain if the
 //     request did not leave this process, or if the member says so.
-//  3. A repeatable request also moves on after an unclear failure, and a second member gets it if
-//     the first one is silent for a while. The first answer counts.
+//  3. A repeatable request also moves on after an unclear failure. If its member is silent for a while, it is
+//     hedged once: from then on, two attempts are open at different members. The first answer counts.
 //  4. A change that left this process without a clear answer ends with ErrOutcomeUnknown.
 //  5. A second failure at one member, and each rejection for overload, is followed by a growing pause.
-//     Retries after overload also need the budget of the client.
+//     Retries after overload also need the budget of the client, and so do hedges at a member that still responds.
 
 const (
 	// hedgeDelay is the time without an answer after which a second member gets a repeatable request.
@@ -39,6 +39,9 @@ const (
 
 	// patience is the time without an answer after which the next member is checked, too.
 	patience = 100 * time.Millisecond
+
+	// maxOpen limits the concurrent attempts of a call: the first one and its hedge.
+	maxOpen = 2
 
 	// retryPause is the pause between two checks of a member that cannot serve.
 	retryPause = 25 * time.Millisecond
@@ -217,13 +220,13 @@ func call[T any](
 		return none, c.failure(ctx, r, nil, err, false)
 	}
 
-	// One attempt per member is open at most, so no goroutine ever waits to send its result.
-	size := len(c.members())
-	results := make(chan attempt[T], size)
-	excluded := &memberSet{}
+	results := make(chan attempt[T], maxOpen) // no goroutine ever waits to send its result
+	width := min(len(c.members()), maxOpen)
+	excluded, busy := &memberSet{}, &memberSet{}
 	var (
 		open      int // attempts without a result
 		begun     int
+		hedged    bool
 		logins    int
 		old       *session // the last one that was refused
 		failed    = map[*member]int{}
@@ -247,18 +250,18 @@ func call[T any](
 		return none, c.failure(ctx, r, last.member, last.err, r.change && (doubt || open > 0))
 	}
 	begin := func(pause time.Duration) {
-		limit, old, r := firstLimit<<min(begun/size, 10), old, r
+		limit, old, r := firstLimit<<min(begun/width, 10), old, r
 		open++
 		begun++
 		c.spawn(func() {
 			sleep(ctx, pause)
-			results <- try(ctx, c, r, excluded, old, limit, send)
+			results <- try(ctx, c, r, excluded, busy, old, limit, send)
 		})
 	}
 	begin(0)
 	var hedge <-chan time.Time
 	hedgeAfter := func(pause time.Duration) {
-		if r.repeatable && !r.patient && size > 1 {
+		if r.repeatable && !r.patient && width > 1 && !hedged {
 			hedge = time.After(pause + hedgeDelay)
 		}
 	}
@@ -267,7 +270,7 @@ func call[T any](
 		previous := last
 		select {
 		case <-hedge:
-			if open < size {
+			if hedged = c.mayHedge(busy.first()); hedged {
 				begin(0)
 			}
 			hedgeAfter(0)
@@ -282,6 +285,7 @@ func call[T any](
 			}
 		}
 		overloaded := isNamed(last.err, "TOO_MANY_REQUESTS")
+		hopeless := false
 		if last.member == r.first && last.verdict != relogin && !overloaded {
 			r.first = nil
 		}
@@ -299,6 +303,10 @@ func call[T any](
 			return fail()
 		case noMember:
 			if open > 0 {
+				// Only a member that has the request is a reason to search beyond the dial timeout.
+				if busy.first() != nil && ctx.Err() == nil && !errors.Is(last.err, errNoCandidate) {
+					begin(hedgeDelay)
+				}
 				last = previous
 				continue
 			}
@@ -314,7 +322,7 @@ func call[T any](
 		case moveOn:
 			deadline, _ := ctx.Deadline()
 			late := time.Until(deadline) < lastAttempt
-			hopeless := late && servedElsewhere(last.err) && failed[last.member] > 0
+			hopeless = late && servedElsewhere(last.err) && failed[last.member] > 0
 			if overloaded {
 				overloads++
 				hedge = nil
@@ -327,7 +335,7 @@ func call[T any](
 		if ctx.Err() != nil || logins > maxLogins {
 			return fail()
 		}
-		if open == 0 {
+		if open == 0 || !overloaded && !hopeless {
 			var pause time.Duration
 			if failures := max(failed[last.member], overloads); failures > 0 {
 				pause = backoff.Pause(ctx, failures-1)
@@ -339,16 +347,33 @@ func call[T any](
 	}
 }
 
-// try finds a member outside excluded, logs in if necessary, and sends the request once. Other
-// attempts avoid the member meanwhile, and for ever if its role excludes the request.
+// mayHedge tells whether a request that waits for m may go to a second member now. m is nil during a search,
+// which checks all members anyway. Without budget, it starts a check: all requests must leave a frozen member.
+func (c *Client) mayHedge(m *member) bool {
+	if m == nil {
+		return false
+	}
+	if m.down.Load() || c.budget.Hedge() {
+		return true
+	}
+	if m.silence() > hedgeDelay {
+		m.check(c)
+	}
+	return false
+}
+
+// try finds a member outside excluded, logs in if necessary, and sends the request once. Meanwhile the member
+// is in busy and in excluded. It stays excluded if its role excludes the request.
 func try[T any](
-	ctx context.Context, c *Client, r request, excluded *memberSet, old *session, limit time.Duration,
+	ctx context.Context, c *Client, r request, excluded, busy *memberSet, old *session, limit time.Duration,
 	send func(context.Context, *clientv3.Client) (T, error),
 ) attempt[T] {
 	m, err := c.pick(ctx, r, excluded)
 	if err != nil {
 		return attempt[T]{err: err, verdict: noMember}
 	}
+	busy.add(m)
+	defer busy.remove(m)
 	if r.first != nil && m != r.first {
 		r.first.routeID.Store(0) // it is silent, so routes avoid it until it passes a check
 	}

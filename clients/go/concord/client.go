@@ -28,7 +28,7 @@ type Client struct {
 
 	routes shardRoutes
 
-	// budget limits the retries after rejections for overload.
+	// budget limits the hedges, and the retries after rejections for overload.
 	budget backoff.Budget
 
 	// generation is that of the newest primary that a check has found.

@@ -72,6 +72,9 @@ type member struct {
 	// failed is the time of the first failure since the last answer, or 0.
 	failed atomic.Int64
 
+	// down tells whether the last check has found the member unreachable, and it has not answered since.
+	down atomic.Bool
+
 	mu      sync.Mutex
 	probe   *probe
 	streams map[*stream]struct{}
@@ -175,6 +178,7 @@ func (m *member) connection() *clientv3.Client {
 func (m *member) hasAnswered() {
 	m.answered.Store(int64(time.Since(epoch)))
 	m.failed.Store(0)
+	m.down.Store(false)
 }
 
 func (m *member) hasFailed() {
@@ -220,6 +224,7 @@ func (m *member) check(c *Client) *probe {
 				}
 				m.hasFailed()
 			}
+			m.down.Store(p.health == unreachable)
 			m.mu.Lock()
 			m.probe = nil
 			m.mu.Unlock()

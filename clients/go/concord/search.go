@@ -33,6 +33,16 @@ func (s *memberSet) add(m *member) bool {
 	return true
 }
 
+// first returns nil if the set is empty.
+func (s *memberSet) first() *member {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.members) == 0 {
+		return nil
+	}
+	return s.members[0]
+}
+
 func (s *memberSet) remove(m *member) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

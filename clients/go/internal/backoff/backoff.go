@@ -40,8 +40,8 @@ func Wait(ctx context.Context, retries int) bool {
 // Jitter shortens a pause by up to a half, which keeps many clients from retrying at the same time.
 func Jitter(pause time.Duration) time.Duration { return pause - rand.N(pause/2) }
 
-// Budget is the retry throttling of gRPC: retries stop while more than about a tenth of the requests are
-// rejected. The zero value permits retries. It is safe for concurrent use.
+// Budget is the retry throttling of gRPC: retries and hedges stop while more than about a tenth of the
+// requests are rejected or hedged. The zero value permits them. It is safe for concurrent use.
 type Budget struct {
 	mu   sync.Mutex
 	debt int
@@ -52,6 +52,17 @@ func (b *Budget) Succeeded() { b.add(-1) }
 
 // Rejected notes a rejected request, and tells whether it may be retried.
 func (b *Budget) Rejected() bool { return b.add(rejectionCost) < maxDebt/2 }
+
+// Hedge tells whether a slow request may go to a second server. That costs as much as a rejection.
+func (b *Budget) Hedge() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	permitted := b.debt+rejectionCost < maxDebt/2
+	if permitted {
+		b.debt += rejectionCost
+	}
+	return permitted
+}
 
 func (b *Budget) add(debt int) int {
 	b.mu.Lock()
