@@ -72,7 +72,11 @@ func (c cursor) positions() []*storepb.WatchPosition {
 // advance moves to a later cursor, which needs only the shards that have changed.
 func (c *cursor) advance(later cursor) {
 	c.revision = later.revision
-	maps.Copy(c.shards, later.shards)
+	if c.shards == nil || later.shards == nil {
+		c.shards = maps.Clone(later.shards)
+	} else {
+		maps.Copy(c.shards, later.shards)
+	}
 }
 
 // at returns a cursor of at most one shard with another revision.

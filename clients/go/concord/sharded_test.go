@@ -143,6 +143,62 @@ func TestIgnoredGuardPreventsTheCommit(t *testing.T) {
 	equal(t, "lost across keyspaces", errors.Is(err, concord.ErrLeaseLost), true)
 }
 
+func TestWatchFromARevisionKeepsTheRevisionsOfItsShard(t *testing.T) {
+	needKeyspaces(t)
+	ctx, keys := limited(t), concord.Prefix("{a}/")
+	must(t, open(t).CreateKeyspace(ctx, "located", concord.KeyspaceSettings{Shards: 2, Partitioning: concord.ByTag}))
+	client := openWith(t, concord.Config{Keyspace: "located"})
+	put := func(key string) int64 {
+		revision, err := client.Put(ctx, key, nil)
+		must(t, err)
+		return revision
+	}
+	watch := func(from int64) *concord.Watcher {
+		watcher, err := client.Watch(ctx, keys, concord.FromRevision(from))
+		must(t, err)
+		t.Cleanup(watcher.Close)
+		return watcher
+	}
+	first := put("{a}/1")
+	past, future := watch(first), watch(first+2)
+	equal(t, "revision before the first event", past.Revision(), first-1)
+	equal(t, "revision of a watch of the future", future.Revision(), first+1)
+	put("{a}/2")
+	last := put("{a}/3")
+	for watcher, want := range map[*concord.Watcher]int64{past: first, future: last} {
+		event, err := watcher.Next(ctx)
+		must(t, err)
+		equal(t, "first event", event.KeyValue.ModRevision, want)
+	}
+
+	manage(t, "keyspace compact located")
+	var compacted *concord.CompactedError
+	equal(t, "compacted", errors.As(second(watch(first).Next(ctx)), &compacted), true)
+	equal(t, "revisions of the error", *compacted, concord.CompactedError{Requested: first, Compacted: last})
+	_, err := client.Watch(ctx, concord.AllKeys(), concord.FromRevision(last))
+	equal(t, "several shards", nameOf(err), "KEYSPACE_IS_SHARDED")
+	equal(t, "the cursor has a position", strings.HasPrefix(past.Cursor(), "shards:"), true)
+}
+
+func TestSnapshotOfOneShardScansByCreation(t *testing.T) {
+	needKeyspaces(t)
+	ctx := limited(t)
+	must(t, open(t).CreateKeyspace(ctx, "creation", concord.KeyspaceSettings{Shards: 2, Partitioning: concord.ByTag}))
+	for _, keyspace := range []string{"", "creation"} {
+		client := openWith(t, concord.Config{Keyspace: keyspace})
+		must(t, second(client.Put(ctx, "{creation}/b", nil)))
+		must(t, second(client.Put(ctx, "{creation}/a", nil)))
+		snapshot, err := client.Snapshot(ctx, concord.Prefix("{creation}/"))
+		must(t, err)
+		order := ""
+		for kv, err := range snapshot.Scan(ctx, concord.ByCreation()) {
+			must(t, err)
+			order += strings.TrimPrefix(kv.Key, "{creation}/")
+		}
+		equal(t, "order", order, "ba")
+	}
+}
+
 func TestLoginToAShardedKeyspaceLeavesTheOwnOneUnsharded(t *testing.T) {
 	manage(t, "keyspace create own --transactions")
 	manage(t, "keyspace create foreign --shards=2")

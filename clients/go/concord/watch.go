@@ -32,7 +32,7 @@ type WatchOption struct{ apply func(*pb.WatchCreateRequest) }
 
 // FromRevision starts with the changes of a revision, which may be in the past. Without it, a watch
 // returns each change that is made after Watch has returned. In a sharded keyspace, the keys must be in one
-// shard, and the revision must come from that shard.
+// shard, and the revision must come from that shard. The watch survives a later split.
 func FromRevision(revision int64) WatchOption {
 	return WatchOption{func(r *pb.WatchCreateRequest) { r.StartRevision = revision }}
 }
@@ -77,6 +77,9 @@ type Watcher struct {
 	// received is the cursor of the next stream. It has shards if the watch uses Store/Watch.
 	received cursor
 
+	// unlocated tells whether the first revision must still be turned into a position.
+	unlocated bool
+
 	// spansShards tells whether the watch has met a second shard, so that no revision is its position.
 	spansShards bool
 
@@ -119,6 +122,7 @@ func (c *Client) watch(
 	case sharded && request.StartRevision == 0:
 		w.received = cursorOf(nil)
 	}
+	w.unlocated = sharded && w.received.shards == nil && keys.to != ""
 	w.history.sharded = sharded || w.received.shards != nil
 	w.progress.reached = cursor{max(request.StartRevision-1, 0), maps.Clone(w.received.shards)}
 	if keys.from == "" {

@@ -56,6 +56,10 @@ func (w *Watcher) run() error {
 			logins++
 			old = s
 			continue
+		case errors.As(err, &compacted) && w.located() && w.messages > 0:
+			// Only the watch of etcd reports the oldest revision.
+			w.received.shards = nil
+			continue
 		case errors.As(err, &compacted):
 			return w.compacted(m, cmp.Or(nameOf(err), "COMPACTED"), err)
 		}
@@ -110,8 +114,13 @@ func (w *Watcher) compacted(m *member, name string, cause error) error {
 	return &Error{Op: w.op, Endpoint: m.endpoint, Name: name, Err: cause, Next: startOver}
 }
 
-// lost tells whether the watch has no position at which another stream could continue: it started at a revision,
-// and a split has divided its range since.
+// located tells whether the watch has started at a revision, and follows the position of that single shard.
+func (w *Watcher) located() bool {
+	return w.request.StartRevision != 0 && w.received.shards != nil && !w.spansShards
+}
+
+// lost tells whether the watch has no position at which another stream could continue: it follows revisions,
+// and a split has divided its range.
 func (w *Watcher) lost() bool { return w.spansShards && w.received.shards == nil }
 
 // visit logs in, and passes on the events of one member until its stream breaks. It returns the reason.
@@ -128,6 +137,11 @@ func (w *Watcher) visit(m *member, refused *session) (*session, error) {
 		return s, err
 	}
 	defer m.watchOver(w.client, &stream{cancel})()
+	if w.unlocated {
+		if err := w.locate(traced(ctx, &trace{}), etcd.ActiveConnection()); err != nil {
+			return s, cmp.Or(context.Cause(ctx), err)
+		}
+	}
 	ctx = traced(ctx, &trace{})
 	if w.received.shards != nil {
 		err = w.followShards(ctx, m, etcd.ActiveConnection())
@@ -138,6 +152,26 @@ func (w *Watcher) visit(m *member, refused *session) (*session, error) {
 		return s, cause
 	}
 	return s, named(ctx, err)
+}
+
+// locate turns the first revision of a range in one shard into a position, which stays valid after a split.
+func (w *Watcher) locate(ctx context.Context, connection *grpc.ClientConn) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	first := &storepb.WatchRangeResponse{}
+	wire, err := w.openShards(ctx, connection)
+	if err == nil {
+		err = wire.RecvMsg(first)
+	}
+	if err != nil {
+		return named(ctx, err)
+	}
+	w.unlocated = false
+	if len(first.Cursor) == 1 { // members reject a revision for several shards
+		first.Cursor[0].Revision = max(w.request.StartRevision-1, 1) // revision 1 has no events
+		w.received = cursorOf(first.Cursor)
+	}
+	return nil
 }
 
 // followRevisions reads a watch of etcd, which continues at a revision.
@@ -186,12 +220,12 @@ func (w *Watcher) followRevisions(ctx context.Context, m *member, connection *gr
 	}
 }
 
-// followShards reads Store/Watch, which continues at a position for each shard.
-func (w *Watcher) followShards(ctx context.Context, m *member, connection *grpc.ClientConn) error {
+// openShards starts Store/Watch at the received positions, or now if there are none.
+func (w *Watcher) openShards(ctx context.Context, connection *grpc.ClientConn) (grpc.ClientStream, error) {
 	wire, err := connection.NewStream(ctx, &grpc.StreamDesc{ServerStreams: true}, "/concordkv.v1.Store/Watch",
 		grpc.MaxCallRecvMsgSize(math.MaxInt32))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	// If sending fails, the answer has the reason.
 	_ = wire.SendMsg(&storepb.WatchRangeRequest{
@@ -200,6 +234,15 @@ func (w *Watcher) followShards(ctx context.Context, m *member, connection *grpc.
 		PrevKv: w.request.PrevKv,
 	})
 	_ = wire.CloseSend()
+	return wire, nil
+}
+
+// followShards reads Store/Watch, which continues at a position for each shard.
+func (w *Watcher) followShards(ctx context.Context, m *member, connection *grpc.ClientConn) error {
+	wire, err := w.openShards(ctx, connection)
+	if err != nil {
+		return err
+	}
 	for {
 		answer := &storepb.WatchRangeResponse{}
 		if err := wire.RecvMsg(answer); codeOf(err) == codes.OutOfRange {
@@ -222,6 +265,9 @@ func (w *Watcher) followShards(ctx context.Context, m *member, connection *grpc.
 			return err
 		}
 		w.received.advance(reached)
+		if w.located() {
+			w.request.StartRevision = reached.revision + 1
+		}
 		w.start()
 	}
 }
