@@ -35,7 +35,7 @@ std::string WatchCursor::text() const {
 
 std::unique_ptr<MessageStream> WatchCursor::open(Member& member, const Headers& headers,
                                                  std::shared_ptr<Signal> signal) const {
-  if (over_shards_) {
+  if (over_shards_ || locating()) {
     v1::WatchRangeRequest request;
     request.mutable_range()->set_key(range_.key());
     request.mutable_range()->set_range_end(range_.end());
@@ -70,6 +70,29 @@ void WatchCursor::ask_for_progress(MessageStream& stream) const {
     request.mutable_progress_request();
     stream.send(request);
   }
+}
+
+bool WatchCursor::locate(const MessageLite& message) {
+  if (!locating()) {
+    return false;
+  }
+  located_ = true;
+  // Members reject a revision for several shards.
+  if (const auto& shards = static_cast<const v1::WatchRangeResponse&>(message).cursor(); shards.size() == 1) {
+    over_shards_ = true;
+    auto& position = positions_[shards[0].from()] = shards[0];
+    position.set_revision(std::max<std::int64_t>(revision() - 1, 1));  // revision 1 has no events
+  }
+  return true;
+}
+
+bool WatchCursor::return_to_revision() {
+  if (!located_ || !over_shards_ || spans_shards_) {
+    return false;
+  }
+  over_shards_ = false;
+  positions_.clear();
+  return true;
 }
 
 const etcdserverpb::WatchResponse& WatchCursor::of_etcd(const MessageLite& message) const {

@@ -19,8 +19,8 @@ namespace concordkv::detail {
 /// The position of a watch, and the messages that use and move it.
 ///
 /// Servers send all events of a revision in one message, so a revision is an exact position. Several shards have no
-/// common revision. So a sharded keyspace uses `Store/Watch`, with a position for each shard, unless the watch
-/// starts at a revision.
+/// common revision. So a sharded keyspace uses `Store/Watch`, with a position for each shard. A range that starts at
+/// a revision needs a first stream to learn its shard. A single key stays in one shard, so it keeps its revision.
 class WatchCursor {
  public:
   WatchCursor(KeyRange range, const WatchOptions& options, bool sharded);
@@ -32,13 +32,19 @@ class WatchCursor {
   /// The first revision that is not delivered; 0 until a member has reported it, and for several shards. Thread safe.
   [[nodiscard]] std::int64_t revision() const noexcept { return revision_.load(std::memory_order_relaxed); }
   [[nodiscard]] std::string text() const;
-  /// Whether no other stream can continue: the watch started at a revision, and a split has divided its range since.
+  /// Whether no other stream can continue: the watch follows revisions, and a split has divided its range.
   [[nodiscard]] bool lost() const noexcept { return spans_shards_ && !over_shards_; }
 
   /// Begins a stream at this position. The functions below take its messages.
   std::unique_ptr<MessageStream> open(Member& member, const Headers& headers, std::shared_ptr<Signal> signal) const;
   /// Asks for the present revision: without it, a compaction could pass the position of a quiet watch.
   void ask_for_progress(MessageStream& stream) const;
+
+  /// Turns the start revision into a position, which stays valid after a split. If it returns true, the stream has
+  /// served only this purpose: open another one.
+  bool locate(const MessageLite& message);
+  /// Undoes `locate` while the range is in one shard. Returns whether it has: then open another stream.
+  bool return_to_revision();
 
   /// Returns the oldest revision if the message ends the watch because of a compaction; otherwise 0.
   [[nodiscard]] std::int64_t compaction(const MessageLite& message) const;
@@ -51,6 +57,10 @@ class WatchCursor {
 
  private:
   std::vector<Event> take_events(google::protobuf::RepeatedPtrField<mvccpb::Event>& messages) const;
+  /// Whether the start revision must still be turned into a position.
+  [[nodiscard]] bool locating() const noexcept {
+    return sharded_ && !over_shards_ && !located_ && !range_.end().empty();
+  }
   /// The message in the form of etcd; an empty one over shards.
   [[nodiscard]] const etcdserverpb::WatchResponse& of_etcd(const MessageLite& message) const;
 
@@ -59,6 +69,8 @@ class WatchCursor {
   bool sharded_;
   /// Whether the watch uses `Store/Watch`.
   bool over_shards_;
+  /// Whether a member has reported the shards for a start revision.
+  bool located_ = false;
   /// Whether the watch has met a second shard.
   bool spans_shards_ = false;
   std::atomic<std::int64_t> revision_;

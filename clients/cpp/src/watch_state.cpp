@@ -212,6 +212,10 @@ void WatchState::connect(Member& member) {
 }
 
 std::vector<Event> WatchState::accept(MessageLite& message, TimePoint now) {
+  if (cursor_.locate(message)) {
+    connect(*member_);
+    return {};
+  }
   if (const auto oldest = cursor_.compaction(message); oldest > 0) {
     end({.kind = ErrorKind::compacted,
          .call = watch_call,
@@ -259,6 +263,10 @@ std::vector<Event> WatchState::accept(MessageLite& message, TimePoint now) {
 void WatchState::disconnected(const Status& status) {
   stream_.reset();
   search_.reset();
+  if (status.code == Code::out_of_range && registered_ && cursor_.return_to_revision()) {
+    connect(*member_);  // only the watch of etcd reports the oldest revision
+    return;
+  }
   search_at_ = Clock::now() + backoff(++failures_);
   Error reason = rejected(watch_call, *member_, status);
   if (status.name == "KEYSPACE_IS_SHARDED") {

@@ -111,6 +111,30 @@ TEST_F(Keyspace, the_sharded_examples_of_the_readme_run) {
   EXPECT_EQ(one_shard.revision(), revision + 1);
 }
 
+TEST_F(Keyspace, a_watch_from_a_revision_keeps_the_revisions_of_its_shard) {
+  const KeyspaceOptions options{.shards = 2, .partitioning = Partitioning::tag};
+  ASSERT_TRUE(succeeded(Cluster::shared().client().create_keyspace("located", options)));
+  const auto client = Cluster::shared().client({.keyspace = "located"});
+  const auto range = KeyRange::prefix("{a}/");
+  const auto first = client.put("{a}/1", "").value().revision;
+  auto watch = client.watch(range, {.start_revision = first}).value();
+  EXPECT_TRUE(watch.cursor().starts_with("shards:"));
+  EXPECT_EQ(watch.revision(), first);
+  EXPECT_EQ(watch.next().value().at(0).kv.mod_revision, first);
+
+  auto future = client.watch(range, {.start_revision = first + 2}).value();
+  EXPECT_EQ(future.revision(), first + 2);
+  ASSERT_TRUE(succeeded(client.put("{a}/2", "")));
+  const auto last = client.put("{a}/3", "").value().revision;
+  EXPECT_EQ(future.next().value().at(0).kv.key, "{a}/3");
+
+  manage("keyspace compact located");
+  const auto error = client.watch(range, {.start_revision = first}).value().next().error();
+  EXPECT_EQ(error.kind, ErrorKind::compacted);
+  EXPECT_EQ(error.compact_revision, last);
+  EXPECT_EQ(client.watch(KeyRange::all(), {.start_revision = last}).error().name, "KEYSPACE_IS_SHARDED");
+}
+
 TEST_F(Keyspace, options_that_contradict_each_other_create_nothing) {
   const auto client = Cluster::shared().client();
   for (const auto& options : std::vector<KeyspaceOptions>{{.shards = -1},
