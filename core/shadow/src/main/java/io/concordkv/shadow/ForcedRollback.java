@@ -52,7 +52,7 @@ public record ForcedRollback(
     if (!calls.alarms().isEmpty()) {
       throw new ShadowObstacle(
           ShadowObstacle.Outcome.UNKNOWN,
-          "etcd has an alarm, and would reject writes. See `etcdctl alarm list`, remove its cause, and repeat this command");
+          "the rollback has begun: any fence is lifted, and the keyspace may be closed. But etcd has an alarm of its own, and may reject writes. See `etcdctl alarm list`, remove its cause, and repeat this command, which then lists the lost revisions");
     }
     if (closed.isPresent()
         && comparison.differsAt(closed.get().getReport().getSwitchedRevision())) {

@@ -33,6 +33,8 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /// Serves `concordkv.v1.Shadows` in each keyspace without shards.
 public final class ShadowService implements ServerFeature {
@@ -44,6 +46,11 @@ public final class ShadowService implements ServerFeature {
       MethodSpec.writes(ShadowsGrpc.getApplyMethod(), LATEST_ROOT).in(MethodScope.USERS).at();
 
   private static final int MAX_PROBLEMS = 100;
+  private static final ShadowLog LOG =
+      new ShadowLog((warning, line) ->
+          LoggerFactory.getLogger(ShadowLog.class)
+              .atLevel(warning ? Level.WARN : Level.INFO)
+              .log("{}", line));
 
   private final Node node;
   private final HostedKeyspaces keyspaces;
@@ -117,7 +124,12 @@ public final class ShadowService implements ServerFeature {
 
   @Override
   public void tick() {
-    node.inspect(() -> sample(_ -> true), Reply.from(all -> sampled = all, _ -> {}));
+    node.inspect(() -> sample(_ -> true), Reply.from(this::keep, _ -> {}));
+  }
+
+  private void keep(Map<String, ShadowStatus> all) {
+    LOG.compare(sampled, all);
+    sampled = all;
   }
 
   private Map<String, ShadowStatus> sample(Predicate<HostedShard> chosen) {

@@ -26,7 +26,15 @@ public final class FileException extends RuntimeException {
   /// `kind` if that is null.
   public FileException(Kind kind, String operation, String path, @Nullable Throwable cause) {
     super(
-        "cannot " + operation + " " + path + ": " + (cause == null ? kind.said : cause.toString()),
+        "cannot "
+            + operation
+            + " "
+            + path
+            + ": "
+            + (cause == null ? kind.said : cause.toString())
+            + (kind == Kind.NO_SPACE && operation.equals("open")
+                ? " (also check the free inodes)"
+                : ""),
         cause);
     this.kind = kind;
   }
