@@ -4,6 +4,8 @@ import io.concordkv.client.connect.CallTrace;
 import io.concordkv.client.failure.CallFailure;
 import io.concordkv.client.failure.FailureText;
 import io.concordkv.client.failure.RetryBackoff;
+import io.concordkv.client.failure.TransportRefusals;
+import io.concordkv.client.thread.ClientTimer;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Deadline;
@@ -33,10 +35,11 @@ import org.jspecify.annotations.Nullable;
 /// 2. If a member refuses the call because of its role, or because it knows no leader, it has not
 ///    executed it. The search continues.
 /// 3. If a read has no answer after a while, a new search finds a second member, which gets the
-///    read, too. The first answer counts.
+///    read, too, but only once. The first answer counts. Without credit in the `HedgeBudget`, the
+///    first member must also miss its health check.
 ///
 /// Invariant: a write is handed to a live connection once. It is sent again only if the [CallTrace]
-/// shows that this did not happen, or if the member reported that it did not execute it.
+/// shows that this did not happen, or if HTTP/2 or the member reported that it was not executed.
 final class CallAttempt<Q, A> {
   /// Time without an answer before the next member is checked.
   static final long PATIENCE_MILLIS = 100;
@@ -76,6 +79,7 @@ final class CallAttempt<Q, A> {
 
   private long sentNanos;
   private boolean searching;
+  private boolean hedged;
   private volatile boolean metStandby;
 
   /// @param order the candidates
@@ -118,14 +122,22 @@ final class CallAttempt<Q, A> {
   void hurry() {
     synchronized (this) {
       long waited = System.nanoTime() - sentNanos;
-      if (searching || waited < TimeUnit.MILLISECONDS.toNanos(LONG_PATIENCE_MILLIS)) {
+      if (searching
+          || hedged
+          || underWay.isEmpty()
+          || waited < TimeUnit.MILLISECONDS.toNanos(LONG_PATIENCE_MILLIS)) {
         return;
       }
     }
-    search(LONG_PATIENCE_MILLIS);
+    search(LONG_PATIENCE_MILLIS, calls.hedges().take());
   }
 
   private void search(long patienceMillis) {
+    search(patienceMillis, true);
+  }
+
+  /// @param othersFirst whether a member that has the request is checked last, instead of first
+  private void search(long patienceMillis, boolean othersFirst) {
     List<MemberConnection> candidates;
     synchronized (this) {
       searching = true;
@@ -138,6 +150,10 @@ final class CallAttempt<Q, A> {
       candidates = new ArrayList<>(members);
       candidates.removeAll(last);
       candidates.addAll(last);
+      if (!othersFirst) {
+        candidates.removeAll(underWay.keySet());
+        candidates.addAll(0, underWay.keySet());
+      }
       candidates.removeAll(wrong);
     }
     if (candidates.isEmpty()) {
@@ -182,7 +198,32 @@ final class CallAttempt<Q, A> {
     }
   }
 
+  /// Waits for a free stream, so that a call which never gets one is known to be unsent.
   private void send(MemberConnection member) {
+    var slots = member.slots();
+    if (!slots.isFull()) {
+      transmit(member);
+      return;
+    }
+    var turn = new CompletableFuture<Boolean>();
+    var limit =
+        ClientTimer.CALLS.after(
+            deadline.timeRemaining(TimeUnit.NANOSECONDS),
+            TimeUnit.NANOSECONDS,
+            () -> turn.complete(false));
+    var unused =
+        turn.thenAccept(free -> {
+          limit.cancel(false);
+          if (free) {
+            transmit(member);
+          } else {
+            searched(new MemberSearch.Result.Nobody(Map.of(member, slots.refusal())));
+          }
+        });
+    slots.await(turn);
+  }
+
+  private void transmit(MemberConnection member) {
     var trace = new CallTrace();
     var call =
         member.call(
@@ -197,6 +238,7 @@ final class CallAttempt<Q, A> {
       if (done.isDone() || underWay.putIfAbsent(member, call) != null) {
         return;
       }
+      hedged |= underWay.size() > 1;
     }
     ClientCalls.asyncUnaryCall(call, request, new Answer(member, trace));
   }
@@ -223,6 +265,7 @@ final class CallAttempt<Q, A> {
         return;
       }
       member.served();
+      calls.hedges().succeeded();
       done.complete(value);
       release(member);
     }
@@ -257,6 +300,16 @@ final class CallAttempt<Q, A> {
   }
 
   private void failed(MemberConnection member, Status status, CallTrace trace, Throwable cause) {
+    if (TransportRefusals.isTooLarge(status)) {
+      fail(
+          new ClientException.Rejected(
+              Status.Code.RESOURCE_EXHAUSTED,
+              TransportRefusals.TOO_LARGE,
+              member.endpoint(),
+              cause));
+      return;
+    }
+    boolean unprocessed = !trace.answered() && TransportRefusals.isUnprocessed(status);
     boolean lost = !trace.ended() && unavailable(status, trace);
     var answer =
         new ClientException.Rejected(
@@ -271,7 +324,10 @@ final class CallAttempt<Q, A> {
     }
     boolean elsewhere = failure.servedElsewhere();
     boolean notExecuted =
-        !trace.sent() || wrongMember || (trace.answered() && (failure.noLeader() || elsewhere));
+        !trace.sent()
+            || unprocessed
+            || wrongMember
+            || (trace.answered() && (failure.noLeader() || elsewhere));
     // An attempt that the deadline interrupts would hide why the member cannot pass the call on.
     boolean last =
         elsewhere

@@ -3,9 +3,12 @@ package io.concordkv.client;
 import io.concordkv.client.connect.HostResolver;
 import io.concordkv.client.connect.IdleChannelRetry;
 import io.concordkv.client.connect.ProxyRule;
+import io.concordkv.client.connect.StreamSlots;
+import io.concordkv.client.failure.HedgeBudget;
 import io.concordkv.client.site.NearestSite;
 import io.concordkv.client.site.PrimaryGenerations;
 import io.concordkv.client.thread.ClientThreads;
+import io.concordkv.client.thread.ClientTimer;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;
 import io.concordkv.proto.etcdserverpb.AuthenticateRequest;
 import io.concordkv.proto.etcdserverpb.AuthenticateResponse;
@@ -30,7 +33,6 @@ import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -68,7 +70,9 @@ final class CallRouter implements MemberOrder, AutoCloseable {
   private final NearestSite<MemberConnection> site;
   private final Set<CallAttempt<?, ?>> waitingReads;
   private final AtomicBoolean hurrying;
-  private final CountDownLatch closed;
+  private final AtomicBoolean closed;
+  private final HedgeBudget hedges;
+  private final RenewalStream renewals;
 
   CallRouter(ClientOptions options, Consumer<NettyChannelBuilder> channels) {
     this.options = options;
@@ -83,7 +87,7 @@ final class CallRouter implements MemberOrder, AutoCloseable {
               var tls = secure(each) ? tls(each) : null;
               return new MemberConnection(
                   each,
-                  channel(each, tls, proxy, channels),
+                  slots -> channel(each, tls, proxy, slots, channels),
                   tls,
                   proxy,
                   dialTimeout(),
@@ -104,7 +108,9 @@ final class CallRouter implements MemberOrder, AutoCloseable {
             this::prefer);
     this.waitingReads = ConcurrentHashMap.newKeySet();
     this.hurrying = new AtomicBoolean();
-    this.closed = new CountDownLatch(1);
+    this.closed = new AtomicBoolean();
+    this.hedges = new HedgeBudget();
+    this.renewals = new RenewalStream(this);
   }
 
   private CallRouter(CallRouter other, ClientOptions options) {
@@ -118,6 +124,8 @@ final class CallRouter implements MemberOrder, AutoCloseable {
     this.waitingReads = other.waitingReads;
     this.hurrying = other.hurrying;
     this.closed = other.closed;
+    this.hedges = other.hedges;
+    this.renewals = other.renewals;
   }
 
   @SuppressWarnings("deprecation") // Netty 4.1, which Spring Boot 3 selects, lacks the successor.
@@ -169,6 +177,7 @@ final class CallRouter implements MemberOrder, AutoCloseable {
       Endpoint endpoint,
       @Nullable TlsContext tls,
       ProxyRule proxy,
+      StreamSlots slots,
       Consumer<NettyChannelBuilder> channels) {
     var connectMillis = Math.min(MAX_CONNECT_MILLIS, dialTimeout().toMillis());
     var builder =
@@ -177,6 +186,7 @@ final class CallRouter implements MemberOrder, AutoCloseable {
             : HostResolver.channel(endpoint.host(), endpoint.port());
     proxy.applyTo(builder);
     builder.intercept(new IdleChannelRetry()).userAgent(USER_AGENT);
+    slots.observe(builder, endpoint.unix());
     if (tls != null) {
       builder.sslContext(tls);
     } else {
@@ -216,6 +226,14 @@ final class CallRouter implements MemberOrder, AutoCloseable {
     return members.order().get(0).endpoint();
   }
 
+  HedgeBudget hedges() {
+    return hedges;
+  }
+
+  RenewalStream renewals() {
+    return renewals;
+  }
+
   /// The ways to the shards of the keyspace.
   ShardDiscovery shards() {
     return shards;
@@ -243,7 +261,7 @@ final class CallRouter implements MemberOrder, AutoCloseable {
 
   /// Runs `task` on a new thread after `millis`.
   void later(long millis, Runnable task) {
-    CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS, callbacks).execute(task);
+    var unused = ClientTimer.CALLS.after(millis, TimeUnit.MILLISECONDS, task);
   }
 
   /// Lets `read` search for a second member periodically until `done` completes.
@@ -403,13 +421,8 @@ final class CallRouter implements MemberOrder, AutoCloseable {
     return members.of(endpoint);
   }
 
-  /// Sleeps until the time has passed or the client is closed. Returns whether it is closed.
-  boolean awaitClose(long nanos) throws InterruptedException {
-    return closed.await(nanos, TimeUnit.NANOSECONDS);
-  }
-
   boolean closed() {
-    return closed.getCount() == 0;
+    return closed.get();
   }
 
   /// Returns the exception for calls of a closed client.
@@ -454,7 +467,7 @@ final class CallRouter implements MemberOrder, AutoCloseable {
 
   @Override
   public void close() {
-    closed.countDown();
+    closed.set(true);
     members.order().forEach(MemberConnection::close);
     callbacks.execute(this::endNetwork);
   }

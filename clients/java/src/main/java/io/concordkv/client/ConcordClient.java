@@ -57,7 +57,8 @@ public final class ConcordClient implements AutoCloseable {
     this.auth = new AuthClient(calls);
     this.keyspaces = new KeyspaceClient(calls);
     this.store = new StoreClient(calls);
-    this.transactions = new StoreTransactions(store);
+    this.transactions =
+        new StoreTransactions(new OverloadRetries(store, calls.options().callTimeout()));
     this.blocks =
         new SpanningTransactions(new TransactionRoute(calls), transactions, calls::aborted);
     this.placement = new PlacementClient(calls);

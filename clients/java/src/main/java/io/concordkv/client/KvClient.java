@@ -34,7 +34,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -283,7 +285,7 @@ public final class KvClient {
         KVGrpc.getRangeMethod(),
         request,
         request.getSerializable() ? CallKind.LOCAL_READ : CallKind.READ,
-        calls.shards().route(request.getKey(), request.getRangeEnd()),
+        () -> calls.shards().route(request.getKey(), request.getRangeEnd()),
         RangeResponse::getHeader);
   }
 
@@ -342,7 +344,7 @@ public final class KvClient {
         KVGrpc.getPutMethod(),
         request,
         CallKind.WRITE,
-        calls.shards().route(request.getKey(), ByteString.EMPTY),
+        () -> calls.shards().route(request.getKey(), ByteString.EMPTY),
         PutResponse::getHeader);
   }
 
@@ -386,7 +388,7 @@ public final class KvClient {
         KVGrpc.getDeleteRangeMethod(),
         request,
         CallKind.WRITE,
-        calls.shards().route(request.getKey(), request.getRangeEnd()),
+        () -> calls.shards().route(request.getKey(), request.getRangeEnd()),
         DeleteRangeResponse::getHeader);
   }
 
@@ -409,12 +411,37 @@ public final class KvClient {
         TXN,
         request,
         onlyReads(request) ? CallKind.READ : CallKind.WRITE,
-        calls.shards().route(request),
+        () -> calls.shards().route(request),
         TxnResponse::getHeader);
   }
 
-  /// @param shard the shard that has all keys of the request; null: any member serves it
+  /// @param route returns the shard that has all keys of the request; null: any member serves it
   private <Q, A> CompletableFuture<A> send(
+      MethodDescriptor<Q, A> method,
+      Q request,
+      CallKind kind,
+      Supplier<@Nullable ShardRoute> route,
+      Function<A, ResponseHeader> headers) {
+    var routes = calls.shards().awaitedByBurst();
+    if (routes == null) {
+      return sendNow(method, request, kind, route.get(), headers);
+    }
+    var done = new CompletableFuture<A>();
+    var unused =
+        routes
+            .thenCompose(loaded -> sendNow(method, request, kind, route.get(), headers))
+            .whenComplete((answer, why) -> {
+              if (why == null) {
+                done.complete(answer);
+              } else {
+                done.completeExceptionally(
+                    why instanceof CompletionException ? why.getCause() : why);
+              }
+            });
+    return done;
+  }
+
+  private <Q, A> CompletableFuture<A> sendNow(
       MethodDescriptor<Q, A> method,
       Q request,
       CallKind kind,

@@ -1,10 +1,12 @@
 package io.concordkv.client;
 
 import io.concordkv.client.thread.ClientThreads;
+import io.concordkv.client.thread.ClientTimer;
 import io.concordkv.proto.etcdserverpb.LeaseKeepAliveResponse;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -23,21 +25,26 @@ public final class Lease implements AutoCloseable {
 
   private static final long MAX_RETRY_NANOS = Duration.ofSeconds(1).toNanos();
 
-  /// Maximum number of unanswered renewals.
+  /// Maximum number of unanswered renewals that have calls of their own.
   private static final int MAX_OPEN = 5;
 
   private final LeaseClient client;
   private final long id;
   private final long ttlNanos;
   private final CompletableFuture<Throwable> lost = new CompletableFuture<>();
-  private final CompletableFuture<Throwable> expiry = new CompletableFuture<>();
-  private final Thread keeper;
 
-  // The fields below are guarded by this.
-  private long deadlineNanos;
+  // Only code that holds the lock of this object writes the fields below. `alive` takes no lock,
+  // because a virtual thread that waits for one can delay the renewals.
+  private volatile long deadlineNanos;
+  private volatile boolean ended;
   private long renewalNanos;
   private int open;
-  private boolean ended;
+
+  /// The renewals since the last successful one. They alternate between the shared stream and a
+  /// call of their own.
+  private int attempts;
+
+  private @Nullable Future<?> timer;
   private @Nullable Throwable failure;
 
   /// @param sentNanos [System#nanoTime] before the request that `ttlSeconds` answers was sent
@@ -47,7 +54,8 @@ public final class Lease implements AutoCloseable {
     this.ttlNanos = Duration.ofSeconds(ttlSeconds).toNanos();
     this.deadlineNanos = sentNanos + ttlNanos;
     this.renewalNanos = sentNanos + ttlNanos / RENEWALS;
-    this.keeper = ClientThreads.start("lease-" + Long.toHexString(id), this::keep);
+    client.renewals().count(1);
+    schedule();
   }
 
   /// The ID to pass to a put, so that the key is deleted when this lease ends.
@@ -56,95 +64,111 @@ public final class Lease implements AutoCloseable {
   }
 
   /// Whether the cluster is certain to keep the lease. Once false, it stays false.
-  public synchronized boolean alive() {
-    return !ended && System.nanoTime() - deadlineNanos < 0;
+  public boolean alive() {
+    return !ended && (System.nanoTime() - deadlineNanos < 0 || isJustRenewed());
+  }
+
+  /// With the lock, no renewal can extend a deadline that has passed.
+  private synchronized boolean isJustRenewed() {
+    return System.nanoTime() - deadlineNanos < 0;
   }
 
   /// Completes with the reason when the lease is lost; never if it is closed before.
   public CompletableFuture<Throwable> lost() {
-    return lost.copy();
+    return ClientThreads.isolated(lost);
+  }
+
+  private synchronized void schedule() {
+    if (timer != null) {
+      timer.cancel(false);
+    }
+    if (!ended) {
+      long now = System.nanoTime();
+      long pause = Math.min(renewalNanos - now, deadlineNanos - now);
+      timer = ClientTimer.LEASES.after(pause, TimeUnit.NANOSECONDS, this::keep);
+    }
   }
 
   private void keep() {
-    try {
-      while (alive()) {
-        if (renewalIsDue()) {
-          renew();
-        }
-        if (client.awaitClose(pauseNanos())) {
-          expireWithoutThread();
-          return;
-        }
+    if (!alive()) {
+      lose(reason());
+    } else if (client.closed()) {
+      expireWithoutClient();
+    } else {
+      int attempt = dueAttempt();
+      schedule();
+      if (attempt >= 0) {
+        renew(attempt % 2 == 0);
       }
-    } catch (InterruptedException closed) {
-      return;
-    }
-    if (end()) {
-      lost.complete(reason());
     }
   }
 
   /// The lease of a closed client is lost at its deadline. The timer keeps neither of them
   /// reachable.
-  private synchronized void expireWithoutThread() {
+  private synchronized void expireWithoutClient() {
     if (!ended) {
-      var unused =
-          expiry
-              .completeOnTimeout(reason(), deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)
-              .thenAcceptAsync(lost::complete);
+      var result = lost;
+      var why = reason();
+      long pause = deadlineNanos - System.nanoTime();
+      timer = ClientTimer.LEASES.after(pause, TimeUnit.NANOSECONDS, () -> result.complete(why));
     }
   }
 
-  private synchronized long pauseNanos() {
-    return Math.max(0, Math.min(renewalNanos, deadlineNanos) - System.nanoTime());
-  }
-
-  private synchronized boolean renewalIsDue() {
+  /// Returns the number of the renewal to send now; negative: none is due.
+  private synchronized int dueAttempt() {
     long now = System.nanoTime();
     if (now - renewalNanos < 0) {
-      return false;
+      return -1;
     }
     renewalNanos = now + Math.min(MAX_RETRY_NANOS, ttlNanos / RETRIES);
-    boolean due = open < MAX_OPEN;
-    open += due ? 1 : 0;
-    return due;
+    if (open >= MAX_OPEN) {
+      // The shared stream bounds its own renewals, and may work while the calls wait.
+      return 0;
+    }
+    open += attempts % 2;
+    return attempts++;
   }
 
-  private void renew() {
+  private void renew(boolean shared) {
     long sentNanos = System.nanoTime();
     var unused =
-        client
-            .keepAliveOnceAsync(id)
-            .whenComplete((answer, why) -> {
+        (shared ? client.renewShared(id) : client.keepAliveOnceAsync(id))
+            .whenComplete((answer, failed) -> {
+              var why = failed instanceof CompletionException ? failed.getCause() : failed;
+              ended(shared, why);
               if (why == null) {
                 renewed(sentNanos, answer);
-              } else {
-                failed(
-                    why instanceof CompletionException e && e.getCause() != null
-                        ? e.getCause()
-                        : why);
+              } else if (LeaseClient.saysNotFound(why)) {
+                lose(why);
               }
             });
   }
 
+  /// Notes the end of a renewal. If the first one fails on the stream, a call follows at once.
+  private synchronized void ended(boolean shared, @Nullable Throwable why) {
+    if (!shared) {
+      open--;
+      failure = why == null ? failure : why;
+    } else if (why != null && attempts == 1) {
+      renewalNanos = System.nanoTime();
+      schedule();
+    }
+  }
+
   private synchronized void renewed(long sentNanos, LeaseKeepAliveResponse answer) {
-    open--;
     long deadline = sentNanos + Duration.ofSeconds(answer.getTTL()).toNanos();
     // An answer after the deadline is too late: the owner may already know that the lease is lost.
     if (alive() && deadline - deadlineNanos > 0) {
       deadlineNanos = deadline;
       renewalNanos = sentNanos + ttlNanos / RENEWALS;
       failure = null;
+      attempts = 0;
+      schedule();
     }
   }
 
-  private void failed(Throwable why) {
-    synchronized (this) {
-      open--;
-      failure = why;
-    }
-    if (LeaseClient.saysNotFound(why) && end()) {
-      keeper.interrupt();
+  private void lose(Throwable why) {
+    if (end()) {
       lost.complete(why);
     }
   }
@@ -154,11 +178,16 @@ public final class Lease implements AutoCloseable {
   }
 
   /// Ends the lease for its owner. Returns false if it has already ended.
-  private synchronized boolean end() {
-    boolean first = !ended;
-    ended = true;
-    expiry.cancel(false);
-    return first;
+  private boolean end() {
+    synchronized (this) {
+      if (ended) {
+        return false;
+      }
+      ended = true;
+      schedule();
+    }
+    client.renewals().count(-1);
+    return true;
   }
 
   /// Stops the renewals and revokes the lease, which deletes its keys. After a temporary failure,
@@ -166,11 +195,8 @@ public final class Lease implements AutoCloseable {
   @Override
   public void close() {
     boolean revoke = alive();
-    if (end()) {
-      keeper.interrupt();
-      if (revoke) {
-        client.end(id);
-      }
+    if (end() && revoke) {
+      client.end(id);
     }
   }
 }

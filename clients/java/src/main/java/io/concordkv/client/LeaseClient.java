@@ -157,9 +157,17 @@ public final class LeaseClient {
         : cause instanceof ClientException;
   }
 
-  /// As [CallRouter#awaitClose].
-  boolean awaitClose(long nanos) throws InterruptedException {
-    return calls.awaitClose(nanos);
+  boolean closed() {
+    return calls.closed();
+  }
+
+  RenewalStream renewals() {
+    return calls.renewals();
+  }
+
+  /// As [#keepAliveOnceAsync], on the shared stream and without retries.
+  CompletableFuture<LeaseKeepAliveResponse> renewShared(long id) {
+    return requireLease(renewals().renew(id));
   }
 
   static boolean saysNotFound(Throwable why) {
@@ -187,22 +195,24 @@ public final class LeaseClient {
   /// As [#keepAliveOnce(long)], without blocking. If the call fails, the future completes
   /// exceptionally.
   public CompletableFuture<LeaseKeepAliveResponse> keepAliveOnceAsync(long id) {
+    var request = LeaseKeepAliveRequest.newBuilder().setID(id).build();
+    return requireLease(calls.read(LeaseGrpc.getLeaseKeepAliveMethod(), request));
+  }
+
+  private CompletableFuture<LeaseKeepAliveResponse> requireLease(
+      CompletableFuture<LeaseKeepAliveResponse> renewal) {
     var endpoint = calls.preferred();
-    return calls
-        .read(
-            LeaseGrpc.getLeaseKeepAliveMethod(),
-            LeaseKeepAliveRequest.newBuilder().setID(id).build())
-        .thenApply(answer -> {
-          if (answer.getTTL() <= 0) {
-            var text = "etcdserver: requested lease not found";
-            throw new ClientException.Rejected(
-                Status.Code.NOT_FOUND,
-                text,
-                endpoint,
-                Status.NOT_FOUND.withDescription(text).asRuntimeException());
-          }
-          return answer;
-        });
+    return renewal.thenApply(answer -> {
+      if (answer.getTTL() <= 0) {
+        var text = "etcdserver: requested lease not found";
+        throw new ClientException.Rejected(
+            Status.Code.NOT_FOUND,
+            text,
+            endpoint,
+            Status.NOT_FOUND.withDescription(text).asRuntimeException());
+      }
+      return answer;
+    });
   }
 
   /// Internal to `concord shadow`; it may change in any release. Renews leases through one stream,

@@ -2,12 +2,14 @@ package io.concordkv.client;
 
 import io.concordkv.client.failure.ErrorNames;
 import io.concordkv.client.thread.ClientThreads;
+import io.concordkv.client.thread.ClientTimer;
 import io.concordkv.proto.etcdserverpb.AuthenticateRequest;
 import io.concordkv.proto.etcdserverpb.AuthenticateResponse;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -66,8 +68,13 @@ final class LoginToken {
   private CompletableFuture<AuthenticateResponse> logIn(Credentials.Supplied supplied) {
     var asked =
         CompletableFuture.supplyAsync(
-                supplied.password(), task -> ClientThreads.start("concord-password", task))
-            .orTimeout(SUPPLIER_SECONDS, TimeUnit.SECONDS);
+            supplied.password(), task -> ClientThreads.start("concord-password", task));
+    var limit =
+        ClientTimer.CALLS.after(
+            SUPPLIER_SECONDS,
+            TimeUnit.SECONDS,
+            () -> asked.completeExceptionally(new TimeoutException()));
+    var unused = asked.whenComplete((secret, failure) -> limit.cancel(false));
     password = asked;
     return asked.thenCompose(secret -> logIn(supplied.user(), secret));
   }
@@ -141,7 +148,8 @@ final class LoginToken {
         token()
             .whenComplete((current, refused) -> {
               if (refused != null) {
-                done.completeExceptionally(refused);
+                // This runs the application's callbacks, and other calls share the login.
+                ClientThreads.execute(() -> done.completeExceptionally(refused));
               } else if (!done.isDone()) {
                 var unusedCall =
                     call.apply(current)

@@ -2,11 +2,13 @@ package io.concordkv.client;
 
 import io.concordkv.client.connect.CallTrace;
 import io.concordkv.client.connect.ProxyRule;
+import io.concordkv.client.connect.StreamSlots;
 import io.concordkv.client.failure.CallFailure;
 import io.concordkv.client.failure.RetryBackoff;
 import io.concordkv.client.site.NearestSite;
 import io.concordkv.client.site.PrimaryGenerations;
-import io.concordkv.client.thread.ClientThreads;
+import io.concordkv.client.thread.ClientTimer;
+import io.concordkv.client.watch.SharedWatches;
 import io.concordkv.proto.health.HealthCheckRequest;
 import io.concordkv.proto.health.HealthCheckResponse;
 import io.concordkv.proto.health.HealthGrpc;
@@ -28,12 +30,16 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// The connection to one endpoint, and the known state of its member.
 final class MemberConnection {
   /// Time after an answer in which a member gets requests without a check.
   private static final long FRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+  /// Time for which all quiet watches rely on one check.
+  private static final long CHECKED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /// A member changes its TLS provider when it reads the end of a failed handshake. The next
   /// connection can arrive before that, so retries continue for about a second.
@@ -56,7 +62,10 @@ final class MemberConnection {
   }
 
   private final Endpoint endpoint;
+  private final Function<StreamSlots, ManagedChannel> channels;
   private final ManagedChannel channel;
+  private final StreamSlots slots = new StreamSlots();
+  private final SharedWatches watches = new SharedWatches(this::watchCall);
   private final @Nullable TlsContext tls;
   private final ProxyRule proxy;
   private final PrimaryGenerations generations;
@@ -66,7 +75,10 @@ final class MemberConnection {
 
   private final Duration dialTimeout;
   private volatile long servedNanos = System.nanoTime() - FRESH_NANOS;
+  private volatile long checkedNanos = System.nanoTime() - CHECKED_NANOS;
+  private volatile @Nullable Metadata checkedHeaders;
   private @Nullable CompletableFuture<Health> check;
+  private final AtomicReference<@Nullable MemberConnection> renewals = new AtomicReference<>();
   private volatile NearestSite.Distance distance = NearestSite.Distance.UNKNOWN;
 
   /// The result of a check.
@@ -87,7 +99,7 @@ final class MemberConnection {
   /// @param tls null: a plain connection
   MemberConnection(
       Endpoint endpoint,
-      ManagedChannel channel,
+      Function<StreamSlots, ManagedChannel> channels,
       @Nullable TlsContext tls,
       ProxyRule proxy,
       Duration dialTimeout,
@@ -96,7 +108,8 @@ final class MemberConnection {
     this.endpoint = endpoint;
     this.tls = tls;
     this.proxy = proxy;
-    this.channel = channel;
+    this.channels = channels;
+    this.channel = channels.apply(slots);
     this.needingLeader =
         ClientInterceptors.intercept(
             channel, MetadataUtils.newAttachHeadersInterceptor(NEEDS_LEADER));
@@ -109,6 +122,41 @@ final class MemberConnection {
 
   NearestSite.Distance distance() {
     return distance;
+  }
+
+  StreamSlots slots() {
+    return slots;
+  }
+
+  SharedWatches watches() {
+    return watches;
+  }
+
+  private <Q, A> ClientCall<Q, A> watchCall(MethodDescriptor<Q, A> method, String token) {
+    return call(method, CallOptions.DEFAULT, false, token);
+  }
+
+  /// Returns a second connection to the member, which only renewals use. [RenewalStream] calls it
+  /// under its lock.
+  MemberConnection forRenewals() {
+    var second = renewals.get();
+    if (second == null) {
+      second = new MemberConnection(endpoint, channels, tls, proxy, dialTimeout, generations);
+      renewals.set(second);
+      if (channel.isShutdown()) {
+        second.close();
+      }
+    }
+    return second;
+  }
+
+  boolean hasJustPassedCheck() {
+    return System.nanoTime() - checkedNanos < CHECKED_NANOS;
+  }
+
+  /// Whether another cluster has become the primary since the last successful check.
+  boolean isOutdated() {
+    return generations.isOutdated(checkedHeaders);
   }
 
   /// Whether the connection uses TLS.
@@ -197,6 +245,7 @@ final class MemberConnection {
       channel.enterIdle();
     }
     boolean connected = channel.getState(true) == ConnectivityState.READY;
+    boolean queued = slots.isFull();
     var trace = new CallTrace();
     var options =
         trace.follow(
@@ -222,18 +271,26 @@ final class MemberConnection {
             }
             distance = distance.measured(headers.get(), System.nanoTime() - startNanos);
             served();
+            checkedHeaders = headers.get();
+            checkedNanos = System.nanoTime();
             result.complete(new Health.Serving());
           }
 
           @Override
           public void onError(Throwable failure) {
-            var health = health(failure, trace, connected);
+            var found = health(failure, trace, connected);
+            var health =
+                queued && found instanceof Health.Silent
+                    ? new Health.Silent(slots.refusal())
+                    : found;
             if (retries < HANDSHAKE_RETRIES
                 && health instanceof Health.Unreachable
                 && maySucceedNextTime(failure)) {
-              CompletableFuture.delayedExecutor(
-                      RetryBackoff.millis(retries), TimeUnit.MILLISECONDS, ClientThreads::execute)
-                  .execute(() -> start(result, retries + 1));
+              var unused =
+                  ClientTimer.CALLS.after(
+                      RetryBackoff.millis(retries),
+                      TimeUnit.MILLISECONDS,
+                      () -> start(result, retries + 1));
             } else {
               result.complete(health);
             }
@@ -277,9 +334,17 @@ final class MemberConnection {
 
   void close() {
     channel.shutdownNow();
+    var second = renewals.get();
+    if (second != null) {
+      second.close();
+    }
   }
 
   void awaitEnd(long seconds) throws InterruptedException {
     channel.awaitTermination(seconds, TimeUnit.SECONDS);
+    var second = renewals.get();
+    if (second != null) {
+      second.awaitEnd(seconds);
+    }
   }
 }

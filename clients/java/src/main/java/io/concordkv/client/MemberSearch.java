@@ -1,6 +1,8 @@
 package io.concordkv.client;
 
 import io.concordkv.client.MemberConnection.Health;
+import io.concordkv.client.thread.ClientThreads;
+import io.concordkv.client.thread.ClientTimer;
 import io.grpc.Deadline;
 import io.grpc.Status;
 import java.util.HashMap;
@@ -59,15 +61,8 @@ final class MemberSearch {
     // The first check begins before the limit can end, so a failure always names a member.
     begin(0);
     long limitMillis = Math.max(0, deadline.timeRemaining(TimeUnit.MILLISECONDS));
-    var unused =
-        result
-            .copy()
-            .orTimeout(limitMillis, TimeUnit.MILLISECONDS)
-            .whenComplete((ignored, late) -> {
-              if (late != null) {
-                giveUp();
-              }
-            });
+    var limit = ClientTimer.CALLS.after(limitMillis, TimeUnit.MILLISECONDS, this::giveUp);
+    var unused = result.whenComplete((found, broken) -> limit.cancel(false));
     return result;
   }
 
@@ -101,7 +96,8 @@ final class MemberSearch {
         last = --open == 0 && begun == candidates.size();
       }
       if (last) {
-        giveUp();
+        // The failure runs the application's callbacks, and other calls share this check.
+        ClientThreads.execute(this::giveUp);
       }
     } else {
       result.complete(new Result.Found(member));
@@ -118,11 +114,15 @@ final class MemberSearch {
     }
   }
 
+  private static Status silence(MemberConnection member) {
+    return member.slots().isOverdrawn() ? member.slots().refusal() : SILENCE;
+  }
+
   private void giveUp() {
     var all = new LinkedHashMap<MemberConnection, Status>();
     synchronized (this) {
       for (var candidate : candidates.subList(0, begun)) {
-        all.put(candidate, failures.getOrDefault(candidate, SILENCE));
+        all.put(candidate, failures.getOrDefault(candidate, silence(candidate)));
       }
     }
     result.complete(new Result.Nobody(all));

@@ -34,6 +34,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -42,7 +43,8 @@ import org.jspecify.annotations.Nullable;
 /// Leads the calls of a client to the shards of its keyspace.
 ///
 /// 1. A client begins without knowledge. Its calls go to any member, which finds the shard itself.
-///    If the keyspace is sharded, the answers have the header [#MEMBER].
+///    If the keyspace is sharded, the answers have the header [#MEMBER]. Only a burst waits for
+///    step 2.
 /// 2. Then the client reads the shards once. From then on, a call about the keys of one shard goes
 ///    to the leader of this shard ([ShardRoute]).
 /// 3. Each response of a shard names its leader in the header [#LEADER], and the route follows it.
@@ -67,6 +69,12 @@ final class ShardDiscovery {
 
   private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+  /// The calls of a new client that do not wait for its routes, as those of a short command.
+  private static final int UNROUTED_CALLS = 3;
+
+  /// The longest wait for the first routes.
+  private static final long LOAD_MILLIS = 1000;
+
   private final CallRouter calls;
 
   /// The ids of the members behind the endpoints, as far as they are known.
@@ -79,6 +87,8 @@ final class ShardDiscovery {
   private final Set<Long> hintless = ConcurrentHashMap.newKeySet();
 
   private final AtomicBoolean spread = new AtomicBoolean();
+  private final AtomicInteger firstCalls = new AtomicInteger();
+  private final CompletableFuture<Boolean> loaded = new CompletableFuture<>();
   private volatile @Nullable Known known;
 
   /// The latest request for the shards. Guarded by this.
@@ -103,6 +113,37 @@ final class ShardDiscovery {
   /// Whether the keyspace of the client is sharded. False until the first answer.
   boolean sharded() {
     return !ids.isEmpty();
+  }
+
+  /// Returns the first load of the routes if a call should wait for it, and otherwise null. A burst
+  /// would otherwise go to one member, which would forward most of it.
+  @Nullable CompletableFuture<Boolean> awaitedByBurst() {
+    if (loaded.isDone() || calls.options().keyspace().isEmpty() || calls.members().size() < 2) {
+      return null;
+    }
+    int earlier = firstCalls.getAndIncrement();
+    if (earlier == UNROUTED_CALLS) {
+      calls.later(LOAD_MILLIS, () -> loaded.complete(false));
+      var unused =
+          calls
+              .members()
+              .get(0)
+              .check()
+              .thenCompose(health -> sharded() ? load() : CompletableFuture.completedFuture(true))
+              .whenComplete((any, failure) -> loaded.complete(failure == null));
+    }
+    return earlier < UNROUTED_CALLS || loaded.isDone() ? null : loaded;
+  }
+
+  /// Reads the shards, and the ids of the members.
+  private CompletableFuture<Boolean> load() {
+    var checks =
+        calls.members().stream()
+            .filter(member -> id(member) == 0)
+            .map(MemberConnection::check)
+            .toArray(CompletableFuture<?>[]::new);
+    var shards = known == null ? read() : CompletableFuture.completedFuture(true);
+    return CompletableFuture.allOf(checks).thenCombine(shards, (checked, read) -> true);
   }
 
   /// Notes the member that answers at `endpoint`.

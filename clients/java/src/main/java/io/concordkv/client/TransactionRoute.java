@@ -17,7 +17,9 @@ record TransactionRoute(CallRouter calls) implements TransactionLoop.Route {
     try {
       return calls.shards().spansShards(request)
           ? Optional.empty()
-          : Optional.of(new KvClient(calls).txn(request));
+          : Optional.of(
+              OverloadRetries.send(
+                  calls.options().callTimeout(), () -> new KvClient(calls).txn(request)));
     } catch (ClientException.Rejected refused) {
       // A member counts the operations before it looks for their shards.
       boolean large = refused.errorName().equals("TOO_MANY_OPERATIONS") && calls.shards().sharded();

@@ -4,12 +4,8 @@ import io.concordkv.client.watch.ShardCursor;
 import io.concordkv.client.watch.WatchConnection;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
-import io.concordkv.proto.etcdserverpb.WatchGrpc;
-import io.concordkv.proto.etcdserverpb.WatchRequest;
 import io.concordkv.proto.etcdserverpb.WatchResponse;
-import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.proto.v1.WatchPosition;
-import io.grpc.CallOptions;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -82,17 +78,11 @@ final class WatchProgress {
       mode = !position.known() ? Mode.CURSOR : mayLocate ? Mode.LOCATING : mode;
     }
     if (overShards()) {
-      return WatchConnection.ofShards(
-          member.call(StoreGrpc.getWatchMethod(), CallOptions.DEFAULT, false, token),
-          cursor.resume(request),
-          receiver);
+      return member.watches().watch(cursor.resume(request), token, receiver);
     }
     // Progress notifications keep the position of a quiet watch ahead of compactions.
     var create = position.resume(request).toBuilder().setProgressNotify(true);
-    return WatchConnection.ofKeyspace(
-        member.call(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT, false, token),
-        WatchRequest.newBuilder().setCreateRequest(create).build(),
-        receiver);
+    return member.watches().watch(create.build(), sharded, token, receiver);
   }
 
   /// Takes the shards of the range from a first response, if the call was made only for them. Then

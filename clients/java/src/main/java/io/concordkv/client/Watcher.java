@@ -5,6 +5,8 @@ import io.concordkv.client.failure.ErrorNames;
 import io.concordkv.client.failure.FailureText;
 import io.concordkv.client.failure.RetryBackoff;
 import io.concordkv.client.kv.CursorText;
+import io.concordkv.client.thread.WakeUp;
+import io.concordkv.client.watch.SharedWatches;
 import io.concordkv.client.watch.WatchConnection;
 import io.concordkv.client.watch.WatchHistory;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
@@ -35,7 +37,8 @@ import org.jspecify.annotations.Nullable;
 /// can mean a restore or just a lagging member, so a linearizable read decides whether the watch
 /// ends or reconnects.
 ///
-/// Memory is bounded: the client requests only a few messages ahead of the reader.
+/// The watches of a client share a stream. Each buffers about 4 MiB; beyond that, it pauses, and
+/// resumes from the history when its reader has caught up.
 public final class Watcher implements AutoCloseable {
 
   /// Time without a message after which the member is checked.
@@ -57,6 +60,7 @@ public final class Watcher implements AutoCloseable {
   private final LinkedBlockingQueue<Item> items = new LinkedBlockingQueue<>();
   private final WatchHistory history = new WatchHistory();
   private volatile @Nullable Stream stream;
+  private volatile @Nullable WakeUp waiting;
 
   /// Whether the first answer of the stream has arrived.
   private boolean greeted;
@@ -146,6 +150,24 @@ public final class Watcher implements AutoCloseable {
     }
   }
 
+  /// Internal; it may change in any release. Runs `task` once on a thread of the client, when
+  /// [#poll] has work. With it, a reader needs no thread. Only the reader may call this.
+  public void whenDue(Runnable task) {
+    var wakeUp = new WakeUp(task, QUIET_NANOS);
+    waiting = wakeUp;
+    if (!items.isEmpty()) {
+      wakeUp.run();
+    }
+  }
+
+  private void add(Item item) {
+    items.add(item);
+    var wakeUp = waiting;
+    if (wakeUp != null) {
+      wakeUp.run();
+    }
+  }
+
   /// Returns the next item, or null at `end` or when a check of the member is due.
   private @Nullable Item item(long end) throws InterruptedException {
     if (closed) {
@@ -155,8 +177,14 @@ public final class Watcher implements AutoCloseable {
     if (calls.closed()) {
       throw CallRouter.closedClient(calls.preferred());
     }
-    if (!searching && (stream == null || System.nanoTime() - heardNanos >= QUIET_NANOS)) {
-      search();
+    var current = stream;
+    if (!searching && (current == null || System.nanoTime() - heardNanos >= QUIET_NANOS)) {
+      if (current != null && greeted && current.member.hasJustPassedCheck()) {
+        heardNanos = System.nanoTime();
+        interrupt(null);
+      } else {
+        search();
+      }
     }
     long waitNanos = end - System.nanoTime();
     if (!searching) {
@@ -284,7 +312,7 @@ public final class Watcher implements AutoCloseable {
           if (why != null) {
             calls.moveOnFrom(member);
           }
-          items.add(new Compared(read));
+          add(new Compared(read));
         });
   }
 
@@ -356,9 +384,9 @@ public final class Watcher implements AutoCloseable {
               .login()
               .token()
               .whenComplete((fetched, why) ->
-                  items.add(why == null ? new Searched(result, fetched) : new LoginFailed(why)));
+                  add(why == null ? new Searched(result, fetched) : new LoginFailed(why)));
     } else {
-      items.add(new Searched(result, ""));
+      add(new Searched(result, ""));
     }
   }
 
@@ -408,7 +436,7 @@ public final class Watcher implements AutoCloseable {
     // The search has shown whether the keyspace is sharded.
     var fresh =
         progress.connect(
-            member, token, calls.shards().sharded(), arrival -> items.add(new Arrived(arrival)));
+            member, token, calls.shards().sharded(), arrival -> add(new Arrived(arrival)));
     if (!(progress.overShards() && interruption instanceof ClientException.Rejected)) {
       interruption = null;
     }
@@ -429,7 +457,7 @@ public final class Watcher implements AutoCloseable {
   }
 
   private void ended(MemberConnection member, StatusRuntimeException status) {
-    if (closed) {
+    if (closed || SharedWatches.isResumption(status.getStatus())) {
       return;
     }
     var failure = CallFailure.of(status);
@@ -490,7 +518,7 @@ public final class Watcher implements AutoCloseable {
     if (current != null) {
       current.call.cancel("closed");
     }
-    items.add(new Closed());
+    add(new Closed());
   }
 
   private sealed interface Item {}

@@ -31,7 +31,7 @@ class ClusterEndpointsTest {
             each ->
                 new MemberConnection(
                     each,
-                    idle,
+                    slots -> idle,
                     each.secure(false)
                         ? TlsContext.client(
                             TlsSettings.DEFAULT.withoutVerification(), "", true, ignored -> {})

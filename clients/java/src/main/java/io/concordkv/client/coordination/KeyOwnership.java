@@ -6,6 +6,7 @@ import io.concordkv.client.Lease;
 import io.concordkv.client.Watcher;
 import io.concordkv.client.failure.RetryBackoff;
 import io.concordkv.client.thread.ClientThreads;
+import io.concordkv.client.thread.ClientTimer;
 import io.concordkv.proto.mvccpb.Event;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -17,8 +18,6 @@ import org.jspecify.annotations.Nullable;
 final class KeyOwnership {
   /// A shorter hold costs no watch.
   private static final long UNWATCHED_MILLIS = 100;
-
-  private static final Duration POLL = Duration.ofSeconds(1);
 
   private final ConcordClient client;
   private final QueuedCandidacy candidacy;
@@ -36,9 +35,8 @@ final class KeyOwnership {
   /// @param candidacy has just won
   static KeyOwnership begin(ConcordClient client, QueuedCandidacy candidacy, Lease lease) {
     var ownership = new KeyOwnership(client, candidacy, lease);
-    CompletableFuture.delayedExecutor(
-            UNWATCHED_MILLIS, TimeUnit.MILLISECONDS, ClientThreads::execute)
-        .execute(ownership::follow);
+    var unused =
+        ClientTimer.CALLS.after(UNWATCHED_MILLIS, TimeUnit.MILLISECONDS, () -> ownership.follow(0));
     return ownership;
   }
 
@@ -55,40 +53,39 @@ final class KeyOwnership {
   }
 
   CompletableFuture<Throwable> lost() {
-    return lost.copy();
+    return ClientThreads.isolated(lost);
   }
 
-  private void follow() {
+  /// The watch begins before the read, so it also notices a restore after the read.
+  private void follow(int retries) {
     try {
-      for (int retries = 0; held(); retries++) {
-        if (seesDeletion()) {
-          lose(
-              new IllegalStateException(
-                  "the key " + candidacy.key().toStringUtf8() + " was deleted"));
-        } else {
-          Thread.sleep(RetryBackoff.millis(retries));
-        }
+      var changes = held() ? watch() : null;
+      watcher = changes;
+      if (!held()) {
+        closeWatch();
+      } else if (!candidacy.isStored()) {
+        deleted();
+      } else if (changes != null && changes.revision() > 0) {
+        awaitDeletion(changes, retries);
+      } else {
+        retry(retries);
       }
-    } catch (RuntimeException | InterruptedException cannotKnow) {
+    } catch (ClientException failure) {
+      if (QueuedCandidacy.isTemporary(failure)) {
+        retry(retries);
+      } else {
+        lose(failure);
+      }
+    } catch (RuntimeException cannotKnow) {
       lose(cannotKnow);
     }
   }
 
-  /// Returns false if the watch or the hold has ended. The watch begins before the read, so it also
-  /// notices a restore after the read.
-  private boolean seesDeletion() throws InterruptedException {
-    try (var changes = watch()) {
-      watcher = changes;
-      if (held() && !candidacy.isStored()) {
-        return true;
-      }
-      return changes != null && changes.revision() > 0 && awaitDeletion(changes);
-    } catch (ClientException failure) {
-      if (!QueuedCandidacy.isTemporary(failure)) {
-        throw failure;
-      }
-      return false;
-    }
+  private void retry(int retries) {
+    closeWatch();
+    var unused =
+        ClientTimer.CALLS.after(
+            RetryBackoff.millis(retries), TimeUnit.MILLISECONDS, () -> follow(retries + 1));
   }
 
   /// Returns null if the member refuses the watch. Repeated reads then replace it.
@@ -100,25 +97,41 @@ final class KeyOwnership {
     }
   }
 
-  private boolean awaitDeletion(Watcher changes) throws InterruptedException {
+  /// Holds no thread while it waits.
+  private void awaitDeletion(Watcher changes, int retries) {
     try {
-      while (held()) {
-        var message = changes.poll(POLL);
-        if (message != null
-            && message.getEventsList().stream()
-                .anyMatch(event -> event.getType() == Event.EventType.DELETE)) {
-          return true;
-        }
+      var message = held() ? changes.poll(Duration.ZERO) : null;
+      if (!held()) {
+        closeWatch();
+      } else if (message != null
+          && message.getEventsList().stream()
+              .anyMatch(event -> event.getType() == Event.EventType.DELETE)) {
+        deleted();
+      } else {
+        changes.whenDue(() -> awaitDeletion(changes, retries));
       }
-      return false;
     } catch (ClientException compactedOrCancelled) {
-      return false;
+      retry(retries);
+    } catch (RuntimeException | InterruptedException cannotKnow) {
+      lose(cannotKnow);
     }
   }
 
+  private void deleted() {
+    lose(new IllegalStateException("the key " + candidacy.key().toStringUtf8() + " was deleted"));
+  }
+
   private void lose(Throwable why) {
+    closeWatch();
     if (held() && lost.complete(why)) {
       LeasedCandidacy.leave(lease);
+    }
+  }
+
+  private void closeWatch() {
+    var current = watcher;
+    if (current != null) {
+      current.close();
     }
   }
 
@@ -126,10 +139,7 @@ final class KeyOwnership {
     try {
       lease.close();
     } finally {
-      var current = watcher;
-      if (current != null) {
-        current.close();
-      }
+      closeWatch();
     }
   }
 }

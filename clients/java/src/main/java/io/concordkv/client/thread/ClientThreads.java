@@ -1,23 +1,20 @@
 package io.concordkv.client.thread;
 
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
-import java.util.concurrent.ThreadFactory;
 
-/// Starts virtual threads from Java 24 on, and daemon threads before. In Java 21 to 23, a virtual
-/// thread that waits in `synchronized` blocks its carrier.
+/// The threads of all clients. They are platform threads: virtual threads are not time-sliced, and
+/// the common pool is bounded, so an application that computes in either would stop the renewals.
 public final class ClientThreads {
-  private static final boolean VIRTUAL = Runtime.version().feature() >= 24;
-  private static final ThreadFactory THREADS = VIRTUAL ? virtualThreads() : ClientThreads::daemon;
   private static final Executor TASKS =
-      VIRTUAL ? task -> THREADS.newThread(task).start() : Executors.newCachedThreadPool(THREADS);
+      Executors.newCachedThreadPool(task -> daemon("concord-callback", task));
 
   private ClientThreads() {}
 
   /// Runs `task` on a new thread.
   public static Thread start(String name, Runnable task) {
-    var thread = THREADS.newThread(task);
-    thread.setName(name);
+    var thread = daemon(name, task);
     thread.start();
     return thread;
   }
@@ -27,19 +24,15 @@ public final class ClientThreads {
     TASKS.execute(task);
   }
 
-  private static Thread daemon(Runnable task) {
-    var thread = new Thread(task, "concord-callback");
-    thread.setDaemon(true);
-    return thread;
+  /// Returns a copy of `source` for the application. Its callbacks may block without delaying the
+  /// client or another copy.
+  public static <T> CompletableFuture<T> isolated(CompletableFuture<T> source) {
+    return source.isDone() ? source.copy() : source.thenApplyAsync(value -> value, TASKS);
   }
 
-  private static ThreadFactory virtualThreads() {
-    try {
-      var builder = Thread.class.getMethod("ofVirtual").invoke(null);
-      return (ThreadFactory)
-          Class.forName("java.lang.Thread$Builder").getMethod("factory").invoke(builder);
-    } catch (ReflectiveOperationException hidden) {
-      return ClientThreads::daemon;
-    }
+  static Thread daemon(String name, Runnable task) {
+    var thread = new Thread(task, name);
+    thread.setDaemon(true);
+    return thread;
   }
 }

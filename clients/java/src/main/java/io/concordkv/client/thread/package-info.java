@@ -1,4 +1,4 @@
-/// The threads of a client on each version of Java.
+/// The threads and timers of the clients.
 ///
 /// This package is internal.
 @NullMarked

@@ -1,6 +1,6 @@
 package io.concordkv.client.transaction;
 
-import io.concordkv.client.thread.ClientThreads;
+import io.concordkv.client.thread.ClientTimer;
 import io.concordkv.proto.v1.KeyRange;
 import io.concordkv.proto.v1.LockRequest;
 import io.concordkv.proto.v1.RangeResult;
@@ -8,6 +8,8 @@ import io.concordkv.proto.v1.TransactionRank;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// The locks and the rank of a transaction, over all its runs. While it has locks, a thread tells
@@ -21,7 +23,10 @@ final class ClientLocks {
   private final StoreCalls calls;
   private final TransactionPriority priority;
   private @Nullable TransactionRank rank;
-  private @Nullable Thread keeper;
+  private volatile @Nullable Future<?> keeper;
+
+  /// Guarded by this.
+  private boolean ended;
 
   ClientLocks(StoreCalls calls, TransactionPriority priority) {
     this.calls = calls;
@@ -63,8 +68,7 @@ final class ClientLocks {
     var answer = calls.lock(request.build());
     rank = answer.getRank();
     if (keeper == null) {
-      var kept = rank;
-      keeper = ClientThreads.start("transaction-locks", () -> keep(kept));
+      scheduleHeartbeat(rank);
     }
     return answer.getResultsCount() == reads.size() ? answer.getResultsList() : List.of();
   }
@@ -87,28 +91,31 @@ final class ClientLocks {
     }
   }
 
-  private void keep(TransactionRank kept) {
-    var heartbeat = LockRequest.newBuilder().setRank(kept).build();
-    try {
-      while (true) {
-        Thread.sleep(HEARTBEAT.toMillis());
-        try {
-          calls.lock(heartbeat);
-        } catch (RuntimeException failure) {
-          // The next one may arrive. Without any, the locks end, which is safe.
-        }
-      }
-    } catch (InterruptedException over) {
-      // The transaction has ended.
+  private synchronized void scheduleHeartbeat(TransactionRank kept) {
+    if (!ended) {
+      keeper = ClientTimer.CALLS.after(HEARTBEAT.toNanos(), TimeUnit.NANOSECONDS, () -> beat(kept));
     }
+  }
+
+  private void beat(TransactionRank kept) {
+    try {
+      calls.lock(LockRequest.newBuilder().setRank(kept).build());
+    } catch (RuntimeException failure) {
+      // The next one may arrive. Without any, the locks end, which is safe.
+    }
+    scheduleHeartbeat(kept);
   }
 
   /// The transaction has ended.
   ///
   /// @param committed whether its commit has ended the locks
   void end(boolean committed) {
-    if (keeper != null) {
-      keeper.interrupt();
+    synchronized (this) {
+      ended = true;
+    }
+    var heartbeat = keeper;
+    if (heartbeat != null) {
+      heartbeat.cancel(false);
       keeper = null;
       if (!committed && rank != null) {
         calls.release(rank);

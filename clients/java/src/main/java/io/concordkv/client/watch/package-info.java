@@ -1,4 +1,4 @@
-/// The positions of watches, from which they continue on another connection.
+/// The streams of watches, and the positions from which they continue on another connection.
 ///
 /// This package is internal.
 @NullMarked

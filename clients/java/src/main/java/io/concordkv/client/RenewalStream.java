@@ -1,0 +1,171 @@
+package io.concordkv.client;
+
+import io.concordkv.proto.etcdserverpb.LeaseGrpc;
+import io.concordkv.proto.etcdserverpb.LeaseKeepAliveRequest;
+import io.concordkv.proto.etcdserverpb.LeaseKeepAliveResponse;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// One stream for the renewals of all leases of a client. It has a connection of its own to the
+/// preferred member, so no other call can delay it. Any thread may call it.
+///
+/// It repeats nothing. A [Lease] whose renewal fails or is late here sends a call of its own, which
+/// searches for a member and logs in as each read does.
+final class RenewalStream {
+  /// A stream is replaced if a renewal has waited this long.
+  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  private final CallRouter calls;
+
+  // Guarded by this.
+  private @Nullable Stream current;
+  private int leases;
+
+  private record Renewal(long id, long sentNanos, CompletableFuture<LeaseKeepAliveResponse> done) {}
+
+  RenewalStream(CallRouter calls) {
+    this.calls = calls;
+  }
+
+  /// Counts the open leases. The stream ends with the last one.
+  void count(int change) {
+    Stream unused;
+    synchronized (this) {
+      leases += change;
+      unused = leases == 0 ? current : null;
+    }
+    if (unused != null) {
+      unused.end(Status.CANCELLED.withDescription("the client has no lease"));
+    }
+  }
+
+  CompletableFuture<LeaseKeepAliveResponse> renew(long id) {
+    var renewal = new Renewal(id, System.nanoTime(), new CompletableFuture<>());
+    var member = calls.members().get(0);
+    Stream old;
+    Stream used;
+    synchronized (this) {
+      if (leases == 0) {
+        return CompletableFuture.failedFuture(Status.CANCELLED.asRuntimeException());
+      }
+      old = current;
+      used = old != null && old.serves(member) ? old : new Stream(member);
+      current = used;
+      used.add(renewal);
+    }
+    if (!used.equals(old)) {
+      if (old != null) {
+        old.end(Status.UNAVAILABLE.withDescription("the renewals continue on another stream"));
+      }
+      used.connect();
+    }
+    return renewal.done;
+  }
+
+  /// Members respond in the order of the requests.
+  private final class Stream extends ClientCall.Listener<LeaseKeepAliveResponse> {
+    private final MemberConnection member;
+    private final MemberConnection connection;
+
+    // Guarded by the outer object.
+    private final ArrayDeque<Renewal> pending = new ArrayDeque<>();
+    private @Nullable ClientCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call;
+    private boolean ended;
+
+    Stream(MemberConnection member) {
+      this.member = member;
+      connection = member.forRenewals();
+    }
+
+    boolean serves(MemberConnection preferred) {
+      var oldest = pending.peek();
+      return preferred.equals(member)
+          && (call == null || !connection.isOutdated())
+          && (oldest == null || System.nanoTime() - oldest.sentNanos < PATIENCE_NANOS);
+    }
+
+    void add(Renewal renewal) {
+      pending.add(renewal);
+      send(renewal);
+    }
+
+    private void send(Renewal renewal) {
+      if (call != null) {
+        call.sendMessage(LeaseKeepAliveRequest.newBuilder().setID(renewal.id).build());
+      }
+    }
+
+    void connect() {
+      var unused =
+          connection
+              .check()
+              .thenCompose(health -> {
+                if (health instanceof MemberConnection.Health.Serving) {
+                  return calls.login().token();
+                }
+                calls.moveOnFrom(member);
+                throw Status.UNAVAILABLE.asRuntimeException();
+              })
+              .thenAccept(this::open)
+              .whenComplete((opened, why) -> {
+                if (why != null) {
+                  end(Status.fromThrowable(why));
+                }
+              });
+    }
+
+    private void open(String token) {
+      synchronized (RenewalStream.this) {
+        if (!ended) {
+          var opened =
+              connection.call(
+                  LeaseGrpc.getLeaseKeepAliveMethod(), CallOptions.DEFAULT, true, token);
+          opened.start(this, new Metadata());
+          opened.request(Integer.MAX_VALUE);
+          call = opened;
+          pending.forEach(this::send);
+        }
+      }
+    }
+
+    @Override
+    public void onMessage(LeaseKeepAliveResponse response) {
+      Renewal answered;
+      synchronized (RenewalStream.this) {
+        var oldest = pending.peek();
+        answered = oldest != null && oldest.id == response.getID() ? pending.poll() : null;
+      }
+      if (answered == null) {
+        end(Status.INTERNAL.withDescription("the response is for another lease"));
+      } else {
+        answered.done.complete(response);
+      }
+    }
+
+    @Override
+    public void onClose(Status status, Metadata trailers) {
+      end(status.isOk() ? Status.UNAVAILABLE : status);
+    }
+
+    void end(Status why) {
+      List<Renewal> failed;
+      synchronized (RenewalStream.this) {
+        if (call != null && !ended) {
+          call.cancel("the stream of renewals has ended", null);
+        }
+        ended = true;
+        current = equals(current) ? null : current;
+        failed = List.copyOf(pending);
+        pending.clear();
+      }
+      failed.forEach(each -> each.done.completeExceptionally(why.asRuntimeException()));
+    }
+  }
+}

@@ -1,0 +1,34 @@
+package io.concordkv.client.failure;
+
+import io.grpc.Status;
+import java.util.List;
+
+/// Recognizes the failures which prove that no member has processed a request. gRPC shows them only
+/// in the text of a status; its own retry covers one refusal, and only small requests. An unknown
+/// text leaves the outcome unknown. This class is internal.
+public final class TransportRefusals {
+  public static final String TOO_LARGE =
+      "a proxy has rejected the request as too large (HTTP status 413): raise its limit, such as"
+          + " client_max_body_size of nginx";
+
+  /// RFC 9113, section 8.7. After an error, Netty's servers can name a wrong last stream in GOAWAY.
+  private static final List<String> UNPROCESSED =
+      List.of(
+          "Abrupt GOAWAY closed sent stream. HTTP/2 error code: NO_ERROR",
+          "Abrupt GOAWAY closed unsent stream",
+          "GOAWAY closed buffered stream",
+          "RST_STREAM closed stream. HTTP/2 error code: REFUSED_STREAM");
+
+  private TransportRefusals() {}
+
+  /// Whether the other side has refused the stream, or has closed the connection before it.
+  public static boolean isUnprocessed(Status status) {
+    var text = status.getDescription();
+    return text != null && UNPROCESSED.stream().anyMatch(text::startsWith);
+  }
+
+  public static boolean isTooLarge(Status status) {
+    var text = status.getDescription();
+    return text != null && text.startsWith("HTTP status code 413");
+  }
+}

@@ -1,0 +1,82 @@
+package io.concordkv.client.watch;
+
+import com.google.protobuf.MessageLite;
+import io.concordkv.proto.v1.StoreGrpc;
+import io.concordkv.proto.v1.WatchesRequest;
+import io.concordkv.proto.v1.WatchesResponse;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Function;
+
+/// A stream of `Store/Watches`, on which each watch ends with a status of its own.
+final class StoreWatchStream extends WatchStream<WatchesRequest, WatchesResponse> {
+  private static final Metadata.Key<String> ERROR_NAME =
+      Metadata.Key.of("concord-error", Metadata.ASCII_STRING_MARSHALLER);
+
+  private final Map<Long, Watch<?, ?>> open = new HashMap<>();
+  private long lastId;
+
+  StoreWatchStream(SharedWatches lock, SharedWatches.Calls calls, String token) {
+    super(lock, calls.create(StoreGrpc.getWatchesMethod(), token), token);
+  }
+
+  /// Starts a watch, which ignores the requests of its caller.
+  <Q, A extends MessageLite> SharedWatch<Q, A> add(
+      WatchesRequest.Builder request, Function<WatchesResponse, A> content) {
+    var watch = register(new Watch<Q, A>(++lastId, content));
+    open.put(watch.id, watch);
+    write(request.setId(watch.id).build());
+    return watch;
+  }
+
+  @Override
+  void received(WatchesResponse response) {
+    var watch = response.hasEnd() ? open.remove(response.getId()) : open.get(response.getId());
+    if (watch != null && response.hasEnd()) {
+      var end = response.getEnd();
+      var trailers = new Metadata();
+      if (!end.getName().isEmpty()) {
+        trailers.put(ERROR_NAME, end.getName());
+      }
+      watch.finish(Status.fromCodeValue(end.getCode()).withDescription(end.getMessage()), trailers);
+    } else if (watch != null) {
+      watch.pass(response);
+    }
+  }
+
+  @Override
+  void end(Status status, Metadata trailers) {
+    if (status.getCode() == Status.Code.UNIMPLEMENTED) {
+      lock.noteOlderMember();
+      super.end(SharedWatches.RESUME, NO_HEADERS);
+    } else {
+      super.end(status, trailers);
+    }
+  }
+
+  private final class Watch<Q, A extends MessageLite> extends SharedWatch<Q, A> {
+    private final long id;
+    private final Function<WatchesResponse, A> content;
+
+    Watch(long id, Function<WatchesResponse, A> content) {
+      super(StoreWatchStream.this);
+      this.id = id;
+      this.content = content;
+    }
+
+    void pass(WatchesResponse response) {
+      deliver(content.apply(response));
+    }
+
+    @Override
+    void send(Q request) {}
+
+    @Override
+    void withdraw() {
+      open.remove(id);
+      write(WatchesRequest.newBuilder().setId(id).setCancel(true).build());
+    }
+  }
+}
