@@ -105,6 +105,8 @@ def test_a_rolling_restart_behind_cached_dns(release, event, report):
 
 
 def test_an_installation_is_ready_for_production(release, writers):
+    # The first test restore may have preceded the writers, and then proves nothing.
+    release.concord("backup schedule chart --now")
     until("the checklist passes", lambda: release.concord("doctor --production --waive=standby"))
     release.helm("test", NAME)
     with release.client("user-app") as client, pytest.raises(ConcordError, match="permission denied"):

@@ -9,6 +9,7 @@ import io.concordkv.cli.config.ServerSetting;
 import io.concordkv.proto.v1.BackupStatusResponse;
 import io.concordkv.proto.v1.BackupTargetStatus;
 import io.concordkv.proto.v1.PairStatus;
+import io.concordkv.proto.v1.ShardDescription;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Locale;
@@ -38,7 +39,9 @@ final class RecoveryChecks {
     if (status.getSchedulesCount() == 0) {
       return failed("The cluster has no backup schedule.", firstSchedule(status));
     }
-    var results = status.getSchedulesList().stream().map(each -> schedule(status, each)).toList();
+    long keys = facts.shards().stream().mapToLong(ShardDescription::getKeys).sum();
+    var results =
+        status.getSchedulesList().stream().map(each -> schedule(status, each, keys)).toList();
     var best =
         results.stream()
             .filter(result -> result.status() == CheckResult.Status.PASSED)
@@ -59,7 +62,9 @@ final class RecoveryChecks {
         : advice + " --prove-every=7d --yes. Releases without backups cannot open the data then.";
   }
 
-  private static CheckResult schedule(BackupStatusResponse status, BackupTargetStatus schedule) {
+  /// @param keys the number of keys in the cluster
+  private static CheckResult schedule(
+      BackupStatusResponse status, BackupTargetStatus schedule, long keys) {
     var subject = "The schedule " + schedule.getName();
     var look = "Run concord backup status, and correct the cause that it names.";
     long proven = schedule.getProof().getTimeMillis();
@@ -98,6 +103,10 @@ final class RecoveryChecks {
       return failed(
           subject + " has not proven a restore yet.",
           "Wait until concord backup status shows a proven restore.");
+    } else if (schedule.getProof().getKeys() == 0 && keys > 0) {
+      return failed(
+          subject + " has proven a restore that had no keys, but the cluster has " + keys + ".",
+          change + " --now, or wait for the next test restore within an hour.");
     }
     var time = Instant.ofEpochSecond(proven / 1000);
     var limit =

@@ -227,6 +227,8 @@ final class ProductionReportTest {
   @Test
   void a_backup_must_be_current_and_proven() {
     expect(ProductionCheck.BACKUP, PASSED, "says nothing about later data");
+    cluster.addShardsBuilder().setKeyspace("shop").setKeys(1);
+    expect(ProductionCheck.BACKUP, FAILED, "had no keys, but the cluster has 1");
     schedule.getProofBuilder().setKeys(1);
     expect(ProductionCheck.BACKUP, PASSED, "Later damage shows only");
     schedule.getProofBuilder().setTimeMillis(92 * DAY - 1);

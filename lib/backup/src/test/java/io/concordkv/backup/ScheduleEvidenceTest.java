@@ -216,6 +216,23 @@ final class ScheduleEvidenceTest {
   }
 
   @Test
+  void a_proof_without_keys_is_repeated_for_the_next_full_backup() {
+    var proofs = new ArrayList<String>();
+    world.prover =
+        (_, id, reply) -> {
+          reply.done(new RestoreProof(world.cluster.now(), id, proofs.size(), 4, 4));
+          proofs.add(id);
+        };
+    long week = Duration.ofDays(7).toMillis();
+    for (int request = 1; request <= 3; request++) {
+      world.schedule = new BackupSchedule("test", week, week, 300, request, week, false);
+      idle(world, 3000);
+    }
+    assertThat(world.repository.backups()).hasSize(3).startsWith(proofs.toArray(String[]::new));
+    assertThat(proofs).as("the second proof has a key").hasSize(2);
+  }
+
+  @Test
   void a_lost_object_causes_a_new_backup_also_for_a_new_leader() {
     for (var each : List.of(world, scheduled(IDS, 0))) {
       for (int leaders = 0; leaders < 2; leaders++) {

@@ -46,6 +46,7 @@ final class ScheduledProofs {
     long pause = last.keys() == 0 ? Math.min(periodMillis, RETRY_MILLIS) : periodMillis;
     return failure == null
         ? Math.abs(nowMillis() - last.millis()) >= pause
+            || (last.keys() == 0 && !backup.equals(last.backup()))
         : !backup.equals(tried)
             || Math.abs(nowMillis() - triedMillis) >= Math.min(periodMillis, RETRY_MILLIS);
   }
