@@ -237,7 +237,8 @@ final class ScheduleCommands {
                     "gap",
                     BackupTimes.shown(gap.getFromMillis())
                         + " to "
-                        + BackupTimes.shown(gap.getToMillis())));
+                        + BackupTimes.shown(gap.getToMillis())
+                        + (gap.getCause().isEmpty() ? "" : ": " + gap.getCause())));
         var proof = each.getProof();
         fact(
             "proven restore",

@@ -8,7 +8,6 @@ import io.concordkv.node.Node;
 import io.concordkv.node.journal.ClusterCopies;
 import io.concordkv.node.journal.SinkState;
 import io.concordkv.node.protocol.ClusterFeature;
-import io.concordkv.proto.v1.BackupGap;
 import io.concordkv.proto.v1.BackupStatusResponse;
 import io.concordkv.proto.v1.BackupTargetStatus;
 import io.concordkv.proto.v1.ListedBackup;
@@ -40,8 +39,16 @@ public final class BackupMessages {
                     >= ClusterFeature.JOURNALS.level());
     for (var schedule : table.schedules().values()) {
       var state = table.state(schedule.name());
+      var message = message(state);
+      for (var gap : state.evidence().gaps()) {
+        message
+            .addGapsBuilder()
+            .setFromMillis(gap.fromMillis())
+            .setToMillis(gap.toMillis())
+            .setCause(backups.causeOf(schedule.name(), gap));
+      }
       status.addSchedules(
-          message(state)
+          message
               .setName(schedule.name())
               .setEveryMillis(schedule.everyMillis())
               .setKeepMillis(schedule.keepMillis())
@@ -104,14 +111,6 @@ public final class BackupMessages {
               .setToMillis(each.toMillis())
               .setSizeBytes(each.sizeBytes()));
     }
-    state
-        .evidence()
-        .gaps()
-        .forEach(gap ->
-            message.addGaps(
-                BackupGap.newBuilder()
-                    .setFromMillis(gap.fromMillis())
-                    .setToMillis(gap.toMillis())));
     var proof = state.evidence().proof();
     if (proof.millis() != 0) {
       message.setProof(

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.concordkv.backup.job.RepositoryWorker;
 import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.JournalSource;
+import io.concordkv.backup.repository.BackupIndex;
 import io.concordkv.backup.repository.RepositoryClaim;
 import io.concordkv.backup.schedule.BackupSchedule;
 import io.concordkv.backup.schedule.RestoreProof;
@@ -105,6 +106,11 @@ public final class BackupSchedules {
   /// The schedules that this member has applied.
   public ScheduleTable table() {
     return shards.cluster().tables().schedules();
+  }
+
+  /// The reasons for a gap of a schedule. Empty unless this member has recorded it since its start.
+  public String causeOf(String schedule, BackupIndex.Gap gap) {
+    return events.causeOf(schedule, gap);
   }
 
   /// Whether the schedules run. Those of a standby wait for its promotion.
@@ -260,6 +266,7 @@ public final class BackupSchedules {
             schedule.name(),
             _ ->
                 new ScheduleRunner(target, readers, cluster, schedule, state, uptime)
+                    .observingGaps(cause -> events.remember(schedule.name(), cause))
                     .pruningBy(
                         retentionMillis,
                         id ->

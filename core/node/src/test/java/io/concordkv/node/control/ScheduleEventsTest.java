@@ -3,6 +3,7 @@ package io.concordkv.node.control;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.backup.repository.BackupIndex;
+import io.concordkv.backup.repository.GapCause;
 import io.concordkv.backup.schedule.RestoreProof;
 import io.concordkv.backup.schedule.TargetEvidence;
 import io.concordkv.backup.schedule.TargetState;
@@ -21,5 +22,22 @@ final class ScheduleEventsTest {
       events.tell(name, TargetState.NONE, state, lines::add, lines::add);
     }
     assertThat(lines).hasSize(2).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void a_gap_is_logged_with_only_its_own_causes() {
+    var gaps = List.of(new BackupIndex.Gap(10, 20), new BackupIndex.Gap(30, 40));
+    var evidence = new TargetEvidence(0, 0, gaps, RestoreProof.NONE);
+    var state = new TargetState("", false, "", 0, 0, 0, 0, -1, "", List.of(), evidence);
+    var events = new ScheduleEvents();
+    events.remember("a", new GapCause(5, 10, "earlier"));
+    events.remember("a", new GapCause(10, 12, "short"));
+    events.remember("a", new GapCause(11, 19, "long"));
+    events.remember("a", new GapCause(12, 20, "long"));
+    events.remember("b", new GapCause(10, 40, "another schedule"));
+    var lines = new ArrayList<String>();
+    events.tell("a", TargetState.NONE, state, lines::add, lines::add);
+    assertThat(lines.getFirst()).endsWith("Cause: long; short");
+    assertThat(lines.getLast()).contains("Cause: no backup was running");
   }
 }

@@ -10,6 +10,7 @@ import io.concordkv.backup.repository.BackupCoverage;
 import io.concordkv.backup.repository.BackupIndex;
 import io.concordkv.backup.repository.ChainWriter;
 import io.concordkv.backup.repository.ClockDoubts;
+import io.concordkv.backup.repository.GapCause;
 import io.concordkv.backup.repository.RepositoryClaim;
 import io.concordkv.backup.repository.ShardItems;
 import io.concordkv.backup.store.BackupException;
@@ -28,6 +29,8 @@ public final class RepositorySink implements DatedSink {
   /// @param repository its id
   public record State(Saved saved, BackupCoverage coverage, long repository) {}
 
+  private record Written(State state, List<GapCause> causes) {}
+
   /// The rates of the two clocks of a machine differ by at most one part in this many.
   private static final int DRIFT_PARTS = 10;
 
@@ -40,6 +43,7 @@ public final class RepositorySink implements DatedSink {
   private final List<String> skipped;
   private final int objectBytes;
   private boolean continuous;
+  private Consumer<GapCause> onGap = _ -> {};
   private long catalogSeenMillis;
   private ShardPositions newestMillis = ShardPositions.NONE;
   private @Nullable State state;
@@ -117,6 +121,11 @@ public final class RepositorySink implements DatedSink {
   /// Call it before the sink is opened.
   void setContinuous(boolean continuous) {
     this.continuous = continuous;
+  }
+
+  /// Sets the observer of the causes of new gaps. It runs on the loop.
+  public void observeGaps(Consumer<GapCause> onGap) {
+    this.onGap = onGap;
   }
 
   /// The state after the last commit; null: the backup is not complete.
@@ -255,12 +264,14 @@ public final class RepositorySink implements DatedSink {
           open.skipTo(jumped);
           change.accept(open);
           intact = true;
-          return new State(
+          var saved =
               new Saved(
-                  open.id(), open.index().millis(), open.index().totalBytes(), open.indexes()),
-              open.coverage(),
-              claim.id());
+                  open.id(), open.index().millis(), open.index().totalBytes(), open.indexes());
+          return new Written(new State(saved, open.coverage(), claim.id()), open.takeGapCauses());
         },
-        reply);
+        reply.<Written>after(written -> {
+          written.causes.forEach(onGap);
+          reply.done(written.state);
+        }));
   }
 }

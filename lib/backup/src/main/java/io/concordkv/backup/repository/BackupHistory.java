@@ -37,7 +37,7 @@ public final class BackupHistory {
   final TreeSet<Long> indexTimes = new TreeSet<>();
 
   /// The periods in which the times of records contradict those of the indexes.
-  final GapRecorder misdated = new GapRecorder(List.of(), 0);
+  final GapRecorder misdated = new GapRecorder(List.of(), ShardPositions.NONE, 0);
 
   /// Another backup that has a different state at the requested time; empty: none.
   String rival = "";
@@ -310,7 +310,7 @@ public final class BackupHistory {
   }
 
   /// A keyspace that a restore replaces has a suffix until its deletion.
-  private static String ownName(ClusterCatalog.Keyspace keyspace) {
+  static String ownName(ClusterCatalog.Keyspace keyspace) {
     return keyspace.name().replaceFirst("~.*", "");
   }
 }

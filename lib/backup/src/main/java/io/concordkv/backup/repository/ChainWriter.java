@@ -83,7 +83,9 @@ public final class ChainWriter {
     run = chain == null ? IndexChain.FIRST_RUN : repository.randomName();
     gaps =
         new GapRecorder(
-            previous.gaps(), chain == null ? previous.millis() : chain.savedMillis(previous));
+            previous.gaps(),
+            previous.cut(),
+            chain == null ? previous.millis() : chain.savedMillis(previous));
     inventory = new ChainInventory(repository, id, chain == null ? List.of() : chain.links());
     totalBytes = previous.totalBytes();
     follows =
@@ -201,14 +203,17 @@ public final class ChainWriter {
     long gone = keyspaces.stream().filter(each -> !present.contains(each)).count();
     if (source.droppedKeyspaces() >= 0
         && next.droppedKeyspaces() > source.droppedKeyspaces() + gone) {
-      // A keyspace was created and dropped between two catalogs.
-      gaps.add(0, absentMillis, nowMillis);
+      gaps.missedKeyspace(absentMillis, nowMillis);
     }
-    catalog.shardIds().forEach(shard -> gaps.listed(shard, absentMillis));
-    catalog.keyspaces().stream()
-        .filter(each -> each.name().contains("~") && !each.transactional())
-        .flatMap(each -> each.shards().stream())
-        .forEach(shard -> gaps.replaced(shard.id(), nowMillis));
+    for (var keyspace : catalog.keyspaces()) {
+      var name = BackupHistory.ownName(keyspace);
+      for (var shard : keyspace.shards()) {
+        gaps.listed(shard.id(), name, absentMillis);
+        if (!name.equals(keyspace.name())) {
+          gaps.replaced(shard.id(), nowMillis);
+        }
+      }
+    }
     source = next;
     keyspaces = List.copyOf(present);
     // Most versions only move replicas.
@@ -237,9 +242,14 @@ public final class ChainWriter {
     }
   }
 
-  /// Adds a gap that the items do not show.
+  /// Adds the gap of records whose needs come from a survey. The items do not show it.
   public void addGap(long shard, long fromMillis, long toMillis) {
-    gaps.add(shard, fromMillis, toMillis);
+    gaps.surveyed(shard, fromMillis, toMillis);
+  }
+
+  /// Returns the causes of the gaps since the last call. An incomplete backup has none.
+  public List<GapCause> takeGapCauses() {
+    return link == null ? List.of() : gaps.takeCauses();
   }
 
   /// Records that the clock has jumped forward to `millis`. The skipped times are a gap.

@@ -8,6 +8,7 @@ import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.JournalSource;
 import io.concordkv.backup.journal.SourceIdentity;
 import io.concordkv.backup.repository.ChainInventory;
+import io.concordkv.backup.repository.GapCause;
 import io.concordkv.backup.repository.RepositoryClaim;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
@@ -63,6 +64,7 @@ public final class ScheduleRunner {
   /// An error that holds until this runner has seen a backup in the target.
   private String standingError;
 
+  private Consumer<GapCause> onGap = _ -> {};
   private long reservedBytes;
   private BackupSchedule schedule;
 
@@ -147,6 +149,12 @@ public final class ScheduleRunner {
     return this;
   }
 
+  /// Sets the observer of the causes of new gaps. Call it before the first sweep.
+  public ScheduleRunner observingGaps(Consumer<GapCause> onGap) {
+    this.onGap = onGap;
+    return this;
+  }
+
   /// Returns the refusal, or null. It uses no account, since answers wait for the holders of those.
   private @Nullable ConcordException reserve() {
     var budget = worker.env().memory();
@@ -174,6 +182,7 @@ public final class ScheduleRunner {
     var options =
         new CopyJob.Options(
             poll, Duration.ofMillis(schedule.uploadMillis()), PARALLEL_SHARDS, List.of());
+    sink.observeGaps(onGap);
     var reader = readers.apply("schedule/" + schedule.name() + "/" + number % 2);
     return new BackupUpload(worker.env(), reader, sink, options, schedule.continuous());
   }

@@ -3,6 +3,8 @@ package io.concordkv.cli.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.backup.journal.ContentHash;
+import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.backup.repository.BackupIndex;
 import io.concordkv.backup.repository.ChainWriter;
 import io.concordkv.backup.repository.Repository;
 import io.concordkv.backup.repository.RestorePoint;
@@ -19,6 +21,8 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -121,6 +125,32 @@ class BackupEvidenceIT {
           SingleMember.PATIENCE,
           () -> member.run("backup status").out().contains("1 keys, 2 of 2 shards compared"));
       assertThat(directory.resolve("data/trial-restore")).doesNotExist();
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void the_drop_of_a_replaced_keyspace_with_transactions_is_no_gap() {
+    try (var member = member("data")) {
+      member.ok("keyspace create big --shards=2 --transactions");
+      member.ok("--keyspace=big put a 1");
+      member.ok("backup schedule t --yes --upload-every=2s");
+      member.ok("backup status --wait=1m");
+      var repository =
+          new Repository(
+              new DirectoryStore(RealEnv.filesIn(repository())), null, RealEnv::randomBytes);
+      Supplier<RestorePoint> latest = () -> RestorePoint.at(repository, "", RestorePoint.LATEST);
+      var old = latest.get().only("big", "big").catalog().shardIds();
+
+      member.ok("backup restore --keyspace=big --replace", repository());
+      var dropped =
+          Eventually.until(
+              latest,
+              point -> old.stream().allMatch(id -> point.cut().of(id) == ShardPositions.DROPPED));
+      assertThat(repository.summary(dropped.backup()).coverage().gaps())
+          .flatMap(BackupIndex.Gap::shards)
+          .isNotEmpty()
+          .doesNotContainAnyElementsOf(old);
     }
   }
 

@@ -4,11 +4,16 @@ import static io.concordkv.proto.v1.Finding.Severity.NOTICE;
 import static io.concordkv.proto.v1.Finding.Severity.WARNING;
 import static io.concordkv.server.inspection.cluster.ClusterFacts.finding;
 
+import io.concordkv.backup.repository.BackupIndex;
 import io.concordkv.backup.repository.ClockDoubts;
+import io.concordkv.proto.v1.BackupGap;
+import io.concordkv.proto.v1.BackupStatusResponse;
+import io.concordkv.proto.v1.BackupTargetStatus;
 import io.concordkv.proto.v1.Finding;
 import io.concordkv.server.wire.BackupMessages;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.stream.Stream;
 
 /// The findings about backups.
@@ -40,6 +45,38 @@ final class BackupChecks {
                 .setCommand("concord backup status"));
   }
 
+  /// Adds the causes of gaps from the reports of all members, since only a leader learns them.
+  static BackupStatusResponse withGapCauses(
+      BackupStatusResponse own, List<BackupStatusResponse> reports) {
+    var status = own.toBuilder();
+    for (var schedule : status.getSchedulesBuilderList()) {
+      for (var gap : schedule.getGapsBuilderList()) {
+        reports.stream()
+            .flatMap(report -> report.getSchedulesList().stream())
+            .filter(each -> each.getName().equals(schedule.getName()))
+            .flatMap(each -> causes(each, gap.getFromMillis()))
+            .findFirst()
+            .ifPresent(gap::setCause);
+      }
+    }
+    return status.build();
+  }
+
+  private static Stream<String> causes(BackupTargetStatus schedule, long fromMillis) {
+    return schedule.getGapsList().stream()
+        .filter(gap -> gap.getFromMillis() == fromMillis)
+        .map(BackupGap::getCause)
+        .filter(cause -> !cause.isEmpty());
+  }
+
+  private static String explanation(BackupTargetStatus schedule, BackupIndex.Gap gap) {
+    return causes(schedule, gap.fromMillis())
+        .findFirst()
+        .map(cause -> "Cause: " + cause + ".")
+        .orElse(
+            "Either no backup was running, or the leader of that time has restarted or is down. Its log then names the cause.");
+  }
+
   static Stream<Finding.Builder> recentGap(ClusterFacts facts) {
     var status = facts.description().getBackups();
     return status.getSchedulesList().stream()
@@ -52,12 +89,13 @@ final class BackupChecks {
                             WARNING,
                             "The backups of the schedule " + each.getName() + " have a gap")
                         .setCause(
-                            "A restore to a time between %s and %s may lack writes."
+                            "A restore to a time between %s and %s may lack writes. %s"
                                 .formatted(
                                     Instant.ofEpochMilli(gap.fromMillis()),
-                                    Instant.ofEpochMilli(gap.toMillis())))
+                                    Instant.ofEpochMilli(gap.toMillis()),
+                                    explanation(each, gap)))
                         .setRemedy(
-                            "Earlier and later times are restorable. The leader's log shows the cause, such as a failed upload or a clock step. This finding ends after a day.")
+                            "Earlier and later times are restorable. This finding ends after a day, or when the backups of that time are pruned.")
                         .setCommand("concord backup status")));
   }
 
@@ -77,7 +115,7 @@ final class BackupChecks {
                             "A clock is or was wrong: the backup %s ends at %s."
                                 .formatted(each.getId(), Instant.ofEpochMilli(each.getToMillis())))
                         .setRemedy(
-                            "Check the clocks of all members. A restore of the latest state is not affected.")
+                            "Check the clocks of all members. A restore of the latest state is not affected. This finding ends when that time has passed, or the backup is pruned.")
                         .setCommand("concord backup status")));
   }
 

@@ -76,10 +76,8 @@ public final class DescriptionCalls implements InspectionCalls {
       InspectedKeyspace keyspace,
       DiagnoseRequest request,
       UnaryCall<DiagnoseResponse> call) {
-    var own =
-        DescribeResponse.newBuilder()
-            .setBackups(BackupMessages.status(node))
-            .setRollbackFormat(node.upgrade().rollbackFormat());
+    var backups = BackupMessages.status(node);
+    var own = DescribeResponse.newBuilder().setRollbackFormat(node.upgrade().rollbackFormat());
     new StandbyService(node.standby()).recentStatus().ifPresent(own::setPair);
     survey.askAll(
         keyspace,
@@ -89,11 +87,21 @@ public final class DescriptionCalls implements InspectionCalls {
             local.read(
                 false,
                 call,
-                part -> reply.done(DiagnoseResponse.newBuilder().setCluster(part).build())),
+                part ->
+                    reply.done(
+                        DiagnoseResponse.newBuilder()
+                            .setCluster(part.toBuilder().setBackups(backups))
+                            .build())),
         all ->
             ClusterDiagnosis.of(
                 merge(known, all, DiagnoseResponse::getCluster).toBuilder()
                     .mergeFrom(own.build())
+                    .setBackups(
+                        BackupChecks.withGapCauses(
+                            backups,
+                            all.answers().stream()
+                                .map(each -> each.answer().getCluster().getBackups())
+                                .toList()))
                     .build()));
   }
 

@@ -74,6 +74,20 @@ class ClusterDiagnosisTest {
   }
 
   @Test
+  void a_long_gap_is_reported_with_its_cause_for_a_day() {
+    var cluster = three.describe().toBuilder();
+    var backups = cluster.getBackupsBuilder().setTimeMillis(Duration.ofDays(1).toMillis() + 5999);
+    var gap = backups.addSchedulesBuilder().addGapsBuilder().setToMillis(6000);
+    assertThat(ClusterDiagnosis.of(cluster.build()).getFindings(0).getCause())
+        .contains("Either no backup was running");
+    gap.setCause("a clock");
+    assertThat(ClusterDiagnosis.of(cluster.build()).getFindings(0).getCause())
+        .endsWith("Cause: a clock.");
+    backups.setTimeMillis(backups.getTimeMillis() + 1);
+    assertThat(ClusterDiagnosis.of(cluster.build()).getFindingsList()).isEmpty();
+  }
+
+  @Test
   void a_backup_with_future_times_is_reported() {
     var cluster = three.describe().toBuilder();
     var backup =
