@@ -2,23 +2,13 @@ package io.concordkv.cli.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.backup.journal.ClusterCatalog;
-import io.concordkv.backup.journal.JournalItem;
-import io.concordkv.backup.journal.ShardPositions;
-import io.concordkv.backup.repository.ChainWriter;
 import io.concordkv.backup.repository.Repository;
-import io.concordkv.backup.repository.RepositoryClaim;
-import io.concordkv.backup.repository.ShardItems;
 import io.concordkv.backup.store.DirectoryStore;
-import io.concordkv.base.Bytes;
 import io.concordkv.base.env.RealEnv;
 import io.concordkv.cli.cluster.TestCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,32 +19,9 @@ final class WrongClockIT {
 
   private final long now = System.currentTimeMillis();
 
-  /// Writes a backup with an upload at each of some days from now.
-  private void save(Path directory, long position, int... days) {
-    var repository =
-        new Repository(new DirectoryStore(RealEnv.filesIn(directory)), null, RealEnv::randomBytes);
-    var times =
-        IntStream.of(days).mapToLong(day -> now + Duration.ofDays(day).toMillis()).toArray();
-    var writer =
-        ChainWriter.create(
-            RepositoryClaim.first(repository, true), 1000, true, List.of(), times[0]);
-    writer.catalog(new ClusterCatalog(1, 1, 1, List.of()));
-    writer.append(
-        new ShardItems(
-            1,
-            List.of(
-                new JournalItem.BasePiece(position, 0, List.of(), Bytes.EMPTY),
-                new JournalItem.BaseEnd(position, times[0], 1, 1, ShardPositions.NONE))),
-        times[0]);
-    for (long millis : times) {
-      writer.commit(new ShardPositions(new TreeMap<>(Map.of(1L, position))), millis);
-      writer.confirm(millis, millis);
-    }
-  }
-
   @Test
   void future_times_are_reported_and_the_time_before_them_is_refused(@TempDir Path directory) {
-    save(directory, 1, -1, 2);
+    DatedBackups.save(directory, now, 1, -1, 2);
     for (var command : List.of("list", "verify", "restore --dry-run")) {
       assertThat(MEMBER.run("backup " + command, directory).err())
           .as(command)
@@ -66,7 +33,8 @@ final class WrongClockIT {
 
   @Test
   void pruning_counts_back_from_the_newest_backup_if_the_next_is_overdue(@TempDir Path directory) {
-    List.of(-50, -40, -32, -31, -30).forEach(day -> save(directory, 100L + day, day));
+    List.of(-50, -40, -32, -31, -30)
+        .forEach(day -> DatedBackups.save(directory, now, 100L + day, day));
     var pruned = MEMBER.run("backup prune --keep=7d", directory);
     assertThat(pruned.out()).startsWith("Deleted 1 backup");
     assertThat(pruned.err()).contains("counts back");
@@ -76,7 +44,7 @@ final class WrongClockIT {
 
   @Test
   void pruning_between_two_regular_backups_follows_the_clock(@TempDir Path directory) {
-    List.of(-27, -20, -13, -6).forEach(day -> save(directory, 100L + day, day));
+    List.of(-27, -20, -13, -6).forEach(day -> DatedBackups.save(directory, now, 100L + day, day));
     var pruned = MEMBER.run("backup prune --keep=10d", directory);
     assertThat(pruned.out()).startsWith("Deleted 2 backups");
     assertThat(pruned.err()).contains("1 backup depends on this machine's time");
@@ -93,7 +61,7 @@ final class WrongClockIT {
               new DirectoryStore(RealEnv.filesIn(directory)), null, RealEnv::randomBytes);
       var id = repository.backups().getFirst();
       long seen = (now + Duration.ofDays(30).toMillis()) * 1000;
-      save(directory, seen, 30);
+      DatedBackups.save(directory, now, seen, 30);
       member.ok("backup restore --keyspace=default --replace --backup=" + id, directory);
       var revision = member.ok("get a -w json").replaceAll("(?s).*\"revision\":(\\d+).*", "$1");
       assertThat(Long.parseLong(revision)).isGreaterThan(seen);

@@ -38,9 +38,12 @@ final class PrintedRemedies {
     environment.put("CONCORD_USER", "root:" + password);
   }
 
-  /// Waits for the finding, and returns its command.
+  /// Waits until the finding has a command, and returns that. Some have none during an election.
   String await(String kind) {
-    var command = awaitFindings(kind, found -> !found.isEmpty()).getFirst().getCommand();
+    var command =
+        awaitFindings(kind, found -> !found.isEmpty() && !found.getFirst().getCommand().isEmpty())
+            .getFirst()
+            .getCommand();
     assertThat(command).startsWith("concord ");
     var _ = Eventually.until(() -> run("concord doctor"), ran -> ran.out().contains(command));
     seen.add(kind);

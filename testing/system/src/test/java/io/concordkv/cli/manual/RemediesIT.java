@@ -4,14 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.cli.backup.DatedBackups;
 import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.TestCluster;
+import io.concordkv.cli.local.SiteRelay;
+import io.concordkv.cli.programs.InProcessServer;
 import io.concordkv.cli.shadow.RunningCommand;
 import io.concordkv.proto.etcdserverpb.AlarmMember;
 import io.concordkv.proto.etcdserverpb.AlarmType;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.proto.etcdserverpb.WatchRequest;
+import io.concordkv.proto.v1.DescribeRequest;
+import io.concordkv.released.ReleasedData;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannelBuilder;
@@ -22,14 +27,15 @@ import java.lang.annotation.RetentionPolicy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.Executors;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -45,19 +51,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class RemediesIT {
   private static final Path ROOT = Path.of(System.getProperty("concord.root", "../.."));
   private static final Path CHECKS =
-      ROOT.resolve("features/inspection/src/main/java/io/concordkv/server/inspection/cluster");
+      ROOT.resolve("features/inspection/src/main/java/io/concordkv/server/inspection");
 
-  /// The findings that these clusters cannot hold: they last only seconds, or need a faulty
-  /// network, a wrong clock, a day's wait or an older release. Their commands only read.
-  private static final Set<String> NOT_CAUSED =
-      Set.of(
-          "no-leader",
-          "shard-no-leader",
-          "peers-apart",
-          "lag",
-          "backup-gap",
-          "backup-future",
-          "upgrade-not-finalized");
+  private static final String SHORT_RETENTION =
+      "backup schedule nightly --every=3s --keep=3s --upload-every=200ms";
 
   /// The findings that a test must cause and see end.
   @Retention(RetentionPolicy.RUNTIME)
@@ -104,16 +101,16 @@ final class RemediesIT {
     return Pattern.compile(pattern).matcher(text).results().map(each -> each.group(1)).toList();
   }
 
-  /// The source of each method of the checks that sets a command, by the kinds of its findings.
-  private static Map<String, String> checksWithCommands() throws IOException {
-    var checks = new TreeMap<String, String>();
-    try (var files = Files.list(CHECKS)) {
-      for (var file : files.toList()) {
+  /// The kinds of the findings in each method of the checks that sets a command.
+  private static Set<String> kindsWithCommands() throws IOException {
+    var checks = new HashSet<String>();
+    try (var files = Files.walk(CHECKS)) {
+      for (var file : files.filter(Files::isRegularFile).toList()) {
         for (var method : Files.readString(file).split("\n  }\n", -1)) {
           if (method.contains(".setCommand(")) {
             var kinds = groups("finding\\(\\s*\"([a-z-]+)\"", method);
             assertThat(kinds).as("the literal kinds in %s", method).isNotEmpty();
-            kinds.forEach(kind -> checks.put(kind, method));
+            checks.addAll(kinds);
           }
         }
       }
@@ -123,23 +120,12 @@ final class RemediesIT {
 
   @Test
   void each_finding_with_a_command_has_a_case() throws IOException {
-    var covered = new HashSet<>(NOT_CAUSED);
+    var covered = new HashSet<String>();
     Stream.of(RemediesIT.class.getDeclaredMethods())
         .filter(method -> method.isAnnotationPresent(Ends.class))
         .flatMap(method -> Stream.of(method.getAnnotation(Ends.class).value()))
         .forEach(kind -> covered.add(kind.startsWith("uneven-") ? "uneven-" : kind));
-    assertThat(checksWithCommands().keySet()).containsExactlyInAnyOrderElementsOf(covered);
-  }
-
-  @Test
-  void the_commands_of_the_findings_without_a_cause_succeed() throws IOException {
-    var doctor = new PrintedRemedies(started(1), ended);
-    var checks = checksWithCommands();
-    for (var kind : NOT_CAUSED) {
-      assertThat(groups("setCommand\\(\"([^\"]+)\"\\)", checks.getOrDefault(kind, "")))
-          .singleElement()
-          .satisfies(doctor::succeed);
-    }
+    assertThat(kindsWithCommands()).containsExactlyInAnyOrderElementsOf(covered);
   }
 
   @ParameterizedTest
@@ -291,6 +277,180 @@ final class RemediesIT {
     Files.delete(repository);
     Files.move(aside, repository);
     doctor.awaitEnd("backup-failing");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "--shards=2 --transactions"})
+  @Tag("long")
+  @Ends("backup-gap")
+  void a_gap_is_explained_until_its_backups_are_pruned(String layout) throws IOException {
+    var repository = directory.resolve("backups");
+    var cluster = started(3, "--backup-target=nightly=" + repository);
+    var doctor = new PrintedRemedies(cluster, ended);
+    // Only the leader learns the cause, and `doctor` calls the first member.
+    var move = "move-leader " + id(cluster, 1) + " --endpoints=" + cluster.endpoints();
+    var _ = Eventually.until(() -> cluster.run(move), ran -> ran.exit() == 0);
+    cluster.ok("backup schedule nightly --upload-every=200ms --yes");
+    cluster.ok("backup status --wait=1m");
+
+    var aside = Files.move(repository, directory.resolve("aside"));
+    Files.createFile(repository);
+    cluster.ok("keyspace create fresh " + layout);
+    var end = Instant.now().plusSeconds(6);
+    Eventually.holds("a long outage", TestCluster.READY, () -> Instant.now().isAfter(end));
+    Files.delete(repository);
+    Files.move(aside, repository);
+
+    var command = doctor.await("backup-gap");
+    var cause = "the keyspace fresh was created";
+    assertThat(doctor.run("concord doctor").out()).contains(cause);
+    assertThat(cluster.member(1).output()).containsPattern("has a gap: .*" + cause);
+    var status = Eventually.until(() -> doctor.run(command), ran -> ran.exit() == 0);
+    assertThat(status.out()).contains("ok, with earlier gaps");
+    cluster.ok(SHORT_RETENTION);
+    doctor.awaitEnd("backup-gap");
+  }
+
+  @Test
+  @Tag("long")
+  @Ends("backup-future")
+  void a_backup_with_future_times_is_listed_until_it_is_pruned() throws IOException {
+    var repository = directory.resolve("backups");
+    var cluster = started(1, "--backup-target=nightly=" + repository);
+    var doctor = new PrintedRemedies(cluster, ended);
+    DatedBackups.save(repository, System.currentTimeMillis(), 1, -1, 2);
+    cluster.ok("backup schedule nightly --upload-every=200ms --adopt --yes");
+    var status = doctor.run(doctor.await("backup-future"));
+    assertThat(status.out() + status.err()).contains("has times in the future");
+    cluster.ok(SHORT_RETENTION);
+    doctor.awaitEnd("backup-future");
+  }
+
+  @Test
+  @Tag("long")
+  @Ends("upgrade-not-finalized")
+  void an_upgrade_of_released_data_is_finalized() throws IOException {
+    ReleasedData.unpack("features-7.zip.base64", directory);
+    var node =
+        TestCluster.single(
+            directory.resolve("n1"),
+            "--plugin-dir=" + ROOT.resolve("plugins/target/shipped"),
+            "--name=n1",
+            "--initial-advertise-peer-urls=http://127.0.0.1:27131",
+            "--auto-finalize-upgrades=false");
+    clusters.add(node);
+    var doctor = new PrintedRemedies(node.found(), ended);
+    var status = doctor.follow("upgrade-not-finalized");
+    doctor.succeed(groups("Next: Run `([^`]+)`", status).getFirst());
+    doctor.awaitEnd("upgrade-not-finalized");
+  }
+
+  /// Starts members whose peer connections pass `relay`. Each is a site, named by its id. They
+  /// listen at the peer ports of the cluster's second half, which never starts.
+  private TestCluster relayed(int size, SiteRelay relay) throws IOException {
+    var cluster = described(2 * size);
+    var members =
+        IntStream.range(0, size)
+            .mapToObj(i -> TestCluster.name(i) + "=" + cluster.peerUrl(i))
+            .collect(Collectors.joining(",", "--initial-cluster=", ""));
+    for (int i = 0; i < size; i++) {
+      var _ =
+          cluster.startInProcess(
+              i,
+              members,
+              "--initial-advertise-peer-urls=" + cluster.peerUrl(i),
+              "--listen-peer-urls=" + cluster.peerUrl(size + i));
+    }
+    connect(cluster, relay);
+    IntStream.range(0, size).forEach(i -> cluster.member(i).awaitReady(TestCluster.READY));
+    return filled(cluster);
+  }
+
+  private static void connect(TestCluster cluster, SiteRelay relay) throws IOException {
+    int size = cluster.size() / 2;
+    for (int i = 0; i < size; i++) {
+      relay.forward(
+          cluster.peerPort(i), cluster.peerPort(size + i), id(cluster, i), Long::toHexString);
+    }
+  }
+
+  private static String id(TestCluster cluster, int index) {
+    return Long.toHexString(((InProcessServer) cluster.member(index)).member());
+  }
+
+  @Test
+  @Tag("long")
+  @Ends({"no-leader", "peers-apart"})
+  void members_without_peer_connections_answer_the_commands() throws IOException {
+    TestCluster cluster;
+    try (var relay = new SiteRelay(Duration.ZERO)) {
+      cluster = relayed(3, relay);
+    }
+    var doctor = new PrintedRemedies(cluster, ended);
+    assertThat(doctor.follow("peers-apart")).contains(cluster.peerUrl(1), cluster.peerUrl(2));
+    assertThat(doctor.follow("no-leader")).contains(cluster.address(1), cluster.address(2));
+    var report =
+        Eventually.until(
+            () -> doctor.run("concord doctor"), ran -> ran.out().contains("No leader in"));
+    assertThat(report.out()).as("it needs the cluster's leader").doesNotContain("shard list");
+    try (var relay = new SiteRelay(Duration.ZERO)) {
+      connect(cluster, relay);
+      List.of("peers-apart", "no-leader").forEach(doctor::awaitEnd);
+      write(cluster);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "--shards=2 --transactions"})
+  @Tag("long")
+  @Ends("shard-no-leader")
+  void a_shard_whose_voters_are_cut_off_is_listed(String layout) throws IOException {
+    try (var relay = new SiteRelay(Duration.ZERO)) {
+      var cluster = relayed(5, relay);
+      var keyspace = "three";
+      cluster.ok("keyspace create three --replicas=3 " + layout);
+      cluster.ok("put k v --keyspace=three");
+      var doctor = new PrintedRemedies(cluster, ended);
+      var shard =
+          cluster
+              .client(cluster.options(0))
+              .inspection()
+              .describe(DescribeRequest.newBuilder().setKeyspace(keyspace).build())
+              .getShards(0);
+      relay.cut(
+          shard.getVotersList().stream()
+              .map(Long::toHexString)
+              .filter(voter -> !voter.equals(id(cluster, 0)))
+              .limit(2)
+              .toList());
+      var _ = Eventually.until(() -> cluster.run("put k v"), ran -> ran.exit() == 0);
+      assertThat(doctor.follow("shard-no-leader")).contains(keyspace);
+      relay.cut(List.of());
+      doctor.awaitEnd("shard-no-leader");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"default", "plain", "parts"})
+  @Tag("long")
+  @Ends("lag")
+  void a_member_that_was_cut_off_catches_up(String keyspace) throws IOException {
+    try (var relay = new SiteRelay(Duration.ZERO)) {
+      var cluster = relayed(3, relay);
+      var doctor = new PrintedRemedies(cluster, ended);
+      var kv = cluster.client(cluster.options(0).withKeyspace(keyspace)).kv();
+      relay.cut(List.of(id(cluster, 2)));
+      write(cluster);
+      try (var writers = Executors.newVirtualThreadPerTaskExecutor()) {
+        for (int i = 0; i < 50; i++) {
+          writers.execute(() -> IntStream.range(0, 210).forEach(_ -> kv.put("k", "")));
+        }
+      }
+      assertThat(doctor.follow("lag")).as("a log index or the lag").containsPattern("│ +1\\d{4} │");
+      assertThat(doctor.run("concord doctor").out()).contains("of the keyspace " + keyspace);
+      relay.cut(List.of());
+      doctor.awaitEnd("lag");
+    }
   }
 
   @Test

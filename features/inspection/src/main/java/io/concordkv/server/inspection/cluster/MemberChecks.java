@@ -12,8 +12,12 @@ import static io.concordkv.server.inspection.cluster.ClusterFacts.size;
 import io.concordkv.node.api.MemberCondition;
 import io.concordkv.node.protocol.FormatReleases;
 import io.concordkv.proto.v1.Finding;
+import io.concordkv.proto.v1.MemberDescription;
+import io.concordkv.proto.v1.ShardDescription;
 import io.concordkv.proto.v1.SilentMember;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.StringJoiner;
@@ -44,21 +48,38 @@ final class MemberChecks {
     return facts
         .reporting()
         .filter(member -> member.getLagEntries() >= LAG_ENTRIES)
-        .map(member ->
-            finding(
-                    "lag",
-                    WARNING,
-                    String.format(
-                        Locale.ROOT,
-                        "%s is %,d log entries behind",
-                        name(member),
-                        member.getLagEntries()))
-                .setMember(member.getId())
-                .setCause("Its reads are slow or stale, and its watches are late.")
-                .setRemedy(
-                    "After a start, wait until it has caught up. If the lag grows, check its disk,"
-                        + " its processors and its network.")
-                .setCommand("concord status --all -w table"));
+        .map(member -> {
+          var shard =
+              Collections.max(facts.shards(), Comparator.comparingLong(each -> lag(each, member)));
+          return finding(
+                  "lag",
+                  WARNING,
+                  String.format(
+                      Locale.ROOT,
+                      "%s is %,d log entries behind",
+                      name(member),
+                      member.getLagEntries()))
+              .setMember(member.getId())
+              .setKeyspace(shard.getKeyspace())
+              .setCause(
+                  "It lags most in shard %d of the keyspace %s. Its reads there are slow or stale, and its watches are late."
+                      .formatted(shard.getId(), shard.getKeyspace()))
+              .setRemedy(
+                  "After a start, wait until it has caught up. If the lag grows, check its disk,"
+                      + " its processors and its network.")
+              // `status` shows only the log of the default keyspace, and `doctor` the largest lag.
+              .setCommand(
+                  shard.getId() == facts.defaultShard().getId()
+                      ? "concord status --all -w table"
+                      : "concord doctor");
+        });
+  }
+
+  private static long lag(ShardDescription shard, MemberDescription member) {
+    return shard.getReplicasList().stream()
+        .filter(replica -> replica.getMember() == member.getId())
+        .mapToLong(replica -> replica.getLagEntries())
+        .sum();
   }
 
   static Stream<Finding.Builder> slowDisk(ClusterFacts facts) {

@@ -320,7 +320,10 @@ final class QuorumChecks {
                 : "")
             + (names.size() == 1 ? "the keyspace " : "the keyspaces ")
             + listed(names);
-    return Stream.of(
-        finding.apply(which, shards).setKeyspace(names.size() == 1 ? names.getFirst() : ""));
+    var found = finding.apply(which, shards).setKeyspace(names.size() == 1 ? names.getFirst() : "");
+    // `shard list` needs the cluster's leader, whose absence is a finding of its own.
+    var cluster = facts.defaultShard();
+    boolean isLed = cluster.getLeader() != 0 && facts.spareVoters(cluster) >= 0;
+    return Stream.of(isLed ? found : found.clearCommand());
   }
 }
