@@ -51,7 +51,7 @@ if [ ! "$work/image/concord.aot.jars" -nt "$root/cli/target/concord.jar" ]; then
   "$work/image/bin/start-up-cache"
 fi
 
-[ $# -gt 0 ] || set -- test_kubeadm.py test_objects.py test_dependency.py test_chart.py
+[ $# -gt 0 ] || set -- test_kubeadm.py test_objects.py test_dependency.py test_guard.py test_chart.py
 case $* in *test_chart.py*) python released.py ;; esac
 
 # The test has a network of its own, and all its processes end with it.

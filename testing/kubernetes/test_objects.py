@@ -45,6 +45,17 @@ def specification(release):
     return json.loads(release.kubectl("get", "statefulset", NAME, "--output=json"))["spec"]
 
 
+def is_guarded(release, name=NAME):
+    """Returns whether the API server would reject a StatefulSet without replicas."""
+    try:
+        release.kubectl("patch", "statefulset", name, "--dry-run=server", '--patch={"spec":{"replicas":0}}')
+    except AssertionError as error:
+        if "fewer pods could lose the quorum" not in str(error):
+            raise
+        return True
+    return False
+
+
 def verify(release, directory, *secrets):
     (directory / "ca.crt").write_bytes(release.secret("ca")["tls.crt"])
     for files in map(release.secret, secrets):
@@ -83,6 +94,47 @@ def a_rendered_scale_down_fails_without_members_and_its_revert_fences_it(release
     until("the Job fails", lambda: logged("without a quorum"))
     release.apply_rendering(replicas=2)
     until("the Job is fenced", lambda: logged("superseded"))
+
+
+@scenario
+def the_guard_rejects_only_fewer_replicas_of_its_release(release, _):
+    neighbor = Release(release.api, release.kubelet, f"{release.namespace}-neighbor", {})
+    release.kubelet.without_programs.add(neighbor.namespace)
+    neighbor.apply_rendering("--no-hooks", replicas=2)
+    release.apply_rendering("--no-hooks", "--set=fullnameOverride=other", replicas=2)
+    release.apply_rendering("--no-hooks", scaleDownGuard=True)
+    until("the policy is in force", lambda: is_guarded(release))
+
+    rendered = release.helm("template", NAME, CHART, "--no-hooks", "--set=replicas=1,scaleDownGuard=true")
+    for command in (["apply"], ["apply", "--server-side", "--force-conflicts"], ["replace"]):
+        with pytest.raises(AssertionError, match="fewer pods could lose the quorum"):
+            release.kubectl(*command, "--filename=-", stdin=rendered)
+    assert specification(release)["replicas"] == 2
+
+    assert not is_guarded(release, "other")
+    neighbor.apply_rendering("--no-hooks", replicas=1)
+    release.apply_rendering("--no-hooks", image={"tag": "next"})
+    release.apply_rendering("--no-hooks", replicas=3)
+    neighbor.delete_namespace()
+
+
+@scenario
+def only_a_rendering_with_the_guard_needs_cluster_wide_permissions(release, _):
+    def apply(*flags):
+        rendered = release.helm("template", NAME, CHART, "--set=replicas=1", *flags)
+        release.kubectl("apply", "--as=dev", "--filename=-", stdin=rendered)
+
+    everything = {"apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]}
+    roles = f"/apis/rbac.authorization.k8s.io/v1/namespaces/{release.namespace}/roles"
+    release.api.call("POST", roles, {"metadata": {"name": "dev"}, "rules": [everything]})
+    release.kubectl("create", "rolebinding", "dev", "--role=dev", "--user=dev")
+    apply()
+    with pytest.raises(AssertionError, match="validatingadmissionpolicies.* is forbidden"):
+        apply("--set=scaleDownGuard=true")
+
+    release.apply_rendering("--show-only=templates/scale-down-guard.yaml", scaleDownGuard=True)
+    until("the administrator's policy is in force", lambda: is_guarded(release))
+    apply()
 
 
 @scenario

@@ -46,6 +46,9 @@ apiVersion: apps/v1
 kind: StatefulSet
 {{ include "concordkv.metadata" (list . $name (dict "labels" (include "concordkv.memberLabels" . | fromYaml) "annotations" $annotations)) }}
 spec:
+  {{- if not (or .installed.visible .Values.scaleDownGuard) }}
+  # WARNING: `kubectl apply` of a lower number can lose the quorum. Set scaleDownGuard=true to reject it.
+  {{- end }}
   replicas: {{ int .Values.replicas }}
   serviceName: {{ $name }}-members
   # No member is ready before a majority runs.
