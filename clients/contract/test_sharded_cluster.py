@@ -63,6 +63,9 @@ def test_an_error_names_the_shard_that_is_down(do, nodes, name, place):
             assert "cannot reach" not in error.message or not any(each.endpoint in error.message for each in survivors)
             assert command != "snapshot" or error.code == "SNAPSHOT_UNAVAILABLE"
             assert error.kind != "unknown", f"{command}: {error}"
+        with pytest.raises(HTTPError) as refused:
+            Gateway(survivors[0].endpoint, name).call("concordkv/store/watch", range={"key": encoded(key)})
+        assert "ask another one" not in refused.value.read().decode()
     finally:
         victim.start()
         await_all_shards(nodes, name)

@@ -29,11 +29,13 @@ import io.concordkv.proto.v1.ReadVersion;
 import io.concordkv.proto.v1.ReleaseRequest;
 import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.proto.v1.WatchRangeRequest;
+import io.concordkv.proto.v1.WatchesRequest;
 import io.concordkv.proto.v1.Write;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
+import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import java.nio.file.Path;
@@ -482,5 +484,26 @@ final class StoreServiceIT {
     request.addWritesBuilder().getDeleteRangeBuilder().setKey(bytes("old/" + key));
     request.addWritesBuilder().getPutBuilder().setKey(bytes("new/" + key));
     var _ = StoreGrpc.newBlockingStub(in("renamed")).commit(request.build());
+  }
+
+  @Test
+  void each_watch_of_a_shared_stream_ends_on_its_own() throws Exception {
+    createSharded("shared");
+    var stream = StoreGrpc.newBlockingV2Stub(in("shared")).watches();
+    var key = WatchRangeRequest.newBuilder().setRange(range("", "k", ""));
+    stream.write(WatchesRequest.newBuilder().setId(1).setRange(key).build());
+    assertThat(stream.read().getRange().getCursorList()).hasSize(1);
+    var empty = WatchRangeRequest.getDefaultInstance();
+    stream.write(WatchesRequest.newBuilder().setId(2).setRange(empty).build());
+    assertThat(stream.read().getEnd().getName()).isEqualTo("KEY_EMPTY");
+
+    put("shared", "k", "1");
+    assertThat(stream.read().getRange().getEventsList()).hasSize(1);
+    stream.write(WatchesRequest.newBuilder().setId(1).setCancel(true).build());
+    assertThat(stream.read().getEnd().getCode()).isEqualTo(Status.Code.CANCELLED.value());
+
+    var other = WatchRangeRequest.newBuilder().setRange(range("default", "k", ""));
+    stream.write(WatchesRequest.newBuilder().setId(3).setRange(other).build());
+    assertThatThrownBy(stream::read).hasMessageContaining("only the keyspace that it selects");
   }
 }

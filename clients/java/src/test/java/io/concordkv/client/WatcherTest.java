@@ -28,11 +28,14 @@ final class WatcherTest {
           WatchResponse.newBuilder()
               .setCreated(true)
               .setHeader(ResponseHeader.newBuilder().setRevision(7));
-      CompletableFuture.delayedExecutor(500, TimeUnit.MILLISECONDS)
-          .execute(() -> answers.onNext(created.build()));
       return new StreamObserver<>() {
         @Override
-        public void onNext(WatchRequest request) {}
+        public void onNext(WatchRequest request) {
+          if (request.hasCreateRequest()) {
+            CompletableFuture.delayedExecutor(500, TimeUnit.MILLISECONDS)
+                .execute(() -> answers.onNext(created.build()));
+          }
+        }
 
         @Override
         public void onError(Throwable cancelled) {}

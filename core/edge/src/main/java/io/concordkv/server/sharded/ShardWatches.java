@@ -194,7 +194,7 @@ public final class ShardWatches {
           throw ErrorStatuses.of(ErrorCode.LEADER_CHANGED).asException();
         }
         if (ShardOutages.namesShard(e.getStatus()) && isOverdue()) {
-          throw e;
+          throw SplitRetries.withoutAdvice(e);
         } else if (!isSplit()) {
           attempts.awaitShard(e, true);
         }

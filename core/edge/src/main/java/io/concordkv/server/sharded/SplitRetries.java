@@ -95,9 +95,15 @@ public final class SplitRetries {
     if (!mayPass || needsLogin || ended.getAsBoolean()) {
       throw failed;
     } else if (!pause(READ_PAUSE, status)) {
-      boolean absent = isRefusal(status) && ShardOutages.namesShard(status);
-      throw absent ? renamed(status, ErrorCode.SHARD_UNAVAILABLE).asException() : failed;
+      throw withoutAdvice(failed);
     }
+  }
+
+  /// Removes the advice to ask another member from the error of a shard that no member serves.
+  static StatusException withoutAdvice(StatusException failed) {
+    var status = failed.getStatus();
+    boolean absent = isRefusal(status) && ShardOutages.namesShard(status);
+    return absent ? renamed(status, ErrorCode.SHARD_UNAVAILABLE).asException() : failed;
   }
 
   void succeeded() {
