@@ -281,6 +281,9 @@ test-java: install build ## try the Java client on Java 17 with the libraries of
 test-contract: build ## run the contract of all clients with the Java client; the targets of the other clients include it
 	@clients/contract/java.sh '$(ETCD)'
 
+test-proxies: build ## run the contract with the Java client through nginx and HAProxy; CONCORD_TEST_PROXY=nginx does so in the targets of other clients
+	@clients/contract/java.sh --proxies
+
 test-kafka: $(compiled) ## kill members and sinks, and compare a real Kafka broker with a scan
 	@$(maven) -q -f plugins/kafka/broker.xml dependency:copy-dependencies
 	@$(call long-tests,long,SinkFailoverIT) -Dkafka.jars="$$PWD/plugins/kafka/target/dependency"
