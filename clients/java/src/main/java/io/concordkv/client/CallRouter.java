@@ -468,6 +468,7 @@ final class CallRouter implements MemberOrder, AutoCloseable {
   @Override
   public void close() {
     closed.set(true);
+    renewals.close();
     members.order().forEach(MemberConnection::close);
     callbacks.execute(this::endNetwork);
   }

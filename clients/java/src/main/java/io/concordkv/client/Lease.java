@@ -32,6 +32,7 @@ public final class Lease implements AutoCloseable {
   private final long id;
   private final long ttlNanos;
   private final CompletableFuture<Throwable> lost = new CompletableFuture<>();
+  private final CompletableFuture<Throwable> expiry = new CompletableFuture<>();
 
   // Only code that holds the lock of this object writes the fields below. `alive` takes no lock,
   // because a virtual thread that waits for one can delay the renewals.
@@ -44,6 +45,9 @@ public final class Lease implements AutoCloseable {
   /// call of their own.
   private int attempts;
 
+  /// Whether the client is closed.
+  private boolean orphaned;
+
   private @Nullable Future<?> timer;
   private @Nullable Throwable failure;
 
@@ -54,7 +58,7 @@ public final class Lease implements AutoCloseable {
     this.ttlNanos = Duration.ofSeconds(ttlSeconds).toNanos();
     this.deadlineNanos = sentNanos + ttlNanos;
     this.renewalNanos = sentNanos + ttlNanos / RENEWALS;
-    client.renewals().count(1);
+    client.renewals().add(this);
     schedule();
   }
 
@@ -82,7 +86,7 @@ public final class Lease implements AutoCloseable {
     if (timer != null) {
       timer.cancel(false);
     }
-    if (!ended) {
+    if (!ended && !orphaned) {
       long now = System.nanoTime();
       long pause = Math.min(renewalNanos - now, deadlineNanos - now);
       timer = ClientTimer.LEASES.after(pause, TimeUnit.NANOSECONDS, this::keep);
@@ -105,12 +109,14 @@ public final class Lease implements AutoCloseable {
 
   /// The lease of a closed client is lost at its deadline. The timer keeps neither of them
   /// reachable.
-  private synchronized void expireWithoutClient() {
-    if (!ended) {
-      var result = lost;
-      var why = reason();
-      long pause = deadlineNanos - System.nanoTime();
-      timer = ClientTimer.LEASES.after(pause, TimeUnit.NANOSECONDS, () -> result.complete(why));
+  synchronized void expireWithoutClient() {
+    if (!ended && !orphaned) {
+      orphaned = true;
+      schedule();
+      var unused =
+          expiry
+              .completeOnTimeout(reason(), deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)
+              .thenAccept(lost::complete);
     }
   }
 
@@ -184,9 +190,10 @@ public final class Lease implements AutoCloseable {
         return false;
       }
       ended = true;
+      expiry.cancel(false);
       schedule();
     }
-    client.renewals().count(-1);
+    client.renewals().remove(this);
     return true;
   }
 

@@ -8,7 +8,9 @@ import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.util.ArrayDeque;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +28,7 @@ final class RenewalStream {
 
   // Guarded by this.
   private @Nullable Stream current;
-  private int leases;
+  private final Set<Lease> leases = new HashSet<>();
 
   private record Renewal(long id, long sentNanos, CompletableFuture<LeaseKeepAliveResponse> done) {}
 
@@ -34,12 +36,26 @@ final class RenewalStream {
     this.calls = calls;
   }
 
-  /// Counts the open leases. The stream ends with the last one.
-  void count(int change) {
+  synchronized void add(Lease lease) {
+    leases.add(lease);
+  }
+
+  /// Tells the open leases that the client is closed.
+  void close() {
+    List<Lease> open;
+    synchronized (this) {
+      open = List.copyOf(leases);
+      leases.clear();
+    }
+    open.forEach(Lease::expireWithoutClient);
+  }
+
+  /// The stream ends with the last lease.
+  void remove(Lease lease) {
     Stream unused;
     synchronized (this) {
-      leases += change;
-      unused = leases == 0 ? current : null;
+      leases.remove(lease);
+      unused = leases.isEmpty() ? current : null;
     }
     if (unused != null) {
       unused.end(Status.CANCELLED.withDescription("the client has no lease"));
@@ -52,7 +68,7 @@ final class RenewalStream {
     Stream old;
     Stream used;
     synchronized (this) {
-      if (leases == 0) {
+      if (leases.isEmpty()) {
         return CompletableFuture.failedFuture(Status.CANCELLED.asRuntimeException());
       }
       old = current;

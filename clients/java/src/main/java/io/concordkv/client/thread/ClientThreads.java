@@ -2,13 +2,24 @@ package io.concordkv.client.thread;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 
 /// The threads of all clients. They are platform threads: virtual threads are not time-sliced, and
 /// the common pool is bounded, so an application that computes in either would stop the renewals.
 public final class ClientThreads {
+  /// The time after which an idle thread ends.
+  static final long IDLE_SECONDS = 4;
+
   private static final Executor TASKS =
-      Executors.newCachedThreadPool(task -> daemon("concord-callback", task));
+      new ThreadPoolExecutor(
+          0,
+          Integer.MAX_VALUE,
+          IDLE_SECONDS,
+          TimeUnit.SECONDS,
+          new SynchronousQueue<>(),
+          task -> daemon("concord-callback", task));
 
   private ClientThreads() {}
 

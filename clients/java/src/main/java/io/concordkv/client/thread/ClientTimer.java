@@ -13,14 +13,12 @@ public final class ClientTimer {
   /// avoid the lock that each call takes.
   public static final ClientTimer LEASES = new ClientTimer("concord-leases");
 
-  private static final long IDLE_SECONDS = 10;
-
   private final ScheduledThreadPoolExecutor timer;
 
   private ClientTimer(String name) {
     timer = new ScheduledThreadPoolExecutor(1, task -> ClientThreads.daemon(name, task));
     timer.setRemoveOnCancelPolicy(true);
-    timer.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
+    timer.setKeepAliveTime(ClientThreads.IDLE_SECONDS, TimeUnit.SECONDS);
     timer.allowCoreThreadTimeOut(true);
   }
 

@@ -11,6 +11,7 @@ import io.concordkv.proto.etcdserverpb.AuthenticateRequest;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
+import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.v1.CommitRequest;
 import io.concordkv.proto.v1.IdentifyRequest;
 import io.concordkv.proto.v1.KeyRange;
@@ -20,6 +21,7 @@ import io.concordkv.proto.v1.ReleaseRequest;
 import io.concordkv.proto.v1.SnapshotReadRequest;
 import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.proto.v1.WatchRangeRequest;
+import io.concordkv.proto.v1.WatchesRequest;
 import io.concordkv.proto.v1.Write;
 import io.concordkv.tls.TlsContext;
 import io.grpc.Channel;
@@ -29,6 +31,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
@@ -103,6 +106,17 @@ final class StoreLoginsIT {
                   () -> store.watch(WatchRangeRequest.newBuilder().setRange(RANGE).build()).next());
             }
           },
+          "Watches",
+          store ->
+              watch(
+                  store,
+                  WatchesRequest.newBuilder()
+                      .setRange(WatchRangeRequest.newBuilder().setRange(RANGE))),
+          "Watches of keys",
+          store ->
+              watch(
+                  store,
+                  WatchesRequest.newBuilder().setKeys(WatchCreateRequest.newBuilder().setKey(KEY))),
           "Lock",
           store -> {
             var locked =
@@ -110,6 +124,25 @@ final class StoreLoginsIT {
             assertThat(locked.getResultsList()).hasSize(1);
             store.release(ReleaseRequest.newBuilder().setRank(locked.getRank()).build());
           });
+
+  private static void watch(StoreGrpc.StoreBlockingStub store, WatchesRequest.Builder request) {
+    var stream = StoreGrpc.newBlockingV2Stub(store.getChannel()).watches();
+    try {
+      stream.write(request.build());
+      var first = stream.read();
+      if (first.hasEnd()) {
+        throw Status.fromCodeValue(first.getEnd().getCode()).asRuntimeException();
+      } else if (first.getKeys().getCanceled()) {
+        throw Status.PERMISSION_DENIED.asRuntimeException();
+      }
+    } catch (StatusException refused) {
+      throw refused.getStatus().asRuntimeException();
+    } catch (InterruptedException e) {
+      throw new AssertionError(e);
+    } finally {
+      stream.cancel("the test has its outcome", null);
+    }
+  }
 
   @BeforeAll
   static void createKeyspaces() {
@@ -136,6 +169,7 @@ final class StoreLoginsIT {
   @Test
   void each_method_has_a_case() {
     var covered = new ArrayList<>(CALLS.keySet());
+    covered.remove("Watches of keys");
     covered.addAll(List.of("Release", "Identify", "ListTransactions"));
     assertThat(StoreGrpc.getServiceDescriptor().getMethods())
         .extracting(MethodDescriptor::getBareMethodName)
