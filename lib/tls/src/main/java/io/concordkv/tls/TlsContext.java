@@ -451,7 +451,7 @@ public final class TlsContext extends SslContext {
     var handler = engines == null ? null : engines.handler(channel.alloc(), peer, port, alpn);
     if (handler == null) {
       var engine = loaded.jdkForConnection().newEngine(channel.alloc(), peer, port);
-      handler = new SslHandler(engine, HandshakeThreads.THREAD_POOL);
+      handler = new JdkHandler(engine);
       if (!http2) {
         withoutHttp2(handler);
       }
