@@ -83,7 +83,8 @@ public final class HttpPaths {
     // The console calls only the gateway.
     if (switches.console && gateway != null) {
       routes.add(new Route(ConsoleFiles.PATH, new ConsoleFiles()::answer));
-      add("/console", (method, _) -> HttpFront.redirect(method, ConsoleFiles.PATH));
+      // A relative location keeps the path prefix of a proxy.
+      add("/console", (method, _) -> HttpFront.redirect(method, "console/"));
     }
     this.front = front(gateway, ofKeyspace(checks));
   }

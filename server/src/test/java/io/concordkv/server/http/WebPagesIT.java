@@ -61,7 +61,7 @@ final class WebPagesIT {
     try (var redirect = get("/console");
         var page = get("/console/");
         var script = get(SCRIPT)) {
-      assertThat(redirect.header("Location")).isEqualTo("/console/");
+      assertThat(redirect.header("Location")).isEqualTo("console/");
       assertThat(page.body()).startsWith("<!doctype html>");
       assertThat(page.header("Content-Type")).startsWith("text/html");
       assertThat(page.header("Content-Security-Policy")).startsWith("default-src 'none';");
