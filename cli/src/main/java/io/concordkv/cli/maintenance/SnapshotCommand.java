@@ -14,11 +14,16 @@ import io.concordkv.client.MaintenanceClient;
 import io.concordkv.client.SnapshotStream;
 import io.concordkv.node.shard.OmittedData;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
@@ -120,14 +125,22 @@ public final class SnapshotCommand implements Runnable {
       } catch (FileSystemException e) {
         throw new CommandFailure(
             ExitCode.IO,
-            "cannot write "
-                + ShownText.of(String.valueOf(e.getFile()))
-                + ": "
-                + (e.getReason() == null ? "there is no such directory" : e.getReason()));
+            "cannot write " + ShownText.of(String.valueOf(e.getFile())) + ": " + reason(e));
       } catch (IOException e) {
         throw new CommandFailure(
             ExitCode.IO, "cannot write " + ShownText.of(name) + ": " + e.getMessage());
       }
+    }
+
+    /// The most common reasons have a class instead of a text.
+    private static String reason(FileSystemException failure) {
+      return switch (failure) {
+        case AccessDeniedException _ -> "permission denied";
+        case NoSuchFileException _ -> "there is no such directory";
+        case DirectoryNotEmptyException _ -> "it is a directory";
+        case FileAlreadyExistsException _ -> "another program is writing it";
+        default -> Objects.toString(failure.getReason(), failure.toString());
+      };
     }
 
     private void warn(OmittedData omitted) {

@@ -43,6 +43,16 @@ final class BadInputIT {
   }
 
   @Test
+  void a_snapshot_that_cannot_be_written_names_the_reason(@TempDir Path directory)
+      throws IOException {
+    Files.createDirectories(directory.resolve("a.db.part/inner"));
+    assertThat(NODE.refused("snapshot save", directory.resolve("a.db")))
+        .contains("a.db.part: it is a directory");
+    assertThat(NODE.refused("snapshot save", directory.resolve("missing/a.db")))
+        .contains("there is no such directory");
+  }
+
+  @Test
   void an_unknown_flag_is_named_with_the_nearest_one() {
     refused(
         concord("server", "--snapshot-cuont=5"),
