@@ -8,11 +8,26 @@ import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 import tools.jackson.databind.JsonNode;
 
-/// Reads JSON Lines, an array of objects, objects that take several lines, and GeoJSON.
+/// Reads JSON Lines, an array of objects, objects that take several lines, GeoJSON, and dumps.
 final class JsonRows {
   private static final String FEATURES = "features";
 
+  /// Where the rows of a document are.
+  enum Layout {
+    ROWS,
+    COLLECTION,
+    DUMP
+  }
+
   private JsonRows() {}
+
+  /// @param start the start of the file
+  static Layout layout(RowFile file, String start) throws IOException {
+    if (RangeDump.isDump(start, () -> RowFields.JSON.createParser(file.open()))) {
+      return Layout.DUMP;
+    }
+    return start.startsWith("{") && isCollection(file) ? Layout.COLLECTION : Layout.ROWS;
+  }
 
   /// A wrong line is a refused row.
   static void readLines(RowFile file, BiConsumer<Long, Supplier<FileRow>> receiver)
@@ -24,12 +39,29 @@ final class JsonRows {
         var text = RowFields.trimmed(line);
         if (text.isEmpty()) {
           file.skipEmpty(number);
+        } else if (file.detectsFormat() && RangeDump.isDump(text, () -> parser(text))) {
+          readDumpLine(file, number, text, receiver);
         } else {
           receiver.accept(
               number,
               () -> parse(text.endsWith(",") ? text.substring(0, text.length() - 1) : text));
         }
       }
+    }
+  }
+
+  private static JsonParser parser(String text) {
+    return RowFields.JSON.createParser(text);
+  }
+
+  private static void readDumpLine(
+      RowFile file, long number, String text, BiConsumer<Long, Supplier<FileRow>> receiver) {
+    try (var parser = parser(text)) {
+      // A damaged line is rejected as a whole.
+      var _ = LiteralJson.parse(text);
+      readValues(file, parser, Layout.DUMP, (_, row) -> receiver.accept(number, row));
+    } catch (JacksonException e) {
+      file.refuse(number, "invalid JSON: " + e.getOriginalMessage());
     }
   }
 
@@ -42,7 +74,7 @@ final class JsonRows {
   }
 
   /// Whether the file is one FeatureCollection of GeoJSON, or a damaged one.
-  static boolean isCollection(RowFile file) throws IOException {
+  private static boolean isCollection(RowFile file) throws IOException {
     boolean collection = false;
     try (var parser = RowFields.JSON.createParser(file.open())) {
       if (parser.nextToken() != JsonToken.START_OBJECT) {
@@ -60,28 +92,36 @@ final class JsonRows {
   }
 
   /// A syntax error stops before the first row, since the begin of the next object is unknown.
-  ///
-  /// @param collection the result of [#isCollection]
   static void readDocument(
-      RowFile file, boolean collection, BiConsumer<Long, Supplier<FileRow>> receiver)
+      RowFile file, Layout layout, BiConsumer<Long, Supplier<FileRow>> receiver)
       throws IOException {
     try (var check = RowFields.JSON.createParser(file.open());
         var parser = RowFields.JSON.createParser(file.open())) {
       while (check.nextToken() != null) {
         check.finishToken();
       }
-      for (var token = parser.nextToken(); token != null; token = parser.nextToken()) {
-        if (collection) {
-          readFeatures(file, parser, receiver);
-        } else if (token != JsonToken.START_ARRAY && token != JsonToken.END_ARRAY) {
-          readRow(parser, receiver);
-        }
-      }
+      readValues(file, parser, layout, receiver);
     } catch (JacksonException e) {
       throw RowFile.invalid(
           (e.getLocation() == null ? "" : "line " + e.getLocation().getLineNr() + ": ")
               + "invalid JSON: "
               + e.getOriginalMessage());
+    }
+  }
+
+  private static void readValues(
+      RowFile file,
+      JsonParser parser,
+      Layout layout,
+      BiConsumer<Long, Supplier<FileRow>> receiver) {
+    for (var token = parser.nextToken(); token != null; token = parser.nextToken()) {
+      if (layout == Layout.COLLECTION) {
+        readFeatures(file, parser, receiver);
+      } else if (layout == Layout.DUMP && token == JsonToken.START_OBJECT) {
+        RangeDump.read(file, parser, (line, value) -> receiver.accept(line, () -> row(value)));
+      } else if (token != JsonToken.START_ARRAY && token != JsonToken.END_ARRAY) {
+        readRow(parser, receiver);
+      }
     }
   }
 
@@ -110,7 +150,7 @@ final class JsonRows {
     receiver.accept(line, () -> row(value));
   }
 
-  private static long line(JsonParser parser) {
+  static long line(JsonParser parser) {
     return parser.currentTokenLocation().getLineNr();
   }
 

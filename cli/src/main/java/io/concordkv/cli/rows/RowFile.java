@@ -8,14 +8,17 @@ import io.concordkv.cli.print.ShownText;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.Charset;
 import java.nio.charset.CodingErrorAction;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.StringJoiner;
 import java.util.function.BiConsumer;
+import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import tools.jackson.databind.JsonNode;
@@ -43,6 +46,21 @@ public final class RowFile implements AutoCloseable {
   private long refused;
   private long rows;
   private long emptyLines;
+  private boolean inDump;
+
+  /// Ends a preview early.
+  private static final class EndOfPreview extends RuntimeException {
+    private static final long serialVersionUID = 1;
+  }
+
+  /// A second reader of the same file, which reports nothing.
+  private RowFile(RowFile original) {
+    options = original.options;
+    err = new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
+    charset = options.encoding;
+    path = original.path;
+    copied = false;
+  }
 
   /// @param name `-`: standard input. It and other pipes are copied to a temporary file
   public RowFile(String name, RowOptions options, CommandSession session) throws IOException {
@@ -86,6 +104,25 @@ public final class RowFile implements AutoCloseable {
     scan(needed, exact, List.of(), receiver);
   }
 
+  /// Shows rows to `receiver` until it returns false, without reporting or counting them. Its
+  /// second argument is [#inDump].
+  public void preview(
+      List<String> needed, List<String> exact, BiPredicate<FileRow, Boolean> receiver)
+      throws IOException {
+    try (var quiet = new RowFile(this)) {
+      quiet.readRows(
+          needed,
+          exact,
+          (_, row) -> {
+            if (!receiver.test(row, quiet.inDump)) {
+              throw new EndOfPreview();
+            }
+          });
+    } catch (EndOfPreview _) {
+      // The receiver has seen enough.
+    }
+  }
+
   /// As [#read], for a receiver that needs numbers or times in the needed columns. If one of them
   /// has two readings, the import stops.
   public void readMeasurements(
@@ -102,10 +139,9 @@ public final class RowFile implements AutoCloseable {
       throws IOException {
     charset = FileEncodings.detect(path, options.encoding);
     var start = start();
-    boolean collection =
-        options.format == null && start.startsWith("{") && JsonRows.isCollection(this);
+    var layout = detectsFormat() ? JsonRows.layout(this, start) : JsonRows.Layout.ROWS;
     boolean document =
-        collection
+        layout != JsonRows.Layout.ROWS
             || (options.format != RowOptions.Format.CSV && DOCUMENT.matcher(start).lookingAt());
     long lines = checkText(document ? Long.MAX_VALUE : MAX_LINE_CHARACTERS);
     var progress = new ProgressBar(err, "lines");
@@ -133,7 +169,7 @@ public final class RowFile implements AutoCloseable {
         rows.read(reporting);
         changes = rows.changes();
       } else if (document) {
-        JsonRows.readDocument(this, collection, reporting);
+        JsonRows.readDocument(this, layout, reporting);
       } else {
         JsonRows.readLines(this, reporting);
       }
@@ -189,6 +225,24 @@ public final class RowFile implements AutoCloseable {
       }
     }
     return Math.max(1, length > 1 ? line : line - 1);
+  }
+
+  boolean detectsFormat() {
+    return options.format == null;
+  }
+
+  /// Whether the current row is one of the `kvs` of a range response.
+  public boolean inDump() {
+    return inDump;
+  }
+
+  void readingDump(boolean reading) {
+    inDump = reading;
+  }
+
+  /// Reports a doubt about the whole file.
+  void warn(String text) {
+    err.println("warning: " + text);
   }
 
   boolean hasQuotes() {

@@ -3,7 +3,6 @@ package io.concordkv.cli.transfer;
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.command.ClientCommand;
 import io.concordkv.cli.rows.RefusedRow;
-import io.concordkv.cli.rows.RowFields;
 import io.concordkv.cli.rows.RowFile;
 import io.concordkv.cli.rows.RowOptions;
 import io.concordkv.cli.text.ByteText;
@@ -52,6 +51,13 @@ public final class ImportCommand extends ClientCommand {
       description = "let a row overwrite an earlier one with the same key; default: reject it")
   private boolean lastWins;
 
+  @Option(
+      names = "--base64",
+      paramLabel = "none|values|all",
+      description =
+          "decode the field value, or key and value; default: in exports of etcdctl, Consul and the console")
+  private Base64Fields.@Nullable Choice base64;
+
   @Mixin private final RowOptions rows = new RowOptions();
 
   private interface PairReceiver {
@@ -94,11 +100,18 @@ public final class ImportCommand extends ClientCommand {
     var seenBytes = new AtomicLong();
     var ignored = new HashSet<String>();
     var warned = new HashSet<String>();
+    var encoded = new Base64Fields(file, needed, exact, base64, session().err());
+    var totals = new TotalsRow();
     file.readRows(
         needed,
         exact,
-        (line, both) -> {
+        (line, read) -> {
+          var origin = ExportOrigin.of(read.source(), file.inDump());
+          var both = encoded.decode(read, origin);
           var row = both.value();
+          if (origin == ExportOrigin.UNKNOWN) {
+            totals.add(line, row);
+          }
           Consumer<String> warn =
               text -> {
                 if (warned.add(text)) {
@@ -106,7 +119,7 @@ public final class ImportCommand extends ClientCommand {
                 }
               };
           if (template == null) {
-            checkPair(file, line, row, ignored);
+            checkPair(file, line, row, origin, ignored);
           }
           var key =
               template == null
@@ -134,6 +147,7 @@ public final class ImportCommand extends ClientCommand {
           }
           receiver.accept(line, key, stored, earlier != null);
         });
+    totals.report(file);
     if (seenBytes.get() >= MAX_SEEN_BYTES) {
       session()
           .err()
@@ -144,12 +158,13 @@ public final class ImportCommand extends ClientCommand {
   /// Reports the parts of a row that an import without a template loses.
   ///
   /// @param ignored the fields that are reported already
-  private void checkPair(RowFile file, long line, JsonNode row, Set<String> ignored) {
-    if (file.rows() == 1 && RowFields.find(row, PairRow.KEY) == null && !row.has("key_base64")) {
+  private void checkPair(
+      RowFile file, long line, JsonNode row, ExportOrigin origin, Set<String> ignored) {
+    if (file.rows() == 1 && !PairRow.hasKey(row)) {
       throw badArguments(
           "the rows have no field key: add the template of the keys, such as 'shop/{id}'");
     }
-    if (row.path(PairRow.LEASED).booleanValue(false)) {
+    if (origin.hadLease(row)) {
       file.note(
           line,
           "warning: the key %.100s had a lease, and now never expires"
@@ -158,6 +173,7 @@ public final class ImportCommand extends ClientCommand {
     for (var name : row.propertyNames()) {
       if (valueField == null
           && !PairRow.isField(name)
+          && !origin.isMetadata(row, name)
           && ignored.size() < MAX_IGNORED_FIELDS
           && ignored.add(name)) {
         file.note(

@@ -4,6 +4,7 @@ import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.rows.RefusedRow;
 import io.concordkv.cli.rows.RowFields;
+import io.concordkv.cli.text.ByteText;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
@@ -47,6 +48,9 @@ record KeyTemplate(String text) {
   }
 
   private static String text(JsonNode row, String name, Consumer<String> warn) {
+    if (PairRow.isBinary(row, name)) {
+      return ByteText.decode(PairRow.bytes(row, name).toByteArray());
+    }
     boolean property = row.has("geometry") && isProperty(row, name, warn);
     return PairRow.unicode(RowFields.require(property ? row.path("properties") : row, name));
   }

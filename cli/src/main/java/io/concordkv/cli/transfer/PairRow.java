@@ -54,7 +54,7 @@ final class PairRow {
     return row;
   }
 
-  private static void put(ObjectNode row, String name, ByteString bytes) {
+  static void put(ObjectNode row, String name, ByteString bytes) {
     if (bytes.isValidUtf8()) {
       row.put(name, bytes.toStringUtf8());
     } else {
@@ -84,6 +84,15 @@ final class PairRow {
     } catch (IllegalArgumentException _) {
       throw new RefusedRow(name + BASE64 + " is not Base64");
     }
+  }
+
+  static boolean hasKey(JsonNode row) {
+    return RowFields.find(row, KEY) != null || row.has(KEY + BASE64);
+  }
+
+  /// Whether the key or value `name` of a row is binary.
+  static boolean isBinary(JsonNode row, String name) {
+    return List.of(KEY, VALUE).contains(name) && !row.has(name) && row.has(name + BASE64);
   }
 
   static boolean isField(String name) {
