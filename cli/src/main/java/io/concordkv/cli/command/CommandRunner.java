@@ -63,7 +63,22 @@ public final class CommandRunner {
   /// Configures `line` and its subcommands to take arguments literally. By default, picocli
   /// replaces `@file` with the words of that file. Of a repeated option, the last value counts.
   public static CommandLine literal(CommandLine line) {
-    return line.setExpandAtFiles(false).setOverwrittenOptionsAllowed(true);
+    return line.setExpandAtFiles(false)
+        .setOverwrittenOptionsAllowed(true)
+        .registerConverter(Boolean.class, CommandRunner::toBoolean)
+        .registerConverter(boolean.class, CommandRunner::toBoolean);
+  }
+
+  /// Accepts the spellings of Go, as in `--prefix=1`.
+  private static boolean toBoolean(String text) {
+    if (!isTrue(text) && !text.matches("(?i)false|f|0|")) {
+      throw new CommandLine.TypeConversionException("'" + text + "' is not a boolean");
+    }
+    return isTrue(text);
+  }
+
+  static boolean isTrue(String text) {
+    return text.matches("(?i)true|t|1");
   }
 
   /// Adds the option `--help` to all subcommands.

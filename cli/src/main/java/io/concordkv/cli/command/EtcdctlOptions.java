@@ -7,6 +7,7 @@ import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -53,12 +54,26 @@ final class EtcdctlOptions {
       scope = ScopeType.INHERIT,
       paramLabel = "bytes",
       description = "the servers' request size limit; only migrations need it")
-  long maxRequestBytes;
+  private @Nullable Long maxRequestBytes;
 
   void addTo(List<String> arguments) {
     GlobalOptions.add(arguments, "--discovery-srv", domain);
     GlobalOptions.add(arguments, "--discovery-srv-name", service);
     GlobalOptions.add(arguments, "--insecure-discovery", TlsFlags.text(plainRecords));
+    GlobalOptions.add(arguments, "--max-request-bytes", Objects.toString(maxRequestBytes, null));
+  }
+
+  /// Returns 0 if the user names no limit.
+  long maxRequestBytes(Map<String, String> environment) {
+    var text =
+        GlobalOptions.first(
+            environment, Objects.toString(maxRequestBytes, null), "MAX_REQUEST_BYTES", "0");
+    try {
+      return Long.parseLong(text);
+    } catch (NumberFormatException e) {
+      throw new CommandFailure(
+          ExitCode.ERROR, "the variable for --max-request-bytes is not a number: " + text);
+    }
   }
 
   /// Returns the endpoints that DNS names, or an empty text without a domain.

@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -23,12 +24,30 @@ import picocli.CommandLine.ScopeType;
 public final class GlobalOptions {
   private static final String DEFAULT_ENDPOINTS = "127.0.0.1:2379";
 
+  /// The environment of the command, for the options that commands read without passing it.
+  private final Map<String, String> variables;
+
+  private @Nullable String endpoints;
+  private @Nullable String shellEndpoints;
+
+  public GlobalOptions() {
+    this(Map.of());
+  }
+
+  GlobalOptions(Map<String, String> variables) {
+    this.variables = variables;
+  }
+
   @Option(
       names = {"--endpoints"},
       scope = ScopeType.INHERIT,
       paramLabel = "host:port,...",
-      description = "client addresses (also CONCORD_ENDPOINTS, ETCDCTL_ENDPOINTS)")
-  @Nullable String endpoints;
+      description = "client addresses; repeatable (also CONCORD_ENDPOINTS, ETCDCTL_ENDPOINTS)")
+  void addEndpoints(@Nullable String more) {
+    if (more != null) {
+      endpoints = endpoints == null ? more : endpoints + "," + more;
+    }
+  }
 
   @Option(
       names = {"-w", "--write-out"},
@@ -37,8 +56,13 @@ public final class GlobalOptions {
       description = "output format; queries also have csv")
   @Nullable String writeOut;
 
-  @Option(names = "--hex", scope = ScopeType.INHERIT, description = "print bytes as hex")
-  boolean hex;
+  // Without a fallback value, a switch after the command would invert the same one before it.
+  @Option(
+      names = "--hex",
+      scope = ScopeType.INHERIT,
+      fallbackValue = "true",
+      description = "print bytes as hex")
+  @Nullable Boolean hex;
 
   @Option(
       names = "--command-timeout",
@@ -89,7 +113,25 @@ public final class GlobalOptions {
   /// Returns these options as words of a command line.
   public List<String> asArguments() {
     var arguments = new ArrayList<String>();
-    add(arguments, "--endpoints", endpoints);
+    add(arguments, "--endpoints", givenEndpoints());
+    arguments.addAll(withoutEndpoints());
+    return arguments;
+  }
+
+  /// Passes these options to a line of the shell, whose own options replace them.
+  ///
+  /// @return the words to put in front of the line
+  public List<String> passTo(GlobalOptions line) {
+    line.shellEndpoints = givenEndpoints();
+    return withoutEndpoints();
+  }
+
+  private @Nullable String givenEndpoints() {
+    return endpoints == null ? shellEndpoints : endpoints;
+  }
+
+  private List<String> withoutEndpoints() {
+    var arguments = new ArrayList<String>();
     add(arguments, "--write-out", writeOut);
     add(arguments, "--command-timeout", commandTimeout);
     add(arguments, "--dial-timeout", dialTimeout);
@@ -99,9 +141,7 @@ public final class GlobalOptions {
     add(arguments, "--keyspace", keyspace);
     tls.addTo(arguments);
     others.addTo(arguments);
-    if (hex) {
-      arguments.add("--hex=true");
-    }
+    add(arguments, "--hex", TlsFlags.text(hex));
     return arguments;
   }
 
@@ -121,7 +161,7 @@ public final class GlobalOptions {
   }
 
   public boolean hex() {
-    return hex;
+    return TlsFlags.isOn(variables, hex, "HEX", "false");
   }
 
   /// Returns the options of the client. It asks for the password of a user without one.
@@ -129,12 +169,14 @@ public final class GlobalOptions {
     var environment = session.environment();
     var files = tls.settings(environment);
     var found = others.endpoints(environment, files != null);
-    var command = first(environment, commandTimeout, "COMMAND_TIMEOUT", "5s");
+    var command =
+        duration("--command-timeout", first(environment, commandTimeout, "COMMAND_TIMEOUT", "5s"));
+    var dial = duration("--dial-timeout", first(environment, dialTimeout, "DIAL_TIMEOUT", "0"));
     var options =
         new ClientOptions(
             endpoints(found.isEmpty() ? addresses(environment) : found),
-            duration("--dial-timeout", first(environment, dialTimeout, "DIAL_TIMEOUT", command)),
-            duration("--command-timeout", command),
+            dial.isZero() ? command : dial,
+            command,
             credentials(session),
             files,
             first(environment, keyspace, "KEYSPACE", ""));
@@ -143,12 +185,9 @@ public final class GlobalOptions {
   }
 
   private String addresses(Map<String, String> environment) {
-    boolean given =
-        endpoints != null
-            || environment.containsKey("CONCORD_ENDPOINTS")
-            || environment.containsKey("ETCDCTL_ENDPOINTS");
-    return given
-        ? first(environment, endpoints, "ENDPOINTS", "")
+    var given = first(environment, givenEndpoints(), "ENDPOINTS", "");
+    return givenEndpoints() != null || !given.isEmpty()
+        ? given
         : ClientDefaults.ofProgram().endpoints(environment).orElse(DEFAULT_ENDPOINTS);
   }
 
@@ -161,7 +200,8 @@ public final class GlobalOptions {
   ///
   /// @param otherwise result if the user names none
   public long maxRequestBytes(long otherwise) {
-    return others.maxRequestBytes == 0 ? otherwise : others.maxRequestBytes;
+    long given = others.maxRequestBytes(variables);
+    return given == 0 ? otherwise : given;
   }
 
   private Credentials credentials(CommandSession session) {
@@ -195,17 +235,27 @@ public final class GlobalOptions {
     return new Credentials.Password(user, password.isEmpty() ? question.apply(user) : password);
   }
 
-  static String first(
+  /// Returns the flag, or else the variable `CONCORD_name`, or else `ETCDCTL_name`. As in etcdctl,
+  /// an empty variable is unset.
+  public static String first(
       Map<String, String> environment, @Nullable String flag, String name, String otherwise) {
     if (flag != null) {
       return flag;
     }
-    var own = environment.get("CONCORD_" + name);
-    return own != null ? own : environment.getOrDefault("ETCDCTL_" + name, otherwise);
+    return Stream.of("CONCORD_", "ETCDCTL_")
+        .map(prefix -> environment.getOrDefault(prefix + name, ""))
+        .filter(value -> !value.isEmpty())
+        .findFirst()
+        .orElse(otherwise);
   }
 
+  /// Parses addresses between commas. etcdctl reads them as CSV, so each may be in quotes.
   public static List<Endpoint> endpoints(String text) {
-    var endpoints = Arrays.stream(text.split(",")).filter(part -> !part.isBlank()).toList();
+    var endpoints =
+        Arrays.stream(text.split(","))
+            .map(part -> part.replaceFirst("^\"(.*)\"$", "$1"))
+            .filter(part -> !part.isBlank())
+            .toList();
     if (endpoints.isEmpty()) {
       throw new CommandFailure(
           ExitCode.BAD_CONNECTION, "no endpoint is given; try --endpoints=" + DEFAULT_ENDPOINTS);

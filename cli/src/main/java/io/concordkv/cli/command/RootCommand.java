@@ -17,11 +17,12 @@ import picocli.CommandLine.Mixin;
           + " same."
     })
 public final class RootCommand {
-  @Mixin private final GlobalOptions options = new GlobalOptions();
+  @Mixin private final GlobalOptions options;
   private final CommandSession session;
 
   public RootCommand(CommandSession session) {
     this.session = session;
+    options = new GlobalOptions(session.environment());
   }
 
   public CommandSession session() {

@@ -34,12 +34,14 @@ public final class TlsFlags {
   @Option(
       names = "--insecure-transport",
       scope = ScopeType.INHERIT,
+      fallbackValue = "true",
       description = "false: endpoints without a scheme use TLS, as with --cacert")
   @Nullable Boolean insecureTransport;
 
   @Option(
       names = "--insecure-skip-tls-verify",
       scope = ScopeType.INHERIT,
+      fallbackValue = "true",
       description = "accept every server certificate; for tests only")
   @Nullable Boolean skipVerification;
 
@@ -74,7 +76,6 @@ public final class TlsFlags {
 
   static boolean isOn(
       Map<String, String> environment, @Nullable Boolean flag, String name, String otherwise) {
-    var text = GlobalOptions.first(environment, text(flag), name, otherwise);
-    return text.equalsIgnoreCase("true") || text.equals("1") || text.equalsIgnoreCase("t");
+    return CommandRunner.isTrue(GlobalOptions.first(environment, text(flag), name, otherwise));
   }
 }

@@ -11,7 +11,8 @@ import java.util.function.Predicate;
 /// of Go programs and may stand anywhere among the other words.
 ///
 /// @param operands the words that are not flags
-/// @param flags values by name, without dashes; of a repeated flag the last one counts
+/// @param flags values by name, without dashes; of a repeated flag the last one counts, but
+///   `--endpoints` add up
 public record CommandWords(List<String> operands, Map<String, String> flags) {
   /// @param isSwitch whether a flag takes no value
   /// @throws ConfigException if a flag lacks its value
@@ -34,14 +35,19 @@ public record CommandWords(List<String> operands, Map<String, String> flags) {
   private void flag(String text, Predicate<String> isSwitch, Iterator<String> rest) {
     int equals = text.indexOf('=');
     if (equals >= 0) {
-      flags.put(text.substring(0, equals), text.substring(equals + 1));
+      put(text.substring(0, equals), text.substring(equals + 1));
     } else if (isSwitch.test(text)) {
       flags.put(text, "true");
     } else if (rest.hasNext()) {
-      flags.put(text, rest.next());
+      put(text, rest.next());
     } else {
       throw new ConfigException("flag --" + text + " needs a value");
     }
+  }
+
+  private void put(String name, String value) {
+    flags.merge(
+        name, value, (earlier, _) -> name.equals("endpoints") ? earlier + "," + value : value);
   }
 
   /// As [#of(List, Predicate)], with the flags of a server.

@@ -43,7 +43,12 @@ final class EtcdctlFlags {
           "command-timeout",
           "dial-timeout",
           "keepalive-time",
-          "keepalive-timeout");
+          "keepalive-timeout",
+          "max-request-bytes",
+          "max-recv-bytes",
+          "d",
+          "discovery-srv",
+          "discovery-srv-name");
 
   private EtcdctlFlags() {}
 

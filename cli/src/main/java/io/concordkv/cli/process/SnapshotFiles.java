@@ -4,6 +4,7 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.RealEnv;
+import io.concordkv.cli.command.GlobalOptions;
 import io.concordkv.cli.config.CommandWords;
 import io.concordkv.cli.config.ConfigException;
 import io.concordkv.cli.config.EncryptionSettings;
@@ -89,8 +90,7 @@ public final class SnapshotFiles {
   }
 
   private static OutputFormat format(@Nullable String given) {
-    return OutputFormat.parse(
-        given != null ? given : System.getenv().getOrDefault("ETCDCTL_WRITE_OUT", "simple"));
+    return OutputFormat.parse(GlobalOptions.first(System.getenv(), given, "WRITE_OUT", "simple"));
   }
 
   public static int run(List<String> words) {

@@ -12,12 +12,12 @@ import java.util.stream.Stream;
 /// Runs single lines. The options of the shell apply to every line, unless the line overrides them.
 final class LineInterpreter {
   private final CommandSession session;
-  private final List<String> inherited;
+  private final GlobalOptions options;
   private boolean over;
 
   LineInterpreter(CommandSession session, GlobalOptions options) {
     this.session = session;
-    this.inherited = options.asArguments();
+    this.options = options;
   }
 
   /// Whether the user has ended the shell.
@@ -54,8 +54,10 @@ final class LineInterpreter {
       over = true;
       return ExitCode.OK.number();
     }
+    var root = new RootCommand(session);
+    var inherited = options.passTo(root.options());
     var arguments = Stream.concat(inherited.stream(), words.stream()).toArray(String[]::new);
-    var exit = SharedCommands.line(new RootCommand(session), List.of(arguments)).execute(arguments);
+    var exit = SharedCommands.line(root, List.of(arguments)).execute(arguments);
     exit = session.out().finish(exit, session.err());
     over |= exit == ExitCode.OUTPUT_CLOSED.number();
     return exit;

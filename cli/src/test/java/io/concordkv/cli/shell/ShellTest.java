@@ -2,6 +2,7 @@ package io.concordkv.cli.shell;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.cli.CommandRun;
 import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.command.GlobalOptions;
 import io.concordkv.cli.print.ResultOutput;
@@ -15,6 +16,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.Map;
 import org.jline.terminal.impl.ExternalTerminal;
 import org.junit.jupiter.api.Test;
@@ -49,6 +51,14 @@ final class ShellTest {
     assertThat(script("get\nnonsense\nhelp put\n")).isEqualTo(1);
     assertThat(script("nonsense\nget\n")).isEqualTo(128);
     assertThat(complaints()).contains("That was line 1 of", "That was line 2 of");
+  }
+
+  @Test
+  void endpoints_of_a_line_replace_those_of_the_shell() {
+    var lines = "snapshot save --endpoints=c:1,d:1 --endpoints=e:1 a.db\nsnapshot save a.db\n";
+    var ran =
+        CommandRun.run(Map.of(), lines, List.of("--endpoints=a:1", "shell", "--endpoints=b:1"));
+    assertThat(ran.err()).containsSubsequence("to save, not 3", "to save, not 2");
   }
 
   @Test

@@ -350,14 +350,15 @@ public class TestCluster implements AutoCloseable, BeforeAllCallback, AfterAllCa
     return runAt(0, line, more);
   }
 
-  /// As [#run], at any server. A `--user` of the caller replaces `root`.
+  /// As [#run], at any server. The caller's `--user` and `--endpoints` replace the usual ones.
   public Ran runAt(int index, String line, Object... more) {
-    var words =
-        new ArrayList<>(
-            List.of("--endpoints=" + target(index), "--command-timeout=60s", "--dial-timeout=60s"));
+    var words = new ArrayList<>(List.of("--command-timeout=60s", "--dial-timeout=60s"));
     words.addAll(certificates == null ? List.of() : certificates.clientFlags());
     words.addAll(WordSplitter.of(line));
     Stream.of(more).map(Object::toString).forEach(words::add);
+    if (words.stream().noneMatch(word -> word.startsWith("--endpoints="))) {
+      words.addFirst("--endpoints=" + target(index));
+    }
     if (users && words.stream().noneMatch(word -> word.startsWith("--user="))) {
       words.addFirst("--user=root:" + PASSWORD);
     }

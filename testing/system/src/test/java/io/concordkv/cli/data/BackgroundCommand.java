@@ -20,8 +20,10 @@ final class BackgroundCommand implements AutoCloseable {
 
   BackgroundCommand(DataServer server, String... words) {
     var all = new ArrayList<>(List.of(words));
-    all.addAll(
-        0, List.of("--endpoints=" + server.url, "--dial-timeout=60s", "--command-timeout=60s"));
+    all.addAll(0, List.of("--dial-timeout=60s", "--command-timeout=60s"));
+    if (all.stream().noneMatch(word -> word.startsWith("--endpoints="))) {
+      all.addFirst("--endpoints=" + server.url);
+    }
     var environment =
         Map.of(
             "WEBHOOK_SECRET",
