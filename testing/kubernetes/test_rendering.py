@@ -197,11 +197,18 @@ def test_a_new_installation_has_no_provider_fallback(settings, value):
     assert variables(render({"settings": settings}))["CONCORD_TLS_PROVIDER_FALLBACK"] == value
 
 
+def test_the_jvm_options_of_members_leave_commands_in_their_pods_alone():
+    rendered = variables(render({"settings": {"server-java-opts": "-Xmx1g"}}))
+    assert rendered["CONCORD_SERVER_JAVA_OPTS"] == "-Xmx1g"
+    assert "CONCORD_JAVA_OPTS" not in rendered
+
+
 def test_the_chart_knows_the_settings_of_the_server():
     documented = re.findall(r"(?m)^\| `--([-\w]+)`", (ROOT / "docs/reference/settings.md").read_text())
     source = ROOT / "cli/src/main/java/io/concordkv/cli/config/UnsupportedFlags.java"
     of_etcd = re.findall(r'entry\("([-\w]+)"', source.read_text())
-    others = ["java-opts", "command-timeout", "dial-timeout", "experimental-snapshot-catch-up-entries"]
+    launcher = ["java-opts", "server-java-opts"]
+    others = [*launcher, "command-timeout", "dial-timeout", "experimental-snapshot-catch-up-entries"]
     assert set((CHART / "files/settings.txt").read_text().split()) == {*documented, *of_etcd, *others}
 
 

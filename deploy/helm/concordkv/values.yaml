@@ -80,6 +80,8 @@ settings:
   quota-backend-bytes: auto
   # A removed member whose pod stays joins again after this time. It must exceed the duration of a scale-down.
   rejoin-after: 10m
+  # JVM options of the members. Those in java-opts also apply to commands under `kubectl exec`.
+  # server-java-opts: -Xmx1g
   # Unless it is set here, tls-provider-fallback is false in a new installation, and `helm upgrade` keeps its value.
 
 spread:

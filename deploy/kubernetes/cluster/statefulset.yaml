@@ -82,7 +82,7 @@ spec:
             - name: CONCORD_CORS
               value: none
             # The rest of the memory is for the page cache, threads and buffers.
-            - name: CONCORD_JAVA_OPTS
+            - name: CONCORD_SERVER_JAVA_OPTS
               value: -XX:MaxRAMPercentage=50
           ports:
             - name: client

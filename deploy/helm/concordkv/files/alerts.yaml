@@ -175,7 +175,7 @@ groups:
           severity: warning
         annotations:
           summary: "The keyspace {{ $labels.keyspace }} uses {{ $value | humanizePercentage }} of its memory for {{ $labels.use }} on {{ $labels.instance }}."
-          description: "At the limit, its new keys, leases or watches are rejected. Reduce them, or set a larger heap with CONCORD_JAVA_OPTS=-Xmx..."
+          description: "At the limit, its new keys, leases or watches are rejected. Reduce them, or set a larger heap with CONCORD_SERVER_JAVA_OPTS=-Xmx..."
       - alert: ConcordMemoryLimitNearlyUsed
         expr: >-
           concordkv_memory_used_bytes{use!~"caches|memtables"}
@@ -185,7 +185,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory for {{ $labels.use }}."
-          description: "At the limit it refuses calls. Set a larger heap with CONCORD_JAVA_OPTS=-Xmx..."
+          description: "At the limit it refuses calls. Set a larger heap with CONCORD_SERVER_JAVA_OPTS=-Xmx..."
 
       - alert: ConcordManyConnections
         expr: concordkv_files_used{use="clients"} / concordkv_files_limit > 0.9
@@ -211,7 +211,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its heap even after collections."
-          description: "Set a larger heap with CONCORD_JAVA_OPTS=-Xmx..."
+          description: "Set a larger heap with CONCORD_SERVER_JAVA_OPTS=-Xmx..."
 
       - alert: ConcordLongCollections
         expr: rate(concord_gc_seconds_total[5m]) > 0.1
@@ -318,7 +318,7 @@ groups:
           severity: critical
         annotations:
           summary: "The memory of {{ $labels.instance }} was nearly full, so it has refused or cancelled large calls."
-          description: "Set a larger heap with CONCORD_JAVA_OPTS=-Xmx..., and see docs/reference/limits.md."
+          description: "Set a larger heap with CONCORD_SERVER_JAVA_OPTS=-Xmx..., and see docs/reference/limits.md."
 
       - alert: ConcordCertificateUnusable
         expr: concordkv_certificate_has_problem > 0

@@ -22,12 +22,14 @@ record SettingVariables(Map<String, ServerSettings.Value> values, List<String> w
           "CONCORD_COMMAND_TIMEOUT",
           "CONCORD_DIAL_TIMEOUT",
           "CONCORD_ENDPOINTS",
+          "CONCORD_HEX",
           "CONCORD_INSECURE_SKIP_TLS_VERIFY",
           "CONCORD_INSECURE_TRANSPORT",
           "CONCORD_JAVA_HOME",
           "CONCORD_JAVA_OPTS",
           "CONCORD_KEY",
           "CONCORD_PROXY",
+          "CONCORD_SERVER_JAVA_OPTS",
           "ETCD_UNSUPPORTED_ARCH");
 
   /// Variables by which container tools describe a service named `etcd` or `concord`.

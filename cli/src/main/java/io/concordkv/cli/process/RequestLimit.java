@@ -32,7 +32,7 @@ record RequestLimit(int bytes, String problem) {
     var why =
         limit == NodeConfig.MAX_REQUEST_BYTES
             ? "this is the maximum for any member"
-            : "the heap of %d bytes is too small for larger ones. For more memory, set CONCORD_JAVA_OPTS=-Xmx..."
+            : "the heap of %d bytes is too small for larger ones. For more memory, set CONCORD_SERVER_JAVA_OPTS=-Xmx..."
                 .formatted(heapBytes);
     return new RequestLimit(
         limit,

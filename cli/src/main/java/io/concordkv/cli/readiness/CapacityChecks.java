@@ -127,7 +127,7 @@ final class CapacityChecks {
             "Keys use up to "
                 + fullest
                 + " % of their memory on %s. New keys are rejected at 87 % or more.",
-            "Restart them with a larger heap, as in CONCORD_JAVA_OPTS=-Xmx8g, or delete keys.",
+            "Restart them with a larger heap, as in CONCORD_SERVER_JAVA_OPTS=-Xmx8g, or delete keys.",
             report -> memoryPercent(report) <= MAX_MEMORY_PERCENT));
   }
 

@@ -35,6 +35,7 @@ final class SettingVariablesTest {
       strings = {
         "CONCORD_ENDPOINTS",
         "CONCORD_JAVA_OPTS",
+        "CONCORD_SERVER_JAVA_OPTS",
         "ETCDCTL_API",
         "ETCD_SERVICE_HOST",
         "ETCD_SERVICE_PORT_CLIENT",

@@ -40,7 +40,7 @@ public final class QueryAllowance implements AutoCloseable {
           : IndexSchema.badQuery(
               (TOO_LARGE
                       + " %d MiB that this member has left for queries. Ask for fewer hits, groups"
-                      + " or words, or give the member more memory with CONCORD_JAVA_OPTS=-Xmx...")
+                      + " or words, or give the member more memory with CONCORD_SERVER_JAVA_OPTS=-Xmx...")
                   .formatted(Math.min(needed, limitBytes()) >> 20));
     }
     spareBytes = STEP_BYTES;

@@ -82,7 +82,7 @@ public final class ConnectionGate {
             context,
             connection,
             ("%d connections have reached the memory limit for connections. Close unused"
-                    + " connections, or raise it with CONCORD_JAVA_OPTS=-Xmx...")
+                    + " connections, or raise it with CONCORD_SERVER_JAVA_OPTS=-Xmx...")
                 .formatted(files.used(FileUse.CLIENTS)));
       }
     }

@@ -198,7 +198,7 @@ public final class MemoryMonitor {
       breaker.trip();
       LOG.warn(
           "the memory is nearly full, so the circuit breaker rejects large calls. Reduce the load,"
-              + " or raise -Xmx in CONCORD_JAVA_OPTS {}",
+              + " or raise -Xmx in CONCORD_SERVER_JAVA_OPTS {}",
           sizes());
     }
     int cancelled =

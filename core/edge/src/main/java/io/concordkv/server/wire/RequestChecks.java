@@ -42,7 +42,7 @@ public final class RequestChecks {
       throw new ConcordException(
           ErrorCode.MEMORY_LIMIT,
           ("%s: the limit for the length of a key is %d bytes, but the key takes %d. Use a shorter"
-                  + " one, or give the member more memory with CONCORD_JAVA_OPTS=-Xmx...")
+                  + " one, or give the member more memory with CONCORD_SERVER_JAVA_OPTS=-Xmx...")
               .formatted(ErrorCode.MEMORY_LIMIT.message(), keyBytes, stored));
     }
   }

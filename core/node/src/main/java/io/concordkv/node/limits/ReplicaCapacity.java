@@ -137,7 +137,7 @@ public final class ReplicaCapacity {
         ErrorCode.MEMORY_LIMIT,
         ("%s: member %s would have %d replicas, but its limit for %s has room for %d. Use fewer"
                 + " shards or replicas, drop a keyspace, or give the member more memory with"
-                + " CONCORD_JAVA_OPTS=-Xmx...")
+                + " CONCORD_SERVER_JAVA_OPTS=-Xmx...")
             .formatted(
                 ErrorCode.MEMORY_LIMIT.message(),
                 member == null || member.name().isEmpty() ? Long.toHexString(node) : member.name(),

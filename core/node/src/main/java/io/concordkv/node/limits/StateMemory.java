@@ -93,7 +93,7 @@ final class StateMemory extends GrowthLimit {
             ErrorCode.MEMORY_LIMIT,
             ("%s: the limit for the users and roles of a keyspace is %d bytes, of which %d are in"
                     + " use. Delete some, or give the member more memory with"
-                    + " CONCORD_JAVA_OPTS=-Xmx...")
+                    + " CONCORD_SERVER_JAVA_OPTS=-Xmx...")
                 .formatted(ErrorCode.MEMORY_LIMIT.message(), most, heldBytes));
   }
 
@@ -114,7 +114,7 @@ final class StateMemory extends GrowthLimit {
         ("%s: the limit for %s is %d bytes without the reserve for smaller keyspaces, of which"
                 + " %d are in use, %d of them by this keyspace."
                 + " Delete keys, leases or keyspaces,%s or give the member more memory with"
-                + " CONCORD_JAVA_OPTS=-Xmx...")
+                + " CONCORD_SERVER_JAVA_OPTS=-Xmx...")
             .formatted(
                 ErrorCode.MEMORY_LIMIT.message(),
                 MemoryUse.STATE.label(),

@@ -138,6 +138,19 @@ final class LauncherIT {
   }
 
   @Test
+  void the_options_of_servers_win_there_and_leave_commands_alone() {
+    var variables =
+        Map.of(
+            "CONCORD_JAVA_OPTS", "-Xmx200m -XX:+PrintCommandLineFlags",
+            "CONCORD_SERVER_JAVA_OPTS", "-Xmx32m '-XX:+UseParallelGC'");
+
+    assertThat(run(variables, "etcd", "--version").succeeded())
+        .contains("-XX:MaxHeapSize=" + (32 << 20) + " ", "-XX:+UseParallelGC");
+    assertThat(run(variables, "concord", "--version").succeeded())
+        .contains("-XX:MaxHeapSize=" + (200 << 20) + " ", "-XX:+UseSerialGC");
+  }
+
+  @Test
   void the_start_up_cache_has_no_code_for_one_processor() {
     var variables = Map.of("CONCORD_JAVA_OPTS", "-XX:+PrintCommandLineFlags");
 

@@ -20,7 +20,7 @@ final class MemoryChecks {
   private static final double FULL_RATIO = 0.99;
   private static final int MAX_REPORTED = 10;
   private static final String REMEDY =
-      "Reduce the keys, leases or watches of %s, move keyspaces to other members, or set a larger heap with CONCORD_JAVA_OPTS=-Xmx..."
+      "Reduce the keys, leases or watches of %s, move keyspaces to other members, or set a larger heap with CONCORD_SERVER_JAVA_OPTS=-Xmx..."
           + IN_TURN;
 
   private MemoryChecks() {}
