@@ -1,8 +1,8 @@
 package io.concordkv.cli.lock;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.cli.command.ChildProgram;
 import io.concordkv.cli.command.ClientCommand;
+import io.concordkv.cli.command.GlobalOptions;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.client.coordination.HeldLock;
@@ -10,7 +10,6 @@ import io.concordkv.client.coordination.Locks;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -22,7 +21,8 @@ import picocli.CommandLine.Parameters;
     description = {
       "Hold a lock while a program runs, or until Ctrl-C.",
       "Write -- before a program with options: concord lock jobs -- sh -c 'make backup'.",
-      "The program finds the lock in ETCD_LOCK_KEY and ETCD_LOCK_REV."
+      "The program finds the lock in ETCD_LOCK_KEY and ETCD_LOCK_REV.",
+      "A signal or a lost lock ends the program and all its subprocesses."
     })
 public final class LockCommand extends ClientCommand {
   @Parameters(arity = "0..*", paramLabel = "name [program argument...]")
@@ -33,6 +33,17 @@ public final class LockCommand extends ClientCommand {
       paramLabel = "seconds",
       description = "time after which a crashed holder loses the lock (default: 10)")
   private int ttlSeconds = 10;
+
+  @Option(
+      names = "--kill-after",
+      paramLabel = "10s",
+      description = "after a signal, the time between SIGTERM and SIGKILL for the program")
+  private String killAfter = "10s";
+
+  @Option(
+      names = "--wait-all",
+      description = "also hold the lock while background subprocesses of the program run")
+  private boolean waitAll;
 
   private int exit;
 
@@ -51,13 +62,14 @@ public final class LockCommand extends ClientCommand {
     var program = arguments.subList(1, arguments.size());
     // etcd's client replaces a time of zero by a minute.
     var timeToLive = Duration.ofSeconds(ttlSeconds > 0 ? ttlSeconds : 60);
+    var grace = GlobalOptions.duration("--kill-after", killAfter);
     var locks = new Locks(client());
     try (var end = SignalledEnd.begin();
         var lock = locks.acquire(arguments.getFirst(), timeToLive)) {
       if (program.isEmpty()) {
         hold(lock, end);
       } else {
-        execute(lock, end, program);
+        execute(lock, end, new LockedJob(session(), lock, grace, waitAll), program);
       }
     }
   }
@@ -76,20 +88,10 @@ public final class LockCommand extends ClientCommand {
     }
   }
 
-  private void execute(HeldLock lock, SignalledEnd end, List<String> program)
+  private void execute(HeldLock lock, SignalledEnd end, LockedJob job, List<String> program)
       throws InterruptedException {
-    var variables =
-        Map.of("ETCD_LOCK_KEY", lock.key(), "ETCD_LOCK_REV", Long.toString(lock.revision()));
-    var _ =
-        lock.lost()
-            .thenAccept(reason ->
-                session()
-                    .err()
-                    .println(
-                        "Warning: the lock is lost while the program runs ("
-                            + reason.getMessage()
-                            + ")"));
-    exit = ChildProgram.run(session(), program, variables, end::awaits);
+    end.awaits(job);
+    exit = job.run(program);
     end.exitWith(exit);
     if (exit != 0) {
       session().err().println("Error: exit status " + exit);

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 /// Lets a command release its resources after a signal such as that of Ctrl-C.
 ///
 /// The signal interrupts the thread of the command, which then has [#PATIENCE_SECONDS] to end. If
-/// it waits for a child program, that program decides when to end. The process ends with the exit
-/// code that the command has reported.
+/// it runs a job, the signal stops that job instead, without this limit. The process ends with the
+/// exit code that the command has reported.
 public final class SignalledEnd implements AutoCloseable {
   private static final int PATIENCE_SECONDS = 10;
 
@@ -17,7 +17,7 @@ public final class SignalledEnd implements AutoCloseable {
   private final CountDownLatch finished = new CountDownLatch(1);
   private final Thread hook = new Thread(this::release, "release after a signal");
   private volatile int exit = ExitCode.INTERRUPTED.number();
-  private volatile @Nullable Process child;
+  private volatile @Nullable LockedJob job;
 
   private SignalledEnd() {}
 
@@ -29,20 +29,18 @@ public final class SignalledEnd implements AutoCloseable {
   }
 
   private void release() {
-    var program = child;
     try {
-      if (program == null) {
+      var running = job;
+      if (running == null) {
         worker.interrupt();
-        if (!finished.await(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
-          return;
-        }
       } else {
-        // Ctrl-C reaches the child program, too. Other signals reach only this process.
-        if (!isInterrupt()) {
-          program.destroy();
-        }
-        finished.await();
+        running.signal(isInterrupt());
       }
+      // The job may have started since, and then sees the interrupt.
+      if (!finished.await(PATIENCE_SECONDS, TimeUnit.SECONDS) && job == null) {
+        return;
+      }
+      finished.await();
       Runtime.getRuntime().halt(exit);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -55,9 +53,9 @@ public final class SignalledEnd implements AutoCloseable {
         .anyMatch(thread -> thread.getName().equals("SIGINT handler"));
   }
 
-  /// Leaves the time of the end to `program`.
-  void awaits(Process program) {
-    child = program;
+  /// Passes a signal to `next`, and waits for its end. Call it before the job starts.
+  void awaits(LockedJob next) {
+    job = next;
   }
 
   /// Reports the exit code with which a signal shall end the process.

@@ -1,0 +1,116 @@
+package io.concordkv.cli.job;
+
+import io.concordkv.cli.outcome.CommandFailure;
+import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.cli.print.ResultOutput;
+import io.concordkv.cli.print.ShownText;
+import io.concordkv.cli.text.ByteText;
+import java.io.File;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+
+/// A program that a command has started with the caller's environment. Its input is empty, so it
+/// does not consume that of a script.
+public final class ChildProgram {
+  private static final File NOTHING = new File("/dev/null");
+  private static final Executor OWN_THREAD =
+      task -> Thread.ofPlatform().daemon().name("child program").start(task);
+
+  private final ProcessHandle process;
+  private final CompletableFuture<Integer> exit;
+  private final CompletableFuture<Void> output;
+
+  private ChildProgram(
+      ProcessHandle process, CompletableFuture<Integer> exit, CompletableFuture<Void> output) {
+    this.process = process;
+    this.exit = exit;
+    this.output = output;
+  }
+
+  /// @param variables added to its environment
+  /// @throws CommandFailure if it cannot be started
+  public static ChildProgram start(
+      ResultOutput out, List<String> words, Map<String, String> variables) {
+    out.flush();
+    var environment = CallerState.environment();
+    environment.putAll(variables);
+    try {
+      if (!out.isOfProcess() || !CallerState.isLinuxCommand()) {
+        return startPortably(out, words, environment);
+      }
+      var process = LinuxSpawn.start(words, environment);
+      return new ChildProgram(
+          process,
+          CompletableFuture.supplyAsync(() -> LinuxSpawn.await(process), OWN_THREAD),
+          CompletableFuture.allOf());
+    } catch (IOException e) {
+      throw new CommandFailure(
+          ExitCode.ERROR, "cannot run " + ShownText.of(words.getFirst()) + ": " + reason(e));
+    }
+  }
+
+  private static ChildProgram startPortably(
+      ResultOutput out, List<String> words, Map<String, String> environment) throws IOException {
+    var builder = new ProcessBuilder(words).redirectInput(NOTHING);
+    var own = builder.environment();
+    own.keySet().retainAll(environment.keySet());
+    // A variable keeps its exact bytes only if it is not put again.
+    environment.forEach((name, value) -> {
+      if (!ByteText.encode(value).toStringUtf8().equals(own.get(name))) {
+        own.put(name, value);
+      }
+    });
+    if (out.isOfProcess()) {
+      builder.redirectOutput(ProcessBuilder.Redirect.INHERIT);
+      builder.redirectError(ProcessBuilder.Redirect.INHERIT);
+    } else {
+      builder.redirectErrorStream(true);
+    }
+    var program = builder.start();
+    return new ChildProgram(
+        program.toHandle(),
+        program.onExit().thenApply(Process::exitValue),
+        CompletableFuture.runAsync(() -> copy(program, out), OWN_THREAD));
+  }
+
+  ProcessHandle process() {
+    return process;
+  }
+
+  /// Completes with the exit code, or with 128 plus the signal that killed the program.
+  public CompletableFuture<Integer> exit() {
+    return exit;
+  }
+
+  /// Waits for the end of the program and of its output, and returns its exit code.
+  public int await() throws InterruptedException {
+    try {
+      output.get();
+      return exit.get();
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(e);
+    }
+  }
+
+  /// Returns the reason of the system in a text such as `error=2, No such file or directory`.
+  private static String reason(IOException failure) {
+    return String.valueOf(failure.getMessage()).replaceFirst("(?s).*, ", "").strip();
+  }
+
+  private static void copy(Process program, ResultOutput out) {
+    var buffer = new byte[8192];
+    try (var from = program.getInputStream()) {
+      for (int count = from.read(buffer); count >= 0; count = from.read(buffer)) {
+        out.bytes(Arrays.copyOf(buffer, count)).flush();
+      }
+    } catch (IOException e) {
+      throw new CommandFailure(
+          ExitCode.IO, "cannot read the output of a program: " + e.getMessage());
+    }
+  }
+}
