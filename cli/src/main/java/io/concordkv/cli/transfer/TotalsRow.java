@@ -93,7 +93,8 @@ final class TotalsRow {
         lastRow.valueStream().anyMatch(each -> LABEL.matcher(RowFields.text(each)).matches());
     double size = Math.abs(cell.value);
     // A spreadsheet adds the exact numbers, and saves rounded ones.
-    double tolerance = Math.min(cell.unit * Math.sqrt(column.terms), size / 50) + size * 1e-12;
+    double tolerance =
+        Math.min(cell.unit * Math.sqrt((double) column.terms), size / 50) + size * 1e-12;
     boolean unlikely = labelled || column.terms > 2 || size > SMALL_SUM || cell.unit > 0;
     // With subtotals, the column has each number twice.
     return (unlikely && Math.abs(column.sum - cell.value) <= tolerance)

@@ -41,6 +41,9 @@ final class LockedJobIT {
       echo started
       """;
 
+  /// Gives the command a child that is no part of its job.
+  private static final String WRAPPER = "sleep 600 >/dev/null & echo $! >foreign; exec \"$@\"";
+
   @RegisterExtension static final TestCluster NODE = TestCluster.of("locked-job", 1);
 
   @TempDir Path directory;
@@ -49,7 +52,9 @@ final class LockedJobIT {
 
   @AfterEach
   void killLeftovers() {
-    Stream.concat(started.stream(), workers().stream()).forEach(ProcessHandle::destroyForcibly);
+    Stream.of(started, workers(), running("foreign"))
+        .flatMap(List::stream)
+        .forEach(ProcessHandle::destroyForcibly);
   }
 
   private String name() {
@@ -60,7 +65,8 @@ final class LockedJobIT {
   private Process lock(String job, String... options) throws IOException {
     Files.writeString(directory.resolve("pids"), "");
     // A test runner in the background ignores SIGINT, and its subprocesses would inherit that.
-    var command = new ArrayList<>(List.of("env", "--default-signal", CONCORD, "lock", name()));
+    var command = new ArrayList<>(List.of("env", "--default-signal", "sh", "-c", WRAPPER, "sh"));
+    command.addAll(List.of(CONCORD, "lock", name()));
     command.addAll(List.of(options));
     command.addAll(List.of("--endpoints=" + NODE.address(0), "--", "sh", "-c", job));
     var process =
@@ -82,9 +88,13 @@ final class LockedJobIT {
     }
   }
 
-  /// The workers that still run. A zombie has no command.
   private List<ProcessHandle> workers() {
-    return read("pids")
+    return running("pids");
+  }
+
+  /// The processes in a file that still run. A zombie has no command.
+  private List<ProcessHandle> running(String file) {
+    return read(file)
         .lines()
         .flatMap(pid -> ProcessHandle.of(Long.parseLong(pid)).stream())
         .filter(worker -> worker.info().command().isPresent())
@@ -116,6 +126,7 @@ final class LockedJobIT {
     checkNextHolderIsAlone();
     assertThat(exit(holder)).isEqualTo(9);
     assertThat(read("log")).isEqualTo("cleaned\n");
+    assertThat(running("foreign")).hasSize(1);
   }
 
   @Tag("long")
