@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.proto.v1.MemberDescription;
 import io.concordkv.proto.v1.MemberDescription.State;
-import io.concordkv.proto.v1.MemberDescription.Type;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -19,7 +18,7 @@ final class StopCheckTest {
     "DOWN, VOTER, https://a:1, false"
   })
   void a_running_member_with_tls_must_report_its_certificates(
-      State state, Type type, String url, boolean missing) {
+      State state, MemberDescription.Type type, String url, boolean missing) {
     var member = MemberDescription.newBuilder().setState(state).setType(type).addPeerUrls(url);
     assertThat(StopCheck.lacksReport(member.build())).isEqualTo(missing);
   }
