@@ -21,7 +21,8 @@ final class ShadowLogTest {
     var report = ShadowReport.newBuilder().setPhase(ShadowReport.Phase.SWITCHED);
     var switched = sample(report);
     var lost = sample(report.addLosses(ShadowNote.newBuilder().setText("a tenant's text")));
-    var acknowledged = sample(report.setAcknowledged(ShadowReports.doubts(lost.get("k"))));
+    var acknowledged =
+        sample(report.setAcknowledged(ShadowReports.doubts(lost.values().iterator().next())));
     List<Map<String, ShadowStatus>> samples =
         List.of(Map.of(), switched, switched, lost, lost, acknowledged, Map.of());
     var lines = new ArrayList<String>();
