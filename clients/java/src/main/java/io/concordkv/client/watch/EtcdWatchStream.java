@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 
 /// A stream of etcd's `Watch`. The member chooses the ids, and confirms new watches in order.
-final class EtcdWatchStream extends WatchStream<WatchRequest, WatchResponse> {
+final class EtcdWatchStream extends SharedStream<WatchRequest, WatchResponse> {
   /// The id in a refusal, and in the response to a request for progress.
   private static final long NO_ID = -1;
 

@@ -15,7 +15,7 @@ abstract class SharedWatch<Q, A extends MessageLite> extends ClientCall<Q, A> {
   static final int MAX_BUFFERED_BYTES = 4 << 20;
   private static final int MESSAGE_BYTES = 256;
 
-  private final WatchStream<?, ?> stream;
+  private final SharedStream<?, ?> stream;
 
   // Guarded by the lock of the stream.
   private final ArrayDeque<A> buffered = new ArrayDeque<>(0);
@@ -24,9 +24,9 @@ abstract class SharedWatch<Q, A extends MessageLite> extends ClientCall<Q, A> {
   private int demand;
   private boolean hasHeaders;
   private @Nullable Status end;
-  private Metadata trailers = WatchStream.NO_HEADERS;
+  private Metadata trailers = SharedStream.NO_HEADERS;
 
-  SharedWatch(WatchStream<?, ?> stream) {
+  SharedWatch(SharedStream<?, ?> stream) {
     this.stream = stream;
   }
 
@@ -69,7 +69,7 @@ abstract class SharedWatch<Q, A extends MessageLite> extends ClientCall<Q, A> {
   private void leave(Status status) {
     if (end == null) {
       withdraw();
-      finish(status, WatchStream.NO_HEADERS);
+      finish(status, SharedStream.NO_HEADERS);
     }
   }
 

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.function.Function;
 
 /// A stream of `Store/Watches`, on which each watch ends with a status of its own.
-final class StoreWatchStream extends WatchStream<WatchesRequest, WatchesResponse> {
+final class StoreWatchStream extends SharedStream<WatchesRequest, WatchesResponse> {
   private static final Metadata.Key<String> ERROR_NAME =
       Metadata.Key.of("concord-error", Metadata.ASCII_STRING_MARSHALLER);
 

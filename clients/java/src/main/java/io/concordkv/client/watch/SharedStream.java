@@ -9,7 +9,7 @@ import java.util.Set;
 
 /// A stream that several watches share. It ends with the last of them. All methods but those of the
 /// listener need [#lock].
-abstract class WatchStream<Q, A> extends ClientCall.Listener<A> {
+abstract class SharedStream<Q, A> extends ClientCall.Listener<A> {
   /// It never changes.
   static final Metadata NO_HEADERS = new Metadata();
 
@@ -24,7 +24,7 @@ abstract class WatchStream<Q, A> extends ClientCall.Listener<A> {
   private boolean started;
   private boolean ended;
 
-  WatchStream(SharedWatches lock, ClientCall<Q, A> call, String token) {
+  SharedStream(SharedWatches lock, ClientCall<Q, A> call, String token) {
     this.lock = lock;
     this.call = call;
     this.token = token;
