@@ -469,6 +469,9 @@ bench-report: stamp $(bench-jar) cache ## measure again beside ETCD=path, and wr
 chart: $(bench-jar) ## draw the chart of the benchmarks from RUN=file, the output of `make bench` with ETCD=path
 	@$(java) $(bench) io.concordkv.bench.chart.RatioChart '$(RUN)' docs/images/beside-etcd.svg
 
+bench-clients: build-tests cache ## measure CPU time and memory of the clients, beside the usual etcd clients: LANGUAGES='java go' COUNT=3000 ROUNDS=3
+	@COUNT='$(COUNT)' ROUNDS='$(ROUNDS)' python3 bench/clients.py $(LANGUAGES)
+
 bench-transactions: cache $(bench-jar) ## measure transactions over two keyspaces
 	@$(java) -XX:+UseSerialGC $(bench) io.concordkv.bench.TransactionsBench
 

@@ -21,8 +21,8 @@ if ! cmp -s requirements-oldest.txt "$work/oldest/installed.txt"; then
 fi
 PATH=$tools/bin:$PATH
 python hatch_build.py
-ruff format --check --no-cache . ../../examples/failover/counter.py
-ruff check --no-cache . ../../examples/failover/counter.py
+ruff format --check --no-cache . ../../examples/failover/counter.py ../../bench/clients.py
+ruff check --no-cache . ../../examples/failover/counter.py ../../bench/clients.py
 mypy
 [ "${1:-}" != --lint ] || exit 0
 driver="env PYTHONPATH='$PWD/src' '$tools/bin/python' '$PWD/tests/driver.py'"
