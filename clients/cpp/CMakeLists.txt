@@ -58,8 +58,10 @@ add_library(concordkv
   src/messages.cpp
   src/pages.cpp
   src/proxy.cpp
+  src/renewal_stream.cpp
   src/revocations.cpp
   src/shard_routes.cpp
+  src/shared_watches.cpp
   src/snapshot_cursor.cpp
   src/store_run.cpp
   src/tls_files.cpp

@@ -12,9 +12,6 @@ namespace {
 
 /// Time without an answer after which another member gets a repeatable call.
 constexpr std::chrono::milliseconds copy_after{500};
-/// Time that must be left to ask a standby, or a member without a replica, again. An attempt that the deadline
-/// interrupts would turn a clear refusal into an unknown outcome.
-constexpr std::chrono::milliseconds last_attempt{500};
 
 bool contains(const std::vector<Member*>& members, const Member* member) {
   return std::find(members.begin(), members.end(), member) != members.end();
@@ -97,8 +94,13 @@ void CallRoute::send(Member& member) {
   headers_.shard = routed ? target_.shard : 0;
   copies_.push_back(
       {&member, member.connections().call(method_.path, request_, answer_, headers_, deadline_, signal_)});
-  const bool alone = !method_.kind.repeatable || copies_.size() == members_.size();
+  hedged_ = hedged_ || copies_.size() > 1;
+  const bool alone = !method_.kind.repeatable || hedged_ || copies_.size() == members_.size();
   search_at_ = alone ? TimePoint::max() : Clock::now() + copy_after;
+}
+
+bool CallRoute::has_copy(const Member* member) const {
+  return std::any_of(copies_.begin(), copies_.end(), [member](const Copy& copy) { return copy.member == member; });
 }
 
 void CallRoute::search() {
@@ -106,7 +108,7 @@ void CallRoute::search() {
   // A member that already has the request would not answer sooner.
   std::vector<Member*> candidates;
   for (auto* member : members_) {
-    if (std::none_of(copies_.begin(), copies_.end(), [&](const Copy& copy) { return copy.member == member; })) {
+    if (!has_copy(member)) {
       candidates.push_back(member);
     }
   }
@@ -119,13 +121,25 @@ void CallRoute::search() {
     search_at_ = TimePoint::max();
     return;
   }
-  search_.emplace(core_, candidates, method_.kind.needs_leader, MemberSearch::patience, signal_);
+  auto patience = MemberSearch::patience;
+  if (!copies_.empty() && !paid_) {
+    paid_ = core_.hedges().take();
+    if (!paid_) {
+      candidates.insert(candidates.begin(), copies_.front().member);
+      patience = copy_after;
+    }
+  }
+  search_.emplace(core_, candidates, method_.kind.needs_leader, patience, signal_);
 }
 
 void CallRoute::step_search(TimePoint now) {
   search_->step(now);
   if (auto* member = search_->found()) {
     search_.reset();
+    if (has_copy(member)) {  // it is slow, but alive
+      search_at_ = now + copy_after;
+      return;
+    }
     if (members_.size() > 1 && member != target_.member.get()) {
       core_.prefer(*member);
     }
@@ -144,6 +158,7 @@ std::optional<Result<std::unique_ptr<MessageLite>>> CallRoute::finish(Copy& copy
   const auto target = copy.member == target_.member.get() ? std::exchange(target_, {}) : ShardTarget();
   if (status.code == Code::ok) {
     copy.member->served();
+    core_.hedges().succeeded();
     if (headers_.keyspace == core_.options().keyspace) {
       core_.note_answer(status.member.has_value());
     }
@@ -208,6 +223,9 @@ Error CallRoute::late() const {
   if (!copies_.empty()) {
     const Status silence{.code = Code::deadline_exceeded, .text = "no response in time"};
     const auto& member = *copies_.front().member;
+    if (copies_.size() == 1 && copies_.front().call->withdraw()) {
+      return rejected(method_.name(), member, no_free_stream());
+    }
     return method_.kind.repeatable ? overdue(method_.name(), member, silence)
                                    : outcome_unknown(method_.name(), member, silence);
   }

@@ -18,7 +18,8 @@ namespace concordkv::detail {
 ///    a member before anything is sent.
 /// 2. If a member refuses the call because of its role, or because it knows no leader, it has not executed
 ///    it. The search continues.
-/// 3. If a repeatable call has no answer after a while, another member gets it, too. The first answer counts.
+/// 3. If a repeatable call has no answer after a while, another member gets it, too, but only once. The first answer
+///    counts. Without credit in the `HedgeBudget`, the first member must also miss a health check.
 ///
 /// Invariant: a change is sent again only if no member can have executed it.
 class CallRoute {
@@ -39,6 +40,7 @@ class CallRoute {
 
   Result<std::unique_ptr<MessageLite>> route(std::string* history);
   void send(Member& member);
+  [[nodiscard]] bool has_copy(const Member* member) const;
   void search();
   /// Handles the end of one copy. Returns the result of the call if it is final.
   std::optional<Result<std::unique_ptr<MessageLite>>> finish(Copy& copy);
@@ -68,6 +70,9 @@ class CallRoute {
   TimePoint search_at_;
   /// Whether the last search found no reachable member.
   bool exhausted_ = false;
+  /// Whether the budget has paid for a second copy, and whether that was sent.
+  bool paid_ = false;
+  bool hedged_ = false;
   /// The last refusal, or the result of a search without success.
   std::optional<Error> failure_;
   /// The last error that a member has sent, and the last one that named an unavailable shard.

@@ -11,7 +11,10 @@ std::vector<std::shared_ptr<grpc::Channel>> open_channels(const Endpoint& endpoi
   constexpr int max_pause_millis = 1000;
   constexpr int ping_millis = 10000;  // servers refuse pings in less than 5 s
   constexpr int ping_timeout_millis = 5000;
+  constexpr int resend_limit_bytes = 64 << 20;
   grpc::ChannelArguments arguments;
+  // gRPC sends a request again that follows the last stream of a GOAWAY, but only up to this size.
+  arguments.SetInt(GRPC_ARG_PER_RPC_RETRY_BUFFER_SIZE, resend_limit_bytes);
   arguments.SetInt(GRPC_ARG_MAX_RECEIVE_MESSAGE_LENGTH, -1);
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, first_pause_millis);
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, max_pause_millis);

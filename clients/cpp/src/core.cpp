@@ -7,12 +7,12 @@
 #include "error_name.hpp"
 #include "grpc/health.pb.h"
 #include "member_list.hpp"
+#include "renewal_stream.hpp"
 
 namespace concordkv::detail {
 
 namespace {
-/// Time after an answer in which a member gets requests without a check.
-constexpr std::chrono::milliseconds fresh_for{250};
+constexpr Method health_method{"/grpc.health.v1.Health/Check", local_read};
 }  // namespace
 
 std::string Method::name() const {
@@ -23,6 +23,26 @@ std::string Method::name() const {
 bool Member::fresh() const {
   const TimePoint served{Clock::duration(served_.load(std::memory_order_relaxed))};
   return Clock::now() - served < fresh_for && connections_->connected();
+}
+
+std::shared_ptr<HealthCheck> Member::check(const Options& options, const std::shared_ptr<Signal>& signal) {
+  const std::lock_guard lock(mutex_);
+  auto shared = check_.lock();
+  if (shared && Clock::now() - shared->begun < fresh_for) {
+    shared->done->forward_to(signal);
+    if (!shared->call->done()) {
+      return shared;
+    }
+  }
+  shared = std::make_shared<HealthCheck>();
+  shared->done->forward_to(signal);
+  connections_->retry_now();
+  shared->call = connections_->call(health_method.path, grpc::health::v1::HealthCheckRequest::default_instance(),
+                                    grpc::health::v1::HealthCheckResponse::default_instance(),
+                                    {.needs_leader = true, .keyspace = options.keyspace},
+                                    after(shared->begun, options.dial_timeout), shared->done);
+  check_ = shared;
+  return shared;
 }
 
 Member::Identity Member::identity() const {
@@ -78,6 +98,16 @@ void Core::set_listed(const std::vector<Endpoint>& listed) {
   members_.insert(members_.end(), all.begin() + present, all.end());
 }
 
+std::shared_ptr<RenewalStream> Core::renewals() {
+  const std::lock_guard lock(mutex_);
+  auto stream = renewals_.lock();
+  if (!stream) {
+    stream = std::make_shared<RenewalStream>(*this);
+    renewals_ = stream;
+  }
+  return stream;
+}
+
 Members Core::members() const {
   const std::lock_guard lock(mutex_);
   return members_;
@@ -112,8 +142,11 @@ Result<std::unique_ptr<MessageLite>> Core::exchange(const Method& method, const 
     if (!headers) {
       return unexpected(std::move(headers).error());
     }
-    const bool routed = sharded_ && !options_.keyspace.empty() && !method.in_default && history == nullptr;
-    auto target = routed ? routes_->find(request, !method.kind.needs_leader) : ShardTarget();
+    const bool routable = !options_.keyspace.empty() && !method.in_default && history == nullptr;
+    if (routable && std::string_view(method.path).starts_with("/etcdserverpb.KV/")) {
+      routes_->await_first_load(limit);
+    }
+    auto target = routable && sharded_ ? routes_->find(request, !method.kind.needs_leader) : ShardTarget();
     auto result = CallRoute(*this, method, request, answer, *headers, limit, std::move(target)).run(history);
     if (result || login == Login::max_logins + other_logins_.size() || result.error().kind != ErrorKind::rejected ||
         !renews(*headers, result.error())) {
@@ -151,8 +184,8 @@ bool Core::renews(const Headers& sent, const Error& error) {
 
 Result<bool> Core::sharded(const Limit& limit) {
   if (!answered_ && !options_.keyspace.empty()) {
-    auto answer = call<grpc::health::v1::HealthCheckResponse>({"/grpc.health.v1.Health/Check", local_read},
-                                                              grpc::health::v1::HealthCheckRequest(), limit);
+    auto answer =
+        call<grpc::health::v1::HealthCheckResponse>(health_method, grpc::health::v1::HealthCheckRequest(), limit);
     if (!answer) {
       return unexpected(std::move(answer).error());
     }

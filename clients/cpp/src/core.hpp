@@ -12,7 +12,9 @@
 #include "concordkv/error.hpp"
 #include "concordkv/options.hpp"
 #include "login.hpp"
+#include "overload.hpp"
 #include "revocations.hpp"
+#include "shared_watches.hpp"
 #include "transport.hpp"
 
 namespace concordkv::detail {
@@ -43,9 +45,19 @@ struct Method {
   [[nodiscard]] std::string name() const;
 };
 
+/// A health check of a member, which concurrent searches share.
+struct HealthCheck {
+  TimePoint begun = Clock::now();
+  std::shared_ptr<Signal> done = std::make_shared<Signal>();
+  std::unique_ptr<UnaryCall> call = {};
+};
+
 /// One endpoint, its connections, and the known state of its member.
 class Member : public std::enable_shared_from_this<Member> {
  public:
+  /// Time after an answer in which a member gets requests without a check.
+  static constexpr std::chrono::milliseconds fresh_for{250};
+
   /// The result of the last successful check.
   struct Identity {
     /// 0 while routes to shards avoid the member, and unless the keyspace is sharded.
@@ -65,6 +77,13 @@ class Member : public std::enable_shared_from_this<Member> {
   [[nodiscard]] const std::string& name() const noexcept { return name_; }
   [[nodiscard]] const Endpoint& endpoint() const noexcept { return endpoint_; }
   [[nodiscard]] Connections& connections() noexcept { return *connections_; }
+  [[nodiscard]] SharedWatches& watches() noexcept { return watches_; }
+
+  /// Starts a health check, or joins one that has just started. `signal` wakes the caller at its end.
+  std::shared_ptr<HealthCheck> check(const Options& options, const std::shared_ptr<Signal>& signal);
+  /// The start of the last check if it has found a leader; otherwise a time long ago.
+  [[nodiscard]] TimePoint passed() const noexcept { return passed_; }
+  void note_passed(TimePoint begun) noexcept { passed_ = begun; }
 
   /// Whether the member has recently served a call and is still connected.
   [[nodiscard]] bool fresh() const;
@@ -81,13 +100,17 @@ class Member : public std::enable_shared_from_this<Member> {
   std::string name_;
   std::string proxy_;
   std::unique_ptr<Connections> connections_;
+  SharedWatches watches_{*connections_};
   std::atomic<Clock::rep> served_ = 0;
+  std::atomic<TimePoint> passed_ = TimePoint();
   mutable std::mutex mutex_;
   Identity identity_;
+  std::weak_ptr<HealthCheck> check_;
 };
 
 using Members = std::vector<std::shared_ptr<Member>>;
 
+class RenewalStream;
 class ShardRoutes;
 
 /// The state that a client shares with its leases, watches and locks. Thread safe.
@@ -100,6 +123,9 @@ class Core {
   [[nodiscard]] Login& login() noexcept { return login_; }
   [[nodiscard]] ShardRoutes& routes() noexcept { return *routes_; }
   [[nodiscard]] Revocations& revocations() noexcept { return revocations_; }
+  [[nodiscard]] HedgeBudget& hedges() noexcept { return hedges_; }
+  /// Returns the stream that the leases share. It ends with its last owner, which must not outlive this object.
+  [[nodiscard]] std::shared_ptr<RenewalStream> renewals();
 
   /// The endpoints of the options.
   [[nodiscard]] const std::vector<Endpoint>& given() const noexcept { return given_; }
@@ -143,6 +169,8 @@ class Core {
   Dialing dialing_;
   mutable std::mutex mutex_;
   Members members_;
+  std::weak_ptr<RenewalStream> renewals_;
+  HedgeBudget hedges_;
   std::atomic<std::int64_t> newest_generation_ = 0;
   std::atomic<bool> sharded_ = false;
   std::atomic<bool> answered_ = false;

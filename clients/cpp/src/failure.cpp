@@ -36,6 +36,8 @@ constexpr std::array connection_failures{
     Advice{"No route to host", "no route to host", "check the network between the machines"},
     Advice{"Network is unreachable", "network is unreachable", "check the network between the machines"},
     Advice{"Connection reset", "connection reset", "check that the server runs, and use https:// if it speaks TLS"},
+    Advice{"no free stream", "the connection has no free stream",
+           "send fewer calls at once, or raise Options::connections, --max-concurrent-streams or the proxy's limit"},
     Advice{"Socket closed", "connection closed", "check that the server runs, and use https:// if it speaks TLS"},
 };
 
@@ -84,6 +86,8 @@ Error describe(ErrorKind kind, const std::string& call, const Member& member, co
     error.next_step = remedy == remedies.end() ? "correct the call, or see the log of the server" : remedy->next_step;
     if (names_shard(error)) {
       error.next_step = "check that most members of this shard run";
+    } else if (status.text.ends_with("(HTTP status 413)")) {
+      error.next_step = "raise the proxy's limit, such as client_max_body_size of nginx";
     }
     return error;
   }

@@ -8,6 +8,7 @@
 #include "backoff.hpp"
 #include "concordkv/lease.hpp"
 #include "etcd/rpc.pb.h"
+#include "renewal_stream.hpp"
 
 namespace concordkv::detail {
 
@@ -16,7 +17,7 @@ namespace {
 constexpr Method grant_method{"/etcdserverpb.Lease/LeaseGrant", repeatable_call};
 /// The id of a lease is never used again, so several members may get these.
 constexpr Method revoke_method{"/etcdserverpb.Lease/LeaseRevoke", repeatable_call};
-constexpr Method keep_alive_method{"/etcdserverpb.Lease/LeaseKeepAlive", repeatable_call};
+constexpr Method keep_alive_method{RenewalStream::method, repeatable_call};
 
 /// Number of renewals in the time to live, if all succeed.
 constexpr int renewals = 3;
@@ -35,6 +36,14 @@ std::int64_t random_id() {
   return std::uniform_int_distribution<std::int64_t>(1, std::numeric_limits<std::int64_t>::max())(random);
 }
 
+/// Checks the time to live in the response to a renewal.
+Result<std::chrono::seconds> renewed_for(std::chrono::seconds ttl) {
+  if (ttl.count() <= 0) {
+    return unexpected(lease_lost("the cluster does not know the lease: it expired or was revoked"));
+  }
+  return ttl;
+}
+
 /// Renews a lease once. Returns its time to live.
 Result<std::chrono::seconds> keep_alive(Core& core, std::int64_t id, const Limit& limit) {
   etcdserverpb::LeaseKeepAliveRequest request;
@@ -44,10 +53,7 @@ Result<std::chrono::seconds> keep_alive(Core& core, std::int64_t id, const Limit
   if (!answer) {
     return unexpected(std::move(answer).error());
   }
-  if (answer->ttl() <= 0) {
-    return unexpected(lease_lost("the cluster does not know the lease: it expired or was revoked"));
-  }
-  return std::chrono::seconds(answer->ttl());
+  return renewed_for(std::chrono::seconds(answer->ttl()));
 }
 
 }  // namespace
@@ -130,6 +136,7 @@ std::optional<Error> LeaseState::failure() const {
 }
 
 void LeaseState::keep() {
+  auto stream = core_->renewals();
   std::unique_lock lock(mutex_);
   auto next = renewed_ + std::chrono::milliseconds(ttl_) / renewals;
   int failures = 0;
@@ -144,7 +151,7 @@ void LeaseState::keep() {
     const auto limit =
         std::min(deadline_, now + std::min(max_renewal_time, std::chrono::milliseconds(ttl_) / renewals));
     lock.unlock();
-    const bool exists = renew(now, limit);
+    const bool exists = renew(*stream, now, limit);
     lock.lock();
     if (!exists) {
       break;
@@ -160,14 +167,20 @@ void LeaseState::keep() {
   failure_ = lease_lost(failure_ ? failure_->cause : "no renewal succeeded within the time to live");
   auto lost = lost_;
   lock.unlock();
+  stream.reset();
   ending_.request_stop();
   // A callback may destroy this object.
   lost.request_stop();
 }
 
-bool LeaseState::renew(TimePoint now, TimePoint deadline) {
-  auto ttl = keep_alive(*core_, id_, {deadline, ending_.get_token()});
-  const std::lock_guard lock(mutex_);
+bool LeaseState::renew(RenewalStream& stream, TimePoint now, TimePoint deadline) {
+  const auto streamed = stream.renew(id_, {now + (deadline - now) / 2, ending_.get_token()});
+  std::unique_lock lock(mutex_);
+  // The call of its own gets as much time as the whole renewal had, but not beyond the end of the lease.
+  const Limit limit(std::min(deadline_, Clock::now() + (deadline - now)), ending_.get_token());
+  lock.unlock();
+  auto ttl = streamed ? renewed_for(*streamed) : keep_alive(*core_, id_, limit);
+  lock.lock();
   if (ended_) {
     return false;
   }

@@ -59,8 +59,9 @@ class LeaseState : public std::enable_shared_from_this<LeaseState> {
   void keep();
   /// Reports the loss, and revokes the lease.
   void abandon(Error reason);
-  /// Renews the lease once. Returns false if the cluster does not know it.
-  bool renew(TimePoint now, TimePoint deadline);
+  /// Renews the lease on the stream or, if that fails or is late, with a call of its own. Returns false if the cluster
+  /// does not know it.
+  bool renew(RenewalStream& stream, TimePoint now, TimePoint deadline);
   static TimePoint deadline(TimePoint sent, std::chrono::seconds ttl);
 
   std::shared_ptr<Core> core_;

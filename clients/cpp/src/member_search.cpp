@@ -1,15 +1,11 @@
 #include "member_search.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "failure.hpp"
-#include "grpc/health.pb.h"
 
 namespace concordkv::detail {
-
-namespace {
-constexpr const char* health_check = "/grpc.health.v1.Health/Check";
-}
 
 MemberSearch::MemberSearch(Core& core, const std::vector<Member*>& candidates, bool needs_leader,
                            std::chrono::milliseconds check_time, std::shared_ptr<Signal> signal)
@@ -21,26 +17,23 @@ MemberSearch::MemberSearch(Core& core, const std::vector<Member*>& candidates, b
 
 void MemberSearch::begin(Check& check) {
   check.begun = true;
-  check.member->connections().retry_now();
-  const auto deadline = after(Clock::now(), core_.options().dial_timeout);
-  check.call =
-      check.member->connections().call(health_check, grpc::health::v1::HealthCheckRequest::default_instance(),
-                                       grpc::health::v1::HealthCheckResponse::default_instance(),
-                                       {.needs_leader = true, .keyspace = core_.options().keyspace}, deadline, signal_);
+  check.running = check.member->check(core_.options(), signal_);
 }
 
 void MemberSearch::collect(Check& check, TimePoint now) {
-  Status status = check.call->status();
+  Status status = check.running->call->status();
   if (status.code == Code::ok) {
     check.member->identify(status);
   }
   if (core_.is_outdated(status.generation)) {
     status = {.code = Code::unavailable, .text = "another cluster has become the primary"};
   }
-  check.call.reset();
+  const auto begun = std::exchange(check.running, nullptr)->begun;
   check.leaderless = says_no_leader(status);
   // A server without the health service, or with an answer of its own, is alive.
-  if (!check.leaderless && (status.answered || status.code == Code::unimplemented)) {
+  const bool serving = !check.leaderless && (status.answered || status.code == Code::unimplemented);
+  check.member->note_passed(serving ? begun : TimePoint());
+  if (serving) {
     check.member->served();
   } else if (!check.leaderless || needs_leader_) {
     check.failure = status;
@@ -55,9 +48,9 @@ void MemberSearch::collect(Check& check, TimePoint now) {
 
 void MemberSearch::step(TimePoint now) {
   for (auto& check : checks_) {
-    if (check.call && check.call->done()) {
+    if (check.running && check.running->call->done()) {
       collect(check, now);
-    } else if (check.begun && !check.call && !check.unreachable && now >= check.again) {
+    } else if (check.begun && !check.running && !check.unreachable && now >= check.again) {
       begin(check);
     }
   }
@@ -70,7 +63,7 @@ void MemberSearch::step(TimePoint now) {
 TimePoint MemberSearch::next_step() const {
   auto next = begun_ < checks_.size() ? next_begin_ : TimePoint::max();
   for (const auto& check : checks_) {
-    if (check.begun && !check.call && !check.unreachable) {
+    if (check.begun && !check.running && !check.unreachable) {
       next = std::min(next, check.again);
     }
   }
@@ -96,7 +89,8 @@ Error MemberSearch::error(const std::string& call) const {
     if (check.leaderless) {
       return rejected(call, *check.member, check.failure);
     }
-    failures.emplace_back(check.member, check.failure);
+    const bool held = check.running && check.running->call->waits_for_stream();
+    failures.emplace_back(check.member, held ? no_free_stream() : check.failure);
   }
   return unreachable(call, failures);
 }

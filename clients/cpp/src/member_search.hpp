@@ -42,7 +42,7 @@ class MemberSearch {
  private:
   struct Check {
     Member* member;
-    std::unique_ptr<UnaryCall> call = {};
+    std::shared_ptr<HealthCheck> running = {};
     TimePoint again = {};
     Status failure = {.code = Code::deadline_exceeded};
     bool begun = false;

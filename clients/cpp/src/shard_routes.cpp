@@ -66,6 +66,38 @@ Result<v1::Keyspace> describe_keyspace(Core& core, const Limit& limit) {
       });
 }
 
+void ShardRoutes::await_first_load(const Limit& limit) {
+  if (loaded_ || core_.members().size() == 1) {
+    return;
+  }
+  std::unique_lock lock(mutex_);
+  if (first_calls_ < unrouted_calls) {
+    first_calls_++;
+    return;
+  }
+  const auto now = Clock::now();
+  const bool first = wait_until_ == TimePoint();
+  wait_until_ = first ? now + max_wait : wait_until_;
+  // The call itself keeps half of its time.
+  const auto deadline = std::min(wait_until_, now + (limit.deadline - now) / 2);
+  if (first) {
+    lock.unlock();
+    if (const auto sharded = core_.sharded({deadline, limit.stop}); !sharded || !*sharded) {
+      end_first_load();
+      return;
+    }
+    lock.lock();
+    request_update();
+  }
+  first_load_.wait_until(lock, limit.stop, deadline, [this] { return loaded_.load(); });
+}
+
+void ShardRoutes::end_first_load() {
+  const std::lock_guard lock(mutex_);
+  loaded_ = true;
+  first_load_.notify_all();
+}
+
 ShardTarget ShardRoutes::find(const MessageLite& request, bool local) {
   const auto members = core_.members();
   if (members.size() == 1) {
@@ -174,6 +206,7 @@ void ShardRoutes::run(const std::stop_token& stop) {
     probe(Limit::of(min_pause, stop));
     if (first) {
       spread(core_);
+      end_first_load();
     }
     if (sleep_unless_stopped(min_pause, stop)) {
       wanted_.wait_until(TimePoint::max());

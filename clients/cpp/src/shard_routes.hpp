@@ -1,5 +1,7 @@
 #pragma once
 
+#include <atomic>
+#include <condition_variable>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -26,12 +28,15 @@ struct ShardTarget {
 
 /// Sends calls to the leaders of their shards, as docs/formats/routing.md describes. Thread safe.
 ///
-/// Routes are learned in the background, so no call waits for one. Any member serves a call without a route, and a
-/// shard rejects the keys of other shards without an effect. So a wrong route costs only a hop.
+/// Routes are learned in the background, and only a burst of a new client waits for them. Any member serves a call
+/// without a route, and a shard rejects the keys of other shards without an effect. So a wrong route costs only a hop.
 class ShardRoutes {
  public:
   explicit ShardRoutes(Core& core) : core_(core) {}
 
+  /// Waits for the first routes, unless the call is one of the first few. A burst would otherwise go to one member,
+  /// which would forward most of it.
+  void await_first_load(const Limit& limit);
   /// @param local whether any replica can serve the request
   ShardTarget find(const MessageLite& request, bool local);
   /// Corrects a route after a response of its member.
@@ -42,6 +47,9 @@ class ShardRoutes {
  private:
   static constexpr std::chrono::milliseconds min_pause{1000};
   static constexpr std::chrono::milliseconds max_pause{10'000};
+  /// The calls of a new client that do not wait for its routes, as those of a short command.
+  static constexpr int unrouted_calls = 3;
+  static constexpr std::chrono::milliseconds max_wait{1000};
 
   struct Shard {
     std::set<std::uint64_t> placement;
@@ -56,6 +64,7 @@ class ShardRoutes {
   [[nodiscard]] std::uint64_t shard_of(const std::string& key, const std::string& end) const;
   /// Wakes the thread, which begins with the first call.
   void request_update();
+  void end_first_load();
   void run(const std::stop_token& stop);
   /// Reads the shards if that is due. The pause before the next read doubles while they stay the same.
   void load(const std::stop_token& stop);
@@ -73,6 +82,10 @@ class ShardRoutes {
   bool stale_ = true;
   std::chrono::milliseconds pause_ = min_pause;
   TimePoint load_at_;
+  int first_calls_ = 0;
+  TimePoint wait_until_;
+  std::atomic<bool> loaded_ = false;
+  std::condition_variable_any first_load_;
   Signal wanted_;
   /// The last member, since it uses the others.
   std::jthread thread_;

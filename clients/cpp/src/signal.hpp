@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <chrono>
 #include <condition_variable>
+#include <memory>
 #include <mutex>
 #include <stop_token>
 #include <thread>
+#include <vector>
 
 namespace concordkv::detail {
 
@@ -44,10 +46,18 @@ inline void join_or_detach(std::thread& thread) {
 class Signal {
  public:
   void notify() {
-    // Notify under the lock: the waiter may destroy what it waits for as soon as it wakes.
     const std::lock_guard lock(mutex_);
-    notified_ = true;
-    condition_.notify_one();
+    wake();
+    for (const auto& follower : followers_) {
+      const std::lock_guard inner(follower->mutex_);
+      follower->wake();
+    }
+  }
+
+  /// Passes each later notification on to another signal, but not to its followers.
+  void forward_to(std::shared_ptr<Signal> follower) {
+    const std::lock_guard lock(mutex_);
+    followers_.push_back(std::move(follower));
   }
 
   void wait_until(TimePoint limit) {
@@ -57,9 +67,16 @@ class Signal {
   }
 
  private:
+  /// Needs the lock: the waiter may destroy what it waits for as soon as it wakes.
+  void wake() {
+    notified_ = true;
+    condition_.notify_one();
+  }
+
   std::mutex mutex_;
   std::condition_variable condition_;
   bool notified_ = false;
+  std::vector<std::shared_ptr<Signal>> followers_;
 };
 
 /// Returns false, and early, after a stop.

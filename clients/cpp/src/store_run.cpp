@@ -7,6 +7,7 @@
 #include "backoff.hpp"
 #include "failure.hpp"
 #include "messages.hpp"
+#include "overload.hpp"
 
 namespace concordkv::detail {
 
@@ -123,7 +124,7 @@ Result<v1::CommitResponse> StoreRun::send() {
     return core_.call<v1::CommitResponse>(store_commit, commit_, std::min(limit, patience));
   };
   commit_.set_idempotency_key(new_commit_key());
-  auto first = attempt(false);
+  auto first = retry_on_overload(limit, [&] { return attempt(false); });
   // Whatever happens to a copy, the first request may still take effect.
   for (int retries = 1; !first && first.error().may_be_applied(); retries++) {
     const auto next = Clock::now() + backoff(retries, limit);

@@ -6,6 +6,7 @@
 
 #include "concordkv/coordination.hpp"
 #include "messages.hpp"
+#include "overload.hpp"
 #include "store_run.hpp"
 
 namespace concordkv {
@@ -43,7 +44,9 @@ struct Transaction::State {
   std::optional<Error> unguarded;
 
   Result<RangeResult> read(const KeyRange& range) {
-    auto result = store ? store->read(keyspace, range) : detail::read(*core, range, {.revision = revision}, deadline);
+    auto result = detail::retry_on_overload(deadline, [&] {
+      return store ? store->read(keyspace, range) : detail::read(*core, range, {.revision = revision}, deadline);
+    });
     if (result && !store && core->sharded(deadline).value()) {  // the answer has told it
       outdated = true;
       return unexpected(Error{.kind = ErrorKind::conflict,
@@ -228,7 +231,7 @@ Result<bool> TransactLoop::commit() {
     return true;  // all reads had the same revision
   }
   const Txn txn = state.txn();
-  auto result = execute(*core_, txn, deadline_);
+  auto result = retry_on_overload(deadline_, [&] { return execute(*core_, txn, deadline_); });
   if (!result && result.error().may_be_applied() && state.guarded()) {
     // If the first execution succeeded, the conditions are false: then the changes are not repeated.
     const Error first = result.error();

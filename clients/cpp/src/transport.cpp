@@ -23,8 +23,11 @@ namespace {
 
 using Stub = grpc::TemplatedGenericStub<MessageLite, MessageLite>;
 
-/// Maximum number of received messages that wait for the reader of a stream.
-constexpr std::size_t window = 16;
+/// The limit of streams that RFC 9113 recommends as the least. gRPC tells neither the real limit, nor whether a call
+/// has waited for a stream. So beyond this number of open calls, a request is sent only after its headers were written.
+constexpr int assured_streams = 100;
+/// The number of values of `Lane`.
+constexpr std::size_t lanes = 2;
 
 gpr_timespec monotonic(TimePoint deadline) {
   const auto rest = std::chrono::duration_cast<std::chrono::nanoseconds>(deadline - Clock::now());
@@ -80,21 +83,26 @@ std::optional<std::uint64_t> parse_id(const std::string& text) {
                                                                                        : std::nullopt;
 }
 
+/// Whether the text of an unavailable call proves that no member has processed it. gRPC itself repeats a request after
+/// the last stream of a GOAWAY. Its text for GOAWAY proves nothing, since earlier streams can end with it, too.
+bool is_unprocessed(const std::string& text) {
+  return text.starts_with("failed to connect to all addresses") || text.starts_with("DNS resolution failed") ||
+         text == "Received RST_STREAM with error code 7";  // REFUSED_STREAM
+}
+
 Status convert(const grpc::Status& status, const grpc::ClientContext& context) {
   if (status.ok()) {
     return {.answered = true};
   }
   const auto& text = status.error_message();
   const auto trailer = value_in(context.GetServerTrailingMetadata(), "concord-error");
-  return {
-      .code = status.error_code(),
-      .text = text,
-      .name = error_name(trailer, text),
-      .limit = value_in(context.GetServerTrailingMetadata(), "concord-limit"),
-      .named = !trailer.empty(),
-      .answered = !trailer.empty() || sent_by_server(status),
-      .unsent = trailer.empty() && status.error_code() == grpc::UNAVAILABLE &&
-                (text.starts_with("failed to connect to all addresses") || text.starts_with("DNS resolution failed"))};
+  return {.code = status.error_code(),
+          .text = text,
+          .name = error_name(trailer, text),
+          .limit = value_in(context.GetServerTrailingMetadata(), "concord-limit"),
+          .named = !trailer.empty(),
+          .answered = !trailer.empty() || sent_by_server(status),
+          .unsent = trailer.empty() && status.error_code() == grpc::UNAVAILABLE && is_unprocessed(text)};
 }
 
 /// What happens when an operation of gRPC ends. Its address is the tag of the operation.
@@ -178,18 +186,42 @@ namespace {
 /// The state of a call that its caller and the poller share.
 class Exchange {
  public:
-  Exchange(Poller& poller, const MessageLite& answer, std::shared_ptr<Signal> signal)
-      : poller_(poller), answer_(answer.New()), signal_(std::move(signal)), finished_([this](bool) { finish(); }) {}
+  /// @param open counts the open calls of the connection
+  Exchange(Poller& poller, std::shared_ptr<std::atomic<int>> open, const MessageLite& answer,
+           std::shared_ptr<Signal> signal)
+      : poller_(poller),
+        open_(std::move(open)),
+        answer_(answer.New()),
+        signal_(std::move(signal)),
+        stepped_([this](bool success) { step(success); }),
+        finished_([this](bool) { finish(); }) {}
 
   void start(std::shared_ptr<Exchange> self, Stub& stub, const char* method, const MessageLite& request,
              const Headers& headers, TimePoint deadline) {
     self_ = std::move(self);
     context_.set_deadline(monotonic(deadline));
     set_headers(context_, headers);
+    if ((*open_)++ >= assured_streams) {
+      phase_ = Phase::held;
+      held_.reset(request.New());
+      held_->CheckTypeAndMergeFrom(request);
+      stream_ = stub.PrepareCall(&context_, method, poller_.queue());
+      poller_.begin_call();
+      stream_->StartCall(&stepped_);
+      return;
+    }
     reader_ = stub.PrepareUnaryCall(&context_, method, request, poller_.queue());
     poller_.begin_call();
     reader_->StartCall();
     reader_->Finish(answer_.get(), &grpc_status_, &finished_);
+  }
+
+  [[nodiscard]] bool held() const noexcept { return phase_ == Phase::held || phase_ == Phase::withdrawn; }
+
+  bool withdraw() noexcept {
+    auto expected = Phase::held;
+    phase_.compare_exchange_strong(expected, Phase::withdrawn);
+    return held();
   }
 
   void cancel() { context_.TryCancel(); }
@@ -198,10 +230,39 @@ class Exchange {
   std::unique_ptr<MessageLite> take_answer() { return std::move(answer_); }
 
  private:
+  /// A held request passes `held`, `writing` and `reading`, or ends as `withdrawn`. Other requests stay `direct`.
+  enum class Phase { direct, held, withdrawn, writing, reading };
+
+  /// Starts the next operation of a held request.
+  void step(bool success) {
+    auto phase = Phase::held;
+    if (success && phase_.compare_exchange_strong(phase, Phase::writing)) {
+      stream_->WriteLast(*held_, {}, &stepped_);
+    } else if (phase_ == Phase::writing) {
+      phase_ = Phase::reading;
+      stream_->Read(answer_.get(), &stepped_);
+    } else {
+      if (success && held()) {
+        cancel();
+      }
+      unanswered_ = !success || held();
+      stream_->Finish(&grpc_status_, &finished_);
+    }
+  }
+
   void finish() {
     const auto self = std::move(self_);
+    --*open_;
     status_ = convert(grpc_status_, context_);
-    if (grpc_status_.ok()) {
+    if (held() && !status_.unsent) {
+      status_ = no_free_stream();
+    } else if (unanswered_ && grpc_status_.ok()) {
+      status_ = {.code = Code::internal, .text = "the call has ended without a response"};
+    } else if (status_.text == "Received http2 header with status: 413") {
+      status_ = {.code = Code::invalid_argument,
+                 .text = "a proxy has rejected the request as too large (HTTP status 413)",
+                 .answered = true};
+    } else if (grpc_status_.ok()) {
       const auto& headers = context_.GetServerInitialMetadata();
       status_.member = parse_id(value_in(headers, "concord-member"));
       status_.leader = parse_id(value_in(headers, "concord-leader"));
@@ -218,11 +279,17 @@ class Exchange {
   }
 
   Poller& poller_;
+  std::shared_ptr<std::atomic<int>> open_;
   grpc::ClientContext context_;
   std::unique_ptr<MessageLite> answer_;
   std::shared_ptr<Signal> signal_;
+  Completion stepped_;
   Completion finished_;
   std::unique_ptr<grpc::ClientAsyncResponseReader<MessageLite>> reader_;
+  std::unique_ptr<MessageLite> held_;
+  std::unique_ptr<grpc::ClientAsyncReaderWriter<MessageLite, MessageLite>> stream_;
+  std::atomic<Phase> phase_ = Phase::direct;
+  bool unanswered_ = false;
   std::shared_ptr<Exchange> self_;
   grpc::Status grpc_status_;
   Status status_;
@@ -243,27 +310,25 @@ class GrpcCall final : public UnaryCall {
   [[nodiscard]] bool done() const noexcept override { return exchange_->done(); }
   [[nodiscard]] const Status& status() const noexcept override { return exchange_->status(); }
   std::unique_ptr<MessageLite> take_answer() override { return exchange_->take_answer(); }
+  [[nodiscard]] bool waits_for_stream() const noexcept override { return exchange_->held(); }
+  bool withdraw() noexcept override { return exchange_->withdraw(); }
 
  private:
   std::shared_ptr<Exchange> exchange_;
 };
 
-/// The state of a stream that its reader and the poller share. It reads while there is room in the window.
+/// The state of a stream that its senders and the poller share.
 class StreamExchange {
  public:
-  StreamExchange(Poller& poller, const MessageLite& request, const MessageLite& answer, Requests requests,
-                 std::shared_ptr<Signal> signal)
+  StreamExchange(Poller& poller, const MessageLite& answer, Requests requests, std::shared_ptr<StreamListener> listener)
       : poller_(poller),
         requests_(requests),
-        request_(request.New()),
         next_(answer.New()),
-        signal_(std::move(signal)),
+        listener_(std::move(listener)),
         started_([this](bool success) { start_done(success); }),
-        written_([this](bool) { change([this] { writing_ = false; }); }),
+        written_([this](bool) { write_next(); }),
         read_([this](bool success) { read_done(success); }),
-        finished_([this](bool) { finish_done(); }) {
-    request_->CheckTypeAndMergeFrom(request);
-  }
+        finished_([this](bool) { finish_done(); }) {}
 
   void start(std::shared_ptr<StreamExchange> self, Stub& stub, const char* method, const Headers& headers) {
     self_ = std::move(self);
@@ -273,57 +338,25 @@ class StreamExchange {
     stream_->StartCall(&started_);
   }
 
-  std::unique_ptr<MessageLite> poll() {
-    std::unique_ptr<MessageLite> message;
+  void send(const MessageLite& request) {
+    std::unique_ptr<MessageLite> copy(request.New());
+    copy->CheckTypeAndMergeFrom(request);
     {
       const std::lock_guard lock(mutex_);
-      if (messages_.empty()) {
-        return nullptr;
+      if (last_) {
+        return;
       }
-      message = std::move(messages_.front());
-      messages_.pop_front();
-      if (reading_ || last_) {
-        return message;
+      outbox_.push_back(std::move(copy));
+      if (std::exchange(writing_, true)) {
+        return;
       }
-      reading_ = true;
-      next_.reset(message->New());
     }
-    stream_->Read(next_.get(), &read_);
-    return message;
-  }
-
-  bool send(const MessageLite& request) {
-    {
-      const std::lock_guard lock(mutex_);
-      if (writing_ || last_) {
-        return false;
-      }
-      writing_ = true;
-      request_->Clear();
-      request_->CheckTypeAndMergeFrom(request);
-    }
-    stream_->Write(*request_, &written_);
-    return true;
+    write_next();
   }
 
   void cancel() {
     context_.TryCancel();
     change([this] { last_ = true; });
-  }
-
-  bool ended() {
-    const std::lock_guard lock(mutex_);
-    return done_ && messages_.empty();
-  }
-
-  std::string history() {
-    const std::lock_guard lock(mutex_);
-    return history_.value_or("");
-  }
-
-  Status status() {
-    const std::lock_guard lock(mutex_);
-    return status_;
   }
 
  private:
@@ -336,30 +369,41 @@ class StreamExchange {
       });
       return;
     }
-    if (requests_ == Requests::one) {
-      stream_->WriteLast(*request_, {}, &written_);
-    } else {
-      stream_->Write(*request_, &written_);
-    }
+    write_next();
     stream_->Read(next_.get(), &read_);
   }
 
+  /// Only the thread that has set `writing_` calls it, and then the completion of each write.
+  void write_next() {
+    const MessageLite* request = nullptr;
+    change([&] {
+      writing_ = !last_ && !outbox_.empty();
+      if (writing_) {
+        request_ = std::move(outbox_.front());
+        outbox_.pop_front();
+        request = request_.get();
+      }
+    });
+    if (request != nullptr && requests_ == Requests::one) {
+      stream_->WriteLast(*request, {}, &written_);
+    } else if (request != nullptr) {
+      stream_->Write(*request, &written_);
+    }
+  }
+
   void read_done(bool success) {
+    if (success) {
+      if (!history_) {
+        history_ = value_in(context_.GetServerInitialMetadata(), "concord-history");
+      }
+      std::unique_ptr<MessageLite> empty(next_->New());
+      listener_->received(std::exchange(next_, std::move(empty)), *history_);
+    }
     bool read = false;
     change([&] {
       last_ = last_ || !success;
-      if (success) {
-        messages_.push_back(std::move(next_));
-        if (!history_) {
-          history_ = value_in(context_.GetServerInitialMetadata(), "concord-history");
-        }
-      }
-      read = !last_ && messages_.size() < window;
+      read = !last_;
       reading_ = read;
-      if (read) {
-        next_.reset(messages_.back()->New());
-      }
-      signal_->notify();
     });
     if (read) {
       stream_->Read(next_.get(), &read_);
@@ -368,12 +412,7 @@ class StreamExchange {
 
   void finish_done() {
     const auto self = std::move(self_);
-    {
-      const std::lock_guard lock(mutex_);
-      status_ = convert(grpc_status_, context_);
-      done_ = true;
-    }
-    signal_->notify();
+    std::exchange(listener_, nullptr)->ended(convert(grpc_status_, context_));
     poller_.end_call();
   }
 
@@ -396,7 +435,8 @@ class StreamExchange {
   grpc::ClientContext context_;
   std::unique_ptr<MessageLite> request_;
   std::unique_ptr<MessageLite> next_;
-  std::shared_ptr<Signal> signal_;
+  std::shared_ptr<StreamListener> listener_;
+  std::optional<std::string> history_;
   Completion started_;
   Completion written_;
   Completion read_;
@@ -406,29 +446,22 @@ class StreamExchange {
   grpc::Status grpc_status_;
 
   std::mutex mutex_;
-  std::deque<std::unique_ptr<MessageLite>> messages_;
-  Status status_;
-  std::optional<std::string> history_;
+  std::deque<std::unique_ptr<MessageLite>> outbox_;
   bool reading_ = true;
   bool writing_ = true;
   /// Whether no read and no write can begin.
   bool last_ = false;
   bool finishing_ = false;
-  bool done_ = false;
 };
 
-class GrpcStream final : public MessageStream {
+class GrpcStream final : public RequestStream {
  public:
   explicit GrpcStream(std::shared_ptr<StreamExchange> exchange) : exchange_(std::move(exchange)) {}
   GrpcStream(const GrpcStream&) = delete;
   GrpcStream& operator=(const GrpcStream&) = delete;
   ~GrpcStream() override { exchange_->cancel(); }
 
-  std::unique_ptr<MessageLite> poll() override { return exchange_->poll(); }
-  [[nodiscard]] std::string history() const override { return exchange_->history(); }
-  bool send(const MessageLite& request) override { return exchange_->send(request); }
-  [[nodiscard]] bool ended() const override { return exchange_->ended(); }
-  [[nodiscard]] Status status() const override { return exchange_->status(); }
+  void send(const MessageLite& request) override { exchange_->send(request); }
 
  private:
   std::shared_ptr<StreamExchange> exchange_;
@@ -436,24 +469,29 @@ class GrpcStream final : public MessageStream {
 
 class GrpcConnections final : public Connections {
  public:
+  /// @param channels one for each poller, then one for each `Lane`
   GrpcConnections(std::shared_ptr<Pollers> pollers, std::vector<std::shared_ptr<grpc::Channel>> channels)
-      : pollers_(std::move(pollers)), channels_(std::move(channels)) {}
+      : pollers_(std::move(pollers)), channels_(std::move(channels)) {
+    while (open_.size() < pollers_->size()) {
+      open_.push_back(std::make_shared<std::atomic<int>>(0));
+    }
+  }
 
   std::unique_ptr<UnaryCall> call(const char* method, const MessageLite& request, const MessageLite& answer,
                                   const Headers& headers, TimePoint deadline, std::shared_ptr<Signal> signal) override {
     const auto index = next();
     Stub stub(channels_[index]);
-    auto exchange = std::make_shared<Exchange>((*pollers_)[index], answer, std::move(signal));
+    auto exchange = std::make_shared<Exchange>((*pollers_)[index], open_[index], answer, std::move(signal));
     exchange->start(exchange, stub, method, request, headers, deadline);
     return std::make_unique<GrpcCall>(std::move(exchange));
   }
 
-  std::unique_ptr<MessageStream> stream(const char* method, const MessageLite& request, const MessageLite& answer,
-                                        Requests requests, const Headers& headers,
-                                        std::shared_ptr<Signal> signal) override {
-    const auto index = next();
-    Stub stub(channels_[index]);
-    auto exchange = std::make_shared<StreamExchange>((*pollers_)[index], request, answer, requests, std::move(signal));
+  std::unique_ptr<RequestStream> stream(const char* method, const MessageLite& answer, Requests requests, Lane lane,
+                                        const Headers& headers, std::shared_ptr<StreamListener> listener) override {
+    const auto index = static_cast<std::size_t>(lane);
+    Stub stub(channels_[pollers_->size() + index]);
+    auto exchange =
+        std::make_shared<StreamExchange>((*pollers_)[index % pollers_->size()], answer, requests, std::move(listener));
     exchange->start(exchange, stub, method, headers);
     return std::make_unique<GrpcStream>(std::move(exchange));
   }
@@ -469,21 +507,27 @@ class GrpcConnections final : public Connections {
   }
 
  private:
-  std::size_t next() { return next_.fetch_add(1, std::memory_order_relaxed) % channels_.size(); }
+  std::size_t next() { return next_.fetch_add(1, std::memory_order_relaxed) % pollers_->size(); }
 
   std::shared_ptr<Pollers> pollers_;
   std::vector<std::shared_ptr<grpc::Channel>> channels_;
+  std::vector<std::shared_ptr<std::atomic<int>>> open_;
   std::atomic<std::size_t> next_ = 0;
 };
 
 }  // namespace
+
+Status no_free_stream() {
+  return {.code = Code::unavailable, .text = "the connection has no free stream", .unsent = true};
+}
 
 std::shared_ptr<Pollers> start_pollers(int connections) {
   return std::make_shared<Pollers>(static_cast<std::size_t>(connections));
 }
 
 std::unique_ptr<Connections> Connections::open(const Endpoint& endpoint, const Dialing& dialing) {
-  return std::make_unique<GrpcConnections>(dialing.pollers, open_channels(endpoint, dialing, dialing.pollers->size()));
+  return std::make_unique<GrpcConnections>(dialing.pollers,
+                                           open_channels(endpoint, dialing, dialing.pollers->size() + lanes));
 }
 
 }  // namespace concordkv::detail

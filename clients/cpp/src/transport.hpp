@@ -50,8 +50,10 @@ struct Status {
   bool named = false;
   /// Whether the server sent this status. Otherwise, the connection failed.
   bool answered = false;
-  /// Whether the request certainly never left this machine.
+  /// Whether the request never left this machine, or HTTP/2 has reported it as unprocessed.
   bool unsent = false;
+  /// Whether a watch has ended only to resume from its position. Its member has no fault.
+  bool resume = false;
   /// The headers `concord-member` and `concord-leader` of a successful answer. Only sharded keyspaces send the first.
   std::optional<std::uint64_t> member = {};
   std::optional<std::uint64_t> leader = {};
@@ -62,6 +64,9 @@ struct Status {
   /// The header `concord-history` of a successful answer; empty: none.
   std::string history = {};
 };
+
+/// The status of a request that has waited in vain for a stream.
+Status no_free_stream();
 
 struct Headers {
   /// The member must refuse the call while it knows no leader.
@@ -89,30 +94,42 @@ class UnaryCall {
   [[nodiscard]] virtual const Status& status() const noexcept = 0;
   /// Only after `done` with code 0.
   virtual std::unique_ptr<MessageLite> take_answer() = 0;
+  /// Whether the request is held back until its connection has a free stream.
+  [[nodiscard]] virtual bool waits_for_stream() const noexcept = 0;
+  /// Returns whether the request waits for a stream. If so, it will never be sent.
+  virtual bool withdraw() noexcept = 0;
 };
 
 /// The number of requests in a stream.
 enum class Requests { one, many };
 
-/// A call with several answers. Holds a few messages ahead of its reader. The destructor
-/// cancels the call.
-class MessageStream {
- public:
-  MessageStream() = default;
-  MessageStream(const MessageStream&) = delete;
-  MessageStream& operator=(const MessageStream&) = delete;
-  virtual ~MessageStream() = default;
+/// The connection of a stream. Streams last long, so they stay off the connections of other calls, whose number of
+/// streams is limited. Each connection opens at its first use.
+enum class Lane { watches, renewals };
 
-  /// Returns null if none is waiting.
-  virtual std::unique_ptr<MessageLite> poll() = 0;
-  /// The header `concord-history`; empty: none. Only after a message.
-  [[nodiscard]] virtual std::string history() const = 0;
-  /// Sends another request, unless the one before is still on its way or the call ends.
-  virtual bool send(const MessageLite& request) = 0;
-  /// Whether the call has ended and all messages were polled.
-  [[nodiscard]] virtual bool ended() const = 0;
-  /// Only after `ended`.
-  [[nodiscard]] virtual Status status() const = 0;
+/// Receives the responses of a stream in a thread of `Pollers`. It must not block, nor own a `Connections`.
+class StreamListener {
+ public:
+  StreamListener() = default;
+  StreamListener(const StreamListener&) = delete;
+  StreamListener& operator=(const StreamListener&) = delete;
+  virtual ~StreamListener() = default;
+
+  /// @param history the header `concord-history`; empty: none
+  virtual void received(std::unique_ptr<MessageLite> message, const std::string& history) = 0;
+  virtual void ended(const Status& status) = 0;
+};
+
+/// The requests of a call with several responses. The destructor cancels the call.
+class RequestStream {
+ public:
+  RequestStream() = default;
+  RequestStream(const RequestStream&) = delete;
+  RequestStream& operator=(const RequestStream&) = delete;
+  virtual ~RequestStream() = default;
+
+  /// Queues a request without waiting. The caller bounds their number.
+  virtual void send(const MessageLite& request) = 0;
 };
 
 struct TlsFiles {
@@ -149,9 +166,9 @@ class Connections {
   virtual std::unique_ptr<UnaryCall> call(const char* method, const MessageLite& request, const MessageLite& answer,
                                           const Headers& headers, TimePoint deadline,
                                           std::shared_ptr<Signal> signal) = 0;
-  virtual std::unique_ptr<MessageStream> stream(const char* method, const MessageLite& request,
-                                                const MessageLite& answer, Requests requests, const Headers& headers,
-                                                std::shared_ptr<Signal> signal) = 0;
+  virtual std::unique_ptr<RequestStream> stream(const char* method, const MessageLite& answer, Requests requests,
+                                                Lane lane, const Headers& headers,
+                                                std::shared_ptr<StreamListener> listener) = 0;
   [[nodiscard]] virtual bool connected() const = 0;
   /// Ends the pause after failed connections, so that the next call tries again.
   virtual void retry_now() = 0;

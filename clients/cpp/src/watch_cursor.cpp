@@ -33,8 +33,8 @@ std::string WatchCursor::text() const {
   return cursor.text();
 }
 
-std::unique_ptr<MessageStream> WatchCursor::open(Member& member, const Headers& headers,
-                                                 std::shared_ptr<Signal> signal) const {
+std::unique_ptr<SharedWatch> WatchCursor::open(Member& member, const Headers& headers,
+                                               const std::shared_ptr<Signal>& signal) const {
   if (over_shards_ || locating()) {
     v1::WatchRangeRequest request;
     request.mutable_range()->set_key(range_.key());
@@ -43,11 +43,9 @@ std::unique_ptr<MessageStream> WatchCursor::open(Member& member, const Headers& 
     for (const auto& [from, position] : positions_) {
       *request.add_cursor() = position;
     }
-    return member.connections().stream("/concordkv.v1.Store/Watch", request, v1::WatchRangeResponse::default_instance(),
-                                       Requests::one, headers, std::move(signal));
+    return member.watches().open(request, headers, signal);
   }
-  etcdserverpb::WatchRequest request;
-  auto& create = *request.mutable_create_request();
+  etcdserverpb::WatchCreateRequest create;
   create.set_key(range_.key());
   create.set_range_end(range_.end());
   create.set_start_revision(revision());
@@ -59,16 +57,12 @@ std::unique_ptr<MessageStream> WatchCursor::open(Member& member, const Headers& 
   if (options_.ignore_removes) {
     create.add_filters(etcdserverpb::WatchCreateRequest::NODELETE);
   }
-  return member.connections().stream("/etcdserverpb.Watch/Watch", request,
-                                     etcdserverpb::WatchResponse::default_instance(), Requests::many, headers,
-                                     std::move(signal));
+  return member.watches().open(create, sharded_, headers, signal);
 }
 
-void WatchCursor::ask_for_progress(MessageStream& stream) const {
+void WatchCursor::ask_for_progress(SharedWatch& stream) const {
   if (!sharded_) {
-    etcdserverpb::WatchRequest request;
-    request.mutable_progress_request();
-    stream.send(request);
+    stream.ask_for_progress();
   }
 }
 

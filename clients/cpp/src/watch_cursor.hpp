@@ -36,9 +36,10 @@ class WatchCursor {
   [[nodiscard]] bool lost() const noexcept { return spans_shards_ && !over_shards_; }
 
   /// Begins a stream at this position. The functions below take its messages.
-  std::unique_ptr<MessageStream> open(Member& member, const Headers& headers, std::shared_ptr<Signal> signal) const;
+  std::unique_ptr<SharedWatch> open(Member& member, const Headers& headers,
+                                    const std::shared_ptr<Signal>& signal) const;
   /// Asks for the present revision: without it, a compaction could pass the position of a quiet watch.
-  void ask_for_progress(MessageStream& stream) const;
+  void ask_for_progress(SharedWatch& stream) const;
 
   /// Turns the start revision into a position, which stays valid after a split. If it returns true, the stream has
   /// served only this purpose: open another one.

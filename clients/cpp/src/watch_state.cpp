@@ -109,8 +109,8 @@ std::vector<Event> WatchState::step(TimePoint now) {
       if (!events.empty()) {
         return events;
       }
-    } else if (stream_->ended()) {
-      disconnected(stream_->status());
+    } else if (const auto status = stream_->end()) {
+      disconnected(*status);
     } else {
       keep_up(now);
       break;
@@ -122,7 +122,7 @@ std::vector<Event> WatchState::step(TimePoint now) {
   if (!ended_ && !call_.joinable() && !search_ && now >= search_at_) {
     if (doubted_) {
       check_history();
-    } else {
+    } else if (!reuse_check(now)) {
       search(now);
     }
   }
@@ -141,6 +141,21 @@ void WatchState::keep_up(TimePoint now) {
 }
 
 std::chrono::milliseconds WatchState::check_period() const { return unserved_ ? check_patience : check_after; }
+
+bool WatchState::reuse_check(TimePoint now) {
+  const auto member = stream_ ? member_ : core_->members().front();
+  const auto expiry = member->passed() + (stream_ ? check_after : Member::fresh_for);
+  if (unserved_ || failures_ > 0 || now >= expiry || !member->connections().connected() ||
+      core_->is_outdated(member->identity().generation)) {
+    return false;
+  }
+  if (stream_) {
+    search_at_ = expiry;  // so the quiet watches of a member share its next check, too
+  } else {
+    connect(*member);
+  }
+  return true;
+}
 
 void WatchState::search(TimePoint now) {
   searched_ = core_->members();
@@ -263,6 +278,10 @@ std::vector<Event> WatchState::accept(MessageLite& message, TimePoint now) {
 void WatchState::disconnected(const Status& status) {
   stream_.reset();
   search_.reset();
+  if (status.resume) {
+    connect(*member_);
+    return;
+  }
   if (status.code == Code::out_of_range && registered_ && cursor_.return_to_revision()) {
     connect(*member_);  // only the watch of etcd reports the oldest revision
     return;

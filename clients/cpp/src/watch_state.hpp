@@ -50,6 +50,8 @@ class WatchState {
   void keep_up(TimePoint now);
   /// The time until the member of the stream is checked again.
   [[nodiscard]] std::chrono::milliseconds check_period() const;
+  /// Uses a recent check of another watch or call instead of a search. Returns false if there is none.
+  bool reuse_check(TimePoint now);
   void search(TimePoint now);
   void step_search(TimePoint now);
   void connect(Member& member);
@@ -77,7 +79,7 @@ class WatchState {
   std::optional<Error> ended_;
 
   std::shared_ptr<Member> member_;
-  std::unique_ptr<MessageStream> stream_;
+  std::unique_ptr<SharedWatch> stream_;
   std::string token_;
   int refused_tokens_ = 0;
   /// The time of the last message, or of the last request for one.

@@ -1,0 +1,65 @@
+#pragma once
+
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include "concord/store.pb.h"
+#include "etcd/rpc.pb.h"
+#include "transport.hpp"
+
+namespace concordkv::detail {
+
+class WatchStream;
+struct WatchInbox;
+
+/// One watch of a stream. The destructor ends it at the member.
+///
+/// The stream never waits for a reader. If one falls too far behind, its watch ends at the member. The reader gets the
+/// buffered messages, and then a status with `resume`.
+class SharedWatch {
+ public:
+  SharedWatch(std::shared_ptr<WatchStream> stream, std::shared_ptr<WatchInbox> inbox)
+      : stream_(std::move(stream)), inbox_(std::move(inbox)) {}
+  SharedWatch(const SharedWatch&) = delete;
+  SharedWatch& operator=(const SharedWatch&) = delete;
+  ~SharedWatch();
+
+  /// Returns the next message, or null if none is waiting.
+  std::unique_ptr<MessageLite> poll();
+  /// The header `concord-history`; empty: none. Only after a message.
+  [[nodiscard]] std::string history() const;
+  /// Asks for the current revision. Only for a stream of etcd's `Watch`.
+  void ask_for_progress();
+  /// Returns the status once the watch has ended and all its messages were polled.
+  [[nodiscard]] std::optional<Status> end() const;
+
+ private:
+  std::shared_ptr<WatchStream> stream_;
+  std::shared_ptr<WatchInbox> inbox_;
+};
+
+/// The watches of a client at one member. They share one stream of etcd's `Watch`, and in a sharded keyspace one of
+/// `Store/Watches`. Thread safe.
+class SharedWatches {
+ public:
+  explicit SharedWatches(Connections& connections) : connections_(connections) {}
+
+  /// Starts etcd's watch. `signal` wakes the reader after each message, and at the end.
+  std::unique_ptr<SharedWatch> open(const etcdserverpb::WatchCreateRequest& create, bool sharded,
+                                    const Headers& headers, const std::shared_ptr<Signal>& signal);
+  /// Starts a watch over shards.
+  std::unique_ptr<SharedWatch> open(const v1::WatchRangeRequest& range, const Headers& headers,
+                                    const std::shared_ptr<Signal>& signal);
+
+ private:
+  /// Whether a watch of a sharded keyspace can use `Store/Watches`.
+  [[nodiscard]] bool store_admits(const MessageLite& request) const;
+
+  Connections& connections_;
+  std::mutex mutex_;
+  std::shared_ptr<WatchStream> etcd_;
+  std::shared_ptr<WatchStream> store_;
+};
+
+}  // namespace concordkv::detail
