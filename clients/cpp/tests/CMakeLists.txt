@@ -18,7 +18,8 @@ add_executable(concordkv_tests
   local_copy_test.cpp
   options_test.cpp
   readme_test.cpp
-  standby_test.cpp)
+  standby_test.cpp
+  streams_test.cpp)
 target_include_directories(concordkv_tests PRIVATE ../src)
 target_include_directories(concordkv_tests SYSTEM PRIVATE "${proto_out}" "${CMAKE_CURRENT_BINARY_DIR}")
 target_compile_definitions(concordkv_tests PRIVATE

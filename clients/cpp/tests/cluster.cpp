@@ -140,6 +140,7 @@ void Cluster::start(std::size_t index) {
     command.push_back("--cert-file=" + settings_.tls->cert_file);
     command.push_back("--key-file=" + settings_.tls->key_file);
   }
+  command.insert(command.end(), settings_.flags.begin(), settings_.flags.end());
   node.process = spawn(command, (directory_ / (node.name + ".log")).string());
 }
 

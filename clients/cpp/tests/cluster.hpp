@@ -31,6 +31,8 @@ class Cluster {
     int port_offset = 0;
     /// With these files, the client URLs use TLS.
     std::optional<Tls> tls = {};
+    /// Further flags of each server.
+    std::vector<std::string> flags = {};
   };
 
   /// Three nodes for all tests.
