@@ -12,6 +12,7 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/stats"
 	"google.golang.org/grpc/status"
@@ -26,7 +27,7 @@ import (
 //  1. A member that has just answered gets the request. A change for any other member waits for a
 //     check that the member answers and knows a leader, so that it is not lost in a frozen process.
 //  2. If the member has not executed the request, the next one gets it. That is certain if the
-//     request did not leave this process, or if the member says so.
+//     request did not leave this process, or if HTTP/2 or the member says so.
 //  3. A repeatable request also moves on after an unclear failure. If its member is silent for a while, it is
 //     hedged once: from then on, two attempts are open at different members. The first answer counts.
 //  4. A change that left this process without a clear answer ends with ErrOutcomeUnknown.
@@ -53,6 +54,9 @@ const (
 	// lastAttempt is the time that must be left to retry after an overload, or at a member that has referred
 	// to others. An attempt that the deadline interrupts would turn a clear refusal into an unknown outcome.
 	lastAttempt = 500 * time.Millisecond
+
+	// streamWait is the time after which a request that a ready connection has not taken is known to wait for a stream.
+	streamWait = 25 * time.Millisecond
 
 	// maxLogins limits the logins of a request whose tokens are refused.
 	maxLogins = 3
@@ -83,6 +87,9 @@ type request struct {
 
 	// vital exempts the call from the retry budget.
 	vital bool
+
+	// transactional repeats the call after an overload until its deadline, so that the work of a transaction is kept.
+	transactional bool
 
 	// first, if it is set, replaces the preferred member until it fails the call.
 	first *member
@@ -139,6 +146,10 @@ func (h traceHandler) HandleRPC(ctx context.Context, event stats.RPCStats) {
 		return
 	}
 	switch event := event.(type) {
+	case *stats.Begin:
+		if event.IsTransparentRetryAttempt { // no server has processed the attempt before
+			t.sent.Store(false)
+		}
 	case *stats.OutPayload:
 		t.sent.Store(true)
 	case *stats.InHeader:
@@ -169,7 +180,8 @@ func (traceHandler) TagConn(ctx context.Context, _ *stats.ConnTagInfo) context.C
 func (traceHandler) HandleConn(context.Context, stats.ConnStats) {}
 
 // failFast ends a routed request at once if its member has no connection, so that it can move on. The
-// methods of clientv3 would wait for a connection until their time is over.
+// methods of clientv3 would wait for a connection until their time is over. It also recognizes the failures
+// of HTTP/2 and of proxies which prove that no member has processed the request.
 func failFast(
 	ctx context.Context, method string, request, answer any, connection *grpc.ClientConn, invoke grpc.UnaryInvoker,
 	options ...grpc.CallOption,
@@ -178,7 +190,18 @@ func failFast(
 	if t == nil {
 		return invoke(ctx, method, request, answer, connection, options...)
 	}
+	begun := time.Now()
 	err := invoke(ctx, method, request, answer, connection, append(slices.Clip(options), grpc.WaitForReady(false))...)
+	switch {
+	case err == nil || t.answered.Load():
+	case unprocessed.MatchString(plain(err)):
+		t.sent.Store(false)
+	case tooLargeForProxy.MatchString(plain(err)):
+		t.answered.Store(true)
+		err = errProxyLimit
+	case !t.sent.Load() && ctx.Err() != nil && time.Since(begun) > streamWait && connection.GetState() == connectivity.Ready:
+		err = errNoStream
+	}
 	t.status.Store(status.Convert(err))
 	return err
 }
@@ -326,7 +349,7 @@ func call[T any](
 			if overloaded {
 				overloads++
 				hedge = nil
-				hopeless = !r.vital && (!c.budget.Rejected() || late)
+				hopeless = !r.vital && (!c.budget.Rejected() && !r.transactional || late)
 			}
 			if open == 0 && hopeless {
 				return fail()

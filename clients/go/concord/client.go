@@ -26,7 +26,8 @@ type Client struct {
 	// sharded tells whether the answers come from a sharded keyspace. Open gets the first one.
 	sharded atomic.Bool
 
-	routes shardRoutes
+	routes   shardRoutes
+	renewals renewals
 
 	// budget limits the hedges, and the retries after rejections for overload.
 	budget backoff.Budget
@@ -57,7 +58,7 @@ func Open(ctx context.Context, cfg Config) (*Client, error) {
 		c.others = append(c.others, newLogin(keyspace, user))
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
-	c.routes = shardRoutes{client: c, seed: rand.Uint64(), stale: true}
+	c.routes = shardRoutes{client: c, seed: rand.Uint64(), stale: true, loaded: make(chan struct{})}
 	var members []*member
 	c.memberList.Store(&members)
 	for _, endpoint := range cfg.Endpoints {

@@ -89,7 +89,8 @@ func (k *Keyspaces) In(keyspace string) *Tx {
 func (k *Keyspaces) read(op, keyspace string, keys KeyRange) ([]KeyValue, error) {
 	span := &storepb.KeyRange{Keyspace: keyspace, Key: []byte(keys.from), RangeEnd: []byte(keys.to)}
 	read := &storepb.ReadRequest{Ranges: []*storepb.KeyRange{span}, Limit: maxScannedKeys, Validate: k.versions}
-	answer, err := callStore[storepb.ReadResponse](k.ctx, k.client, request{op: op, repeatable: true}, "Read", read)
+	r := request{op: op, repeatable: true, transactional: true}
+	answer, err := callStore[storepb.ReadResponse](k.ctx, k.client, r, "Read", read)
 	if err != nil && !conflict(err) {
 		return nil, err
 	}
@@ -151,7 +152,8 @@ func (k *Keyspaces) commit(commit *storepb.CommitRequest) (*storepb.CommitRespon
 	send := func() (*storepb.CommitResponse, error) {
 		ctx, cancel := context.WithTimeout(ctx, k.client.cfg.RequestTimeout) // the member may be frozen
 		defer cancel()
-		return callStore[storepb.CommitResponse](ctx, k.client, request{op: "transaction", change: true}, "Commit", commit)
+		r := request{op: "transaction", change: true, transactional: true}
+		return callStore[storepb.CommitResponse](ctx, k.client, r, "Commit", commit)
 	}
 	commit.IdempotencyKey = make([]byte, 16)
 	_, _ = rand.Read(commit.IdempotencyKey)

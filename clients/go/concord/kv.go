@@ -145,6 +145,7 @@ func getOp(keys KeyRange, s *readSettings) clientv3.Op {
 }
 
 func (c *Client) do(ctx context.Context, r request, op clientv3.Op) (clientv3.OpResponse, error) {
+	c.routes.awaitFirstLoad(ctx)
 	first, shard := c.routes.find(op, r.local)
 	r.first = first
 	return call(ctx, c, r, func(ctx context.Context, etcd *clientv3.Client) (clientv3.OpResponse, error) {

@@ -50,8 +50,10 @@ func (c *Client) Grant(ctx context.Context, ttl time.Duration) (*Lease, error) {
 		l.end(ErrClosed)
 		return nil, &Error{Op: "grant a lease", Err: ErrClosed, Next: nextStep(ErrClosed)}
 	}
+	c.renewals.count(1)
 	go func() {
 		defer c.work.Done()
+		defer c.renewals.count(-1)
 		defer stop()
 		l.end(l.renew(renewal, begun))
 	}()
@@ -165,12 +167,51 @@ func (l *Lease) renew(ctx context.Context, begun time.Time) error {
 	}
 }
 
-// renewal renews the lease at any member, and returns as renewOnce.
+// renewal renews the lease, and returns as renewOnce. It alternates between the shared stream and calls of its own.
 func (l *Lease) renewal(ctx context.Context) (int64, error) {
-	r := request{op: "renew a lease", repeatable: true, brief: true, vital: true}
-	return call(ctx, l.client, r, func(ctx context.Context, etcd *clientv3.Client) (int64, error) {
-		return renewOnce(ctx, etcd, l.id)
+	for {
+		streamed := l.client.renewals.send(l.client, l.id)
+		select {
+		case left, answered := <-streamed:
+			if answered {
+				return left, nil
+			}
+		case <-time.After(min(l.ttl/10, time.Second)):
+		case <-ctx.Done():
+		}
+		turn, cancel := context.WithTimeout(ctx, max(l.ttl/3, renewalPatience))
+		left, err := l.renewByCall(turn, streamed)
+		overdue := turn.Err() != nil
+		cancel()
+		if err == nil || !overdue || ctx.Err() != nil {
+			return left, err
+		}
+	}
+}
+
+// renewByCall renews the lease at any member, unless the late response of the stream comes first.
+func (l *Lease) renewByCall(ctx context.Context, streamed <-chan int64) (int64, error) {
+	var left int64
+	done := make(chan error, 1)
+	l.client.spawn(func() {
+		var err error
+		r := request{op: "renew a lease", repeatable: true, brief: true, vital: true}
+		left, err = call(ctx, l.client, r, func(ctx context.Context, etcd *clientv3.Client) (int64, error) {
+			return renewOnce(ctx, etcd, l.id)
+		})
+		done <- err
 	})
+	for {
+		select {
+		case err := <-done:
+			return left, err
+		case late, answered := <-streamed:
+			if answered {
+				return late, nil
+			}
+			streamed = nil
+		}
+	}
 }
 
 // renewOnce returns the remaining time in seconds, which is 0 if the lease does not exist.

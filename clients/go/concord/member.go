@@ -56,6 +56,8 @@ type member struct {
 	label    string // the endpoint in errors, with its proxy
 	etcd     []*clientv3.Client
 	next     atomic.Uint32
+	dial     func() (*clientv3.Client, error)
+	watches  sharedWatches
 
 	// id is the id of the member in its cluster, or 0 before the first check.
 	id atomic.Uint64
@@ -77,7 +79,10 @@ type member struct {
 
 	mu      sync.Mutex
 	probe   *probe
-	streams map[*stream]struct{}
+	streams map[*duplex]struct{} // those of watches
+
+	// renewing is the connection for renewals, or nil before the first one.
+	renewing *clientv3.Client
 
 	// guarded tells whether checkStreams runs.
 	guarded bool
@@ -98,14 +103,10 @@ type probe struct {
 	err    error
 }
 
-// stream is an open watch stream.
-type stream struct {
-	cancel context.CancelCauseFunc
-}
-
 func (c *Client) newMember(endpoint string) (*member, error) {
 	cfg := c.cfg
-	m := &member{endpoint: endpoint, label: endpoint, streams: map[*stream]struct{}{}}
+	m := &member{endpoint: endpoint, label: endpoint, streams: map[*duplex]struct{}{}}
+	m.watches.streams = map[string]*watchStream{}
 	proxy, err := cfg.proxyOf(endpoint)
 	if err != nil {
 		return nil, err
@@ -117,8 +118,8 @@ func (c *Client) newMember(endpoint string) (*member, error) {
 			return dialThrough(ctx, proxy, address)
 		})
 	}
-	for range cfg.Connections {
-		etcd, err := clientv3.New(clientv3.Config{
+	m.dial = func() (*clientv3.Client, error) {
+		return clientv3.New(clientv3.Config{
 			Endpoints:            []string{endpoint},
 			TLS:                  cfg.TLS,
 			DialKeepAliveTime:    10 * time.Second,
@@ -137,6 +138,9 @@ func (c *Client) newMember(endpoint string) (*member, error) {
 				}),
 			),
 		})
+	}
+	for range cfg.Connections {
+		etcd, err := m.dial()
 		if err != nil {
 			m.close()
 			return nil, err
@@ -150,6 +154,20 @@ func (m *member) close() {
 	for _, etcd := range m.etcd {
 		_ = etcd.Close()
 	}
+	if m.renewing != nil {
+		_ = m.renewing.Close()
+		m.renewing = nil
+	}
+}
+
+// renewalConnection returns the connection that only renewals use. The caller must be counted by use.
+func (m *member) renewalConnection() (_ *clientv3.Client, err error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.renewing == nil {
+		m.renewing, err = m.dial()
+	}
+	return m.renewing, err
 }
 
 // use keeps the connections open until the returned function is called. A request that finds them closed
@@ -219,7 +237,7 @@ func (m *member) check(c *Client) *probe {
 			case t.answered.Load():
 				m.hasAnswered()
 			default:
-				if ctx.Err() != nil {
+				if ctx.Err() != nil && !errors.Is(err, errNoStream) {
 					p.err = errSilent
 				}
 				m.hasFailed()
@@ -254,7 +272,7 @@ func healthOf(answer *pb.StatusResponse, err error, t *trace) (health, error) {
 }
 
 // watchOver ends s if the member stops answering. The returned function releases s.
-func (m *member) watchOver(c *Client, s *stream) func() {
+func (m *member) watchOver(c *Client, s *duplex) func() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.streams[s] = struct{}{}

@@ -12,6 +12,7 @@ import (
 	"sort"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -27,15 +28,25 @@ import (
 const (
 	minRoutePause = time.Second
 	maxRoutePause = 10 * time.Second
+
+	// unroutedRequests is the number of first requests that do not wait for routes, as those of a short command.
+	unroutedRequests = 3
+
+	// maxRouteWait limits the wait for the first routes.
+	maxRouteWait = time.Second
 )
 
 // shardRoutes sends requests to the leaders of their shards, as docs/formats/routing.md describes.
 //
-// Routes are learned in the background, so no request waits for one. Any member serves a request without
-// a route, and a shard rejects the keys of other shards without an effect. So a wrong route costs only a hop.
+// Routes are learned in the background, and only a burst of a new client waits for them. Any member serves a request
+// without a route, and a shard rejects the keys of other shards without an effect. So a wrong route costs only a hop.
 type shardRoutes struct {
 	client *Client
 	seed   uint64 // lets clients choose different replicas
+
+	// loaded is closed at the end of the wait for the first routes.
+	loaded        chan struct{}
+	firstRequests atomic.Int64
 
 	mu              sync.Mutex
 	partitioning    *storepb.Partitioning
@@ -50,18 +61,67 @@ type shard struct {
 	term uint64
 }
 
+// needed tells whether requests have a choice of members and shards.
+func (r *shardRoutes) needed() bool {
+	c := r.client
+	return c.sharded.Load() && c.cfg.Keyspace != "" && len(c.members()) > 1
+}
+
+// awaitFirstLoad waits for the first routes, unless the request is one of the first few. A burst would otherwise go
+// to one member, which would forward most of it.
+func (r *shardRoutes) awaitFirstLoad(ctx context.Context) {
+	select {
+	case <-r.loaded:
+		return
+	default:
+	}
+	if !r.needed() || r.firstRequests.Add(1) <= unroutedRequests {
+		return
+	}
+	ctx, cancel := r.client.withDeadline(ctx)
+	defer cancel()
+	deadline, _ := ctx.Deadline()
+	select {
+	case <-r.loaded:
+	case <-ctx.Done():
+	case <-time.After(time.Until(deadline) / 2): // the request keeps the other half
+	}
+}
+
+// loadFirst is load, and also ends the wait for the first routes.
+func (r *shardRoutes) loadFirst() {
+	c, end := r.client, sync.OnceFunc(func() { close(r.loaded) })
+	defer end()
+	defer time.AfterFunc(maxRouteWait, end).Stop()
+	for _, m := range c.members() {
+		m.check(c) // it connects meanwhile
+	}
+	r.load()
+	// The waiting requests need fresh answers, or a slow check would divert them to other members.
+	var checks []*probe
+	for _, m := range c.members() {
+		checks = append(checks, m.check(c))
+	}
+	for _, each := range checks {
+		<-each.done
+	}
+}
+
 // find returns the member at which an operation should start, or nil, and the shard to select there.
 func (r *shardRoutes) find(op clientv3.Op, local bool) (*member, *shard) {
-	c := r.client
-	if !c.sharded.Load() || c.cfg.Keyspace == "" || len(c.members()) == 1 {
+	if !r.needed() {
 		return nil, nil
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.stale && !r.loading && time.Now().After(r.loadAt) {
 		r.loading = true
-		c.background(r.load)
-		r.probe()
+		if r.loadAt.IsZero() {
+			r.client.background(r.loadFirst)
+		} else {
+			r.client.background(r.load)
+			r.probe()
+		}
 	}
 	touched := slices.Compact(r.shardsOf(op))
 	if len(touched) != 1 || touched[0] == nil {

@@ -60,6 +60,23 @@ var (
 	statusFrame = regexp.MustCompile(`^rpc error: code = \w+ desc = `)
 )
 
+var (
+	errWatchEnded = status.Error(codes.Unavailable, "the server has ended the watch")
+
+	errNoStream = status.Error(codes.Unavailable, "the connection has no free stream: send fewer calls at once, "+
+		"or raise Config.Connections, --max-concurrent-streams or the proxy's limit")
+
+	errProxyLimit = status.Error(codes.InvalidArgument, "a proxy has rejected the request as too large (HTTP status 413): "+
+		"raise its limit, such as client_max_body_size of nginx")
+
+	// unprocessed has gRPC's texts for a stream after the last one of a GOAWAY, and for a refused one (RFC 9113, section
+	// 8.7). gRPC itself repeats such a request only once, and only a small one.
+	unprocessed = regexp.MustCompile(`^(the connection is draining|the stream is rejected because server is draining ` +
+		`the connection|stream terminated by RST_STREAM with error code: REFUSED_STREAM)$`)
+
+	tooLargeForProxy = regexp.MustCompile(`^unexpected HTTP status code received from server: 413\b`)
+)
+
 // statusError is the status with which a member has ended a call.
 type statusError struct {
 	name  string
@@ -80,6 +97,23 @@ func (e *statusError) Unwrap() error { return e.err }
 // named adds the name to the error of a call with a trace in ctx. It leaves other errors as they are.
 func named(ctx context.Context, err error) error {
 	t, _ := ctx.Value(traceKey{}).(*trace)
+	return t.named(err)
+}
+
+// responded adds the name to a status that has arrived in a message. If name is empty, the text decides.
+func responded(status error, name string) error {
+	t := &trace{}
+	t.answered.Store(true)
+	if name != "" {
+		t.name.Store(&name)
+	}
+	if status == nil {
+		status = errWatchEnded
+	}
+	return t.named(status)
+}
+
+func (t *trace) named(err error) error {
 	if _, done := err.(*statusError); done || err == nil || t == nil || !t.answered.Load() {
 		return err
 	}
@@ -162,11 +196,11 @@ func namesShard(err error) bool {
 // refusedWatch returns the status for the text with which a server ends a watch.
 func refusedWatch(reason string) error {
 	if reason == "" {
-		return status.Error(codes.Unavailable, "the server has ended the watch")
+		return responded(errWatchEnded, "")
 	}
 	// An error of etcd is known by its text. Any other reason would stay the same at each member.
 	text := statusFrame.ReplaceAllString(reason, "")
-	return status.Error(codeOf(rpctypes.Error(status.Error(codes.InvalidArgument, text))), text)
+	return responded(status.Error(codeOf(rpctypes.Error(status.Error(codes.InvalidArgument, text))), text), "")
 }
 
 // asksForLogin tells whether a member refused a request because of its token.

@@ -253,7 +253,7 @@ func (tx *Tx) read(op string, keys KeyRange) ([]KeyValue, error) {
 		return tx.across.read(op, tx.keyspace, keys)
 	}
 	s := readSettings{revision: tx.revision}
-	answer, err := tx.client.do(tx.ctx, request{op: op, repeatable: true}, getOp(keys, &s))
+	answer, err := tx.client.do(tx.ctx, request{op: op, repeatable: true, transactional: true}, getOp(keys, &s))
 	if err != nil {
 		return nil, err
 	}
@@ -293,7 +293,7 @@ func (tx *Tx) commit() (bool, error) {
 		}
 	}
 	// If the changes make a condition false, they are applied once, however often they are sent.
-	r := request{op: "transaction", change: true, repeatable: guarded, patient: true, doubt: &doubt}
+	r := request{op: "transaction", change: true, repeatable: guarded, patient: true, transactional: true, doubt: &doubt}
 	result, err := tx.client.commit(tx.ctx, r, txn)
 	if err == nil && !result.Succeeded && doubt {
 		// Either an earlier copy has changed the keys, or another client.

@@ -12,7 +12,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 )
 
-// watchBuffer is the number of received messages that wait for the reader. More stay at the server.
+// watchBuffer is the number of received messages that wait for the reader. More wait in its subscription.
 const watchBuffer = 8
 
 // Event is a change of a key.
@@ -70,9 +70,18 @@ type Watcher struct {
 	// notify is called when an interruption begins or ends.
 	notify func()
 
-	// Only the goroutine of the streams uses these.
-	history  history
-	messages int // of the present stream
+	// release undoes the registration for the end of the client.
+	release func() bool
+
+	// Only work uses these.
+	history          history
+	excluded         memberSet // members whose role excludes watches
+	member           *member
+	session, refused *session
+	source           *subscription // nil between two subscriptions
+	detach           func() bool   // keeps the end of the watch from closing source
+	messages         int           // of the present subscription
+	failures, logins int
 
 	// received is the cursor of the next stream. It has shards if the watch uses Store/Watch.
 	received cursor
@@ -135,12 +144,8 @@ func (c *Client) watch(
 		return nil, &Error{Op: w.op, Err: ErrClosed, Next: nextStep(ErrClosed)}
 	}
 	w.ctx, w.end = context.WithCancelCause(ctx)
-	stop := context.AfterFunc(c.ctx, func() { w.end(ErrClosed) })
-	go func() {
-		defer c.work.Done()
-		defer stop()
-		w.end(w.run())
-	}()
+	w.release = context.AfterFunc(c.ctx, func() { w.end(ErrClosed) })
+	go w.work()
 
 	limit, cancel := c.withDeadline(opening)
 	defer cancel()

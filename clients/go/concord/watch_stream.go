@@ -6,11 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 
-	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -20,41 +19,58 @@ import (
 	"concordkv.invalid/concordkv.git/clients/go/internal/storepb"
 )
 
-// run keeps a stream open at some member until the watch ends, and returns the reason.
+// work runs the watch until it is idle or has ended. So an idle watch needs no goroutine.
+func (w *Watcher) work() {
+	if err := w.run(); err != errIdle {
+		w.end(err)
+		w.release()
+		w.client.work.Done()
+	}
+}
+
+// run keeps a subscription at some member, and returns the reason for the end of the watch. After errIdle, another
+// goroutine may already run it again.
 func (w *Watcher) run() error {
-	excluded := &memberSet{} // members whose role excludes watches
-	var old *session
-	for failures, logins := 0, 0; ; {
-		m, err := w.pick(excluded)
-		if errors.Is(err, errNoCandidate) {
-			return &Error{Op: w.op, Err: err, Next: "add an endpoint of a member that is no learner"}
-		}
-		if err != nil { // no member answers: continue until one does
-			if w.ctx.Err() != nil {
-				return w.ctx.Err()
+	for {
+		var err error
+		if w.source == nil {
+			w.member, err = w.pick()
+			if errors.Is(err, errNoCandidate) {
+				return &Error{Op: w.op, Err: err, Next: "add an endpoint of a member that is no learner"}
 			}
-			w.interrupt(err)
-			continue
+			if err != nil { // no member answers: continue until one does
+				if w.ctx.Err() != nil {
+					return w.ctx.Err()
+				}
+				w.interrupt(err)
+				continue
+			}
+			err = w.connect()
 		}
-		w.messages = 0
-		s, err := w.visit(m, old)
+		if err == nil {
+			if err = w.follow(); err == errIdle {
+				return err
+			}
+			w.unsubscribe()
+		}
+		m, s := w.member, w.session
 		if w.messages > 0 {
-			logins = 0
+			w.logins = 0
 		}
 		if w.messages > 1 {
-			failures = 0
+			w.failures = 0
 		}
 		if !wrongRole(err) {
-			excluded.remove(m)
+			w.excluded.remove(m)
 		}
 		var compacted *CompactedError
 		switch {
 		case w.ctx.Err() != nil:
 			return w.ctx.Err()
 		// To a watch, etcd 3.4 reports an expired token as a missing permission.
-		case s != nil && !w.lost() && (asksForLogin(err) && logins < maxLogins || isNamed(err, "PERMISSION_DENIED") && logins == 0):
-			logins++
-			old = s
+		case s != nil && !w.lost() && (asksForLogin(err) && w.logins < maxLogins || isNamed(err, "PERMISSION_DENIED") && w.logins == 0):
+			w.logins++
+			w.refused = s
 			continue
 		case errors.As(err, &compacted) && w.located() && w.messages > 0:
 			// Only the watch of etcd reports the oldest revision.
@@ -65,6 +81,9 @@ func (w *Watcher) run() error {
 		}
 		if w.lost() {
 			return withoutRevision(w.op+" after a split", startOver)
+		}
+		if err == errResume {
+			continue
 		}
 		w.interrupt(err)
 		// A member refuses the cursor of another history without a first answer.
@@ -80,18 +99,18 @@ func (w *Watcher) run() error {
 		if err != errDoubted {
 			m.hasFailed()
 		}
-		if failures > 0 || isNamed(err, "TOO_MANY_REQUESTS") {
-			backoff.Wait(w.ctx, failures)
+		if w.failures > 0 || isNamed(err, "TOO_MANY_REQUESTS") {
+			backoff.Wait(w.ctx, w.failures)
 		}
-		failures++
+		w.failures++
 	}
 }
 
 // pick is Client.pick with the limit of a request, so that each search has the present members.
-func (w *Watcher) pick(excluded *memberSet) (*member, error) {
+func (w *Watcher) pick() (*member, error) {
 	ctx, cancel := context.WithTimeout(w.ctx, w.client.cfg.RequestTimeout)
 	defer cancel()
-	return w.client.pick(ctx, request{op: w.op, repeatable: true}, excluded)
+	return w.client.pick(ctx, request{op: w.op, repeatable: true}, &w.excluded)
 }
 
 // verify returns the end of the watch if the cluster has another history, or refuses to tell it.
@@ -123,168 +142,154 @@ func (w *Watcher) located() bool {
 // and a split has divided its range.
 func (w *Watcher) lost() bool { return w.spansShards && w.received.shards == nil }
 
-// visit logs in, and passes on the events of one member until its stream breaks. It returns the reason.
-func (w *Watcher) visit(m *member, refused *session) (*session, error) {
-	defer m.use()()
-	etcd := m.connection()
-	ctx, cancel := context.WithCancelCause(clientv3.WithRequireLeader(w.ctx))
-	defer cancel(nil)
+// connect logs in, and subscribes at the member.
+func (w *Watcher) connect() (err error) {
+	defer w.member.use()()
+	w.messages = 0
 	// A watch has no deadline, and its member may die.
-	limited, stop := context.WithTimeout(traced(ctx, &trace{}), w.client.cfg.RequestTimeout)
-	s, err := w.client.login.ensure(limited, etcd, refused)
-	stop()
-	if err != nil {
-		return s, err
+	ctx, cancel := context.WithTimeout(traced(w.ctx, &trace{}), w.client.cfg.RequestTimeout)
+	defer cancel()
+	w.session, err = w.client.login.ensure(clientv3.WithRequireLeader(ctx), w.member.connection(), w.refused)
+	if err == nil && w.unlocated {
+		err = w.locate()
 	}
-	defer m.watchOver(w.client, &stream{cancel})()
-	if w.unlocated {
-		if err := w.locate(traced(ctx, &trace{}), etcd.ActiveConnection()); err != nil {
-			return s, cmp.Or(context.Cause(ctx), err)
+	if err == nil {
+		w.subscribe(w.received.shards != nil)
+	}
+	return err
+}
+
+// subscribe starts a watch of etcd, which continues at a revision, or one over shards, which continues at the
+// received positions, or now if there are none.
+func (w *Watcher) subscribe(overShards bool) {
+	request, keys := &storepb.WatchesRequest{}, *w.request
+	if overShards {
+		request.Range = &storepb.WatchRangeRequest{
+			Range:  &storepb.KeyRange{Key: keys.Key, RangeEnd: keys.RangeEnd},
+			Cursor: w.received.positions(),
+			PrevKv: keys.PrevKv,
 		}
-	}
-	ctx = traced(ctx, &trace{})
-	if w.received.shards != nil {
-		err = w.followShards(ctx, m, etcd.ActiveConnection())
 	} else {
-		err = w.followRevisions(ctx, m, etcd.ActiveConnection())
+		request.Keys = &keys
 	}
-	if cause := context.Cause(ctx); cause != nil {
-		return s, cause
-	}
-	return s, named(ctx, err)
+	w.source = w.client.subscribe(w.member, w.session, request, len(keys.Key)+len(keys.RangeEnd))
+	w.detach = context.AfterFunc(w.ctx, w.source.close)
+}
+
+func (w *Watcher) unsubscribe() {
+	w.detach()
+	w.source.close()
+	w.source = nil
 }
 
 // locate turns the first revision of a range in one shard into a position, which stays valid after a split.
-func (w *Watcher) locate(ctx context.Context, connection *grpc.ClientConn) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	first := &storepb.WatchRangeResponse{}
-	wire, err := w.openShards(ctx, connection)
-	if err == nil {
-		err = wire.RecvMsg(first)
+func (w *Watcher) locate() error {
+	w.subscribe(true)
+	defer w.unsubscribe()
+	arrived := make(chan struct{})
+	first, err := w.source.poll(func() { close(arrived) })
+	if err == errIdle {
+		<-arrived
+		first, err = w.source.poll(nil)
 	}
 	if err != nil {
-		return named(ctx, err)
+		return err
 	}
 	w.unlocated = false
-	if len(first.Cursor) == 1 { // members reject a revision for several shards
-		first.Cursor[0].Revision = max(w.request.StartRevision-1, 1) // revision 1 has no events
-		w.received = cursorOf(first.Cursor)
+	if shards := first.shards.Cursor; len(shards) == 1 { // members reject a revision for several shards
+		shards[0].Revision = max(w.request.StartRevision-1, 1) // revision 1 has no events
+		w.received = cursorOf(shards)
 	}
 	return nil
 }
 
-// followRevisions reads a watch of etcd, which continues at a revision.
-func (w *Watcher) followRevisions(ctx context.Context, m *member, connection *grpc.ClientConn) error {
-	wire, err := pb.NewWatchClient(connection).Watch(ctx, grpc.MaxCallRecvMsgSize(math.MaxInt32))
-	if err != nil {
-		return err
-	}
-	create := &pb.WatchRequest_CreateRequest{CreateRequest: w.request}
-	// If sending fails, the answer has the reason.
-	_ = wire.Send(&pb.WatchRequest{RequestUnion: create})
+// follow passes on the messages of the subscription until it is idle or ends.
+func (w *Watcher) follow() error {
 	for {
-		answer, err := wire.Recv()
+		message, err := w.source.poll(w.work)
 		switch {
+		case err == errIdle:
+		case err != nil && w.received.shards != nil && codeOf(err) == codes.OutOfRange:
+			err = endOfHistory(err)
 		case err != nil:
-			return err
-		case answer.CompactRevision != 0:
-			return &CompactedError{Requested: w.request.StartRevision, Compacted: answer.CompactRevision}
-		case answer.Canceled:
-			return refusedWatch(answer.CancelReason)
+		case message.shards != nil:
+			err = w.followShards(message.shards, message.headers)
+		default:
+			err = w.followRevisions(message.keys, message.headers)
 		}
-		if err := w.accept(m, wire, answer.Header); err != nil {
-			return err
-		}
-		reached := answer.Header.GetRevision()
-		if count := len(answer.Events); count > 0 {
-			// The response of a range in several shards has no revision.
-			w.spansShards = w.spansShards || reached == 0
-			w.history.reach(reached)
-			reached = answer.Events[count-1].Kv.ModRevision
-		}
-		w.history.reach(reached)
-		switch {
-		case w.spansShards:
-			reached = 0
-		case answer.Created && w.request.StartRevision != 0, reached < w.request.StartRevision:
-			w.start()
-			continue
-		}
-		if err := w.deliver(ctx, answer.Events, cursor{revision: reached}); err != nil {
+		if err != nil {
 			return err
 		}
-		// A message has all changes of a revision, or none.
-		w.request.StartRevision = reached + 1
-		w.start()
 	}
 }
 
-// openShards starts Store/Watch at the received positions, or now if there are none.
-func (w *Watcher) openShards(ctx context.Context, connection *grpc.ClientConn) (grpc.ClientStream, error) {
-	wire, err := connection.NewStream(ctx, &grpc.StreamDesc{ServerStreams: true}, "/concordkv.v1.Store/Watch",
-		grpc.MaxCallRecvMsgSize(math.MaxInt32))
-	if err != nil {
-		return nil, err
+// followRevisions handles a response of etcd's watch.
+func (w *Watcher) followRevisions(answer *pb.WatchResponse, headers metadata.MD) error {
+	switch {
+	case answer.CompactRevision != 0:
+		return &CompactedError{Requested: w.request.StartRevision, Compacted: answer.CompactRevision}
+	case answer.Canceled:
+		return refusedWatch(answer.CancelReason)
 	}
-	// If sending fails, the answer has the reason.
-	_ = wire.SendMsg(&storepb.WatchRangeRequest{
-		Range:  &storepb.KeyRange{Key: w.request.Key, RangeEnd: w.request.RangeEnd},
-		Cursor: w.received.positions(),
-		PrevKv: w.request.PrevKv,
-	})
-	_ = wire.CloseSend()
-	return wire, nil
-}
-
-// followShards reads Store/Watch, which continues at a position for each shard.
-func (w *Watcher) followShards(ctx context.Context, m *member, connection *grpc.ClientConn) error {
-	wire, err := w.openShards(ctx, connection)
-	if err != nil {
+	if err := w.accept(headers, answer.Header); err != nil {
 		return err
 	}
-	for {
-		answer := &storepb.WatchRangeResponse{}
-		if err := wire.RecvMsg(answer); codeOf(err) == codes.OutOfRange {
-			return endOfHistory(ctx, err)
-		} else if err != nil {
-			return err
-		}
-		if err := w.accept(m, wire, nil); err != nil {
-			return err
-		}
-		if len(answer.Cursor) == 0 {
-			continue
-		}
-		reached := cursorOf(answer.Cursor)
-		// The first response has all shards, and that of a split both halves.
-		if w.spansShards = w.spansShards || len(answer.Cursor) > 1; !w.spansShards {
-			reached.revision = answer.Cursor[0].Revision
-		}
-		if err := w.deliver(ctx, answer.Events, reached); err != nil {
-			return err
-		}
-		w.received.advance(reached)
-		if w.located() {
-			w.request.StartRevision = reached.revision + 1
-		}
-		w.start()
+	reached := answer.Header.GetRevision()
+	if count := len(answer.Events); count > 0 {
+		// The response of a range in several shards has no revision.
+		w.spansShards = w.spansShards || reached == 0
+		w.history.reach(reached)
+		reached = answer.Events[count-1].Kv.ModRevision
 	}
+	w.history.reach(reached)
+	switch {
+	case w.spansShards:
+		reached = 0
+	case answer.Created && w.request.StartRevision != 0, reached < w.request.StartRevision:
+		w.start()
+		return nil
+	}
+	if err := w.deliver(answer.Events, cursor{revision: reached}); err != nil {
+		return err
+	}
+	// A message has all changes of a revision, or none.
+	w.request.StartRevision = reached + 1
+	w.start()
+	return nil
+}
+
+// followShards handles a response of a watch over shards.
+func (w *Watcher) followShards(answer *storepb.WatchRangeResponse, headers metadata.MD) error {
+	if err := w.accept(headers, nil); err != nil || len(answer.Cursor) == 0 {
+		return err
+	}
+	reached := cursorOf(answer.Cursor)
+	// The first response has all shards, and that of a split both halves.
+	if w.spansShards = w.spansShards || len(answer.Cursor) > 1; !w.spansShards {
+		reached.revision = answer.Cursor[0].Revision
+	}
+	if err := w.deliver(answer.Events, reached); err != nil {
+		return err
+	}
+	w.received.advance(reached)
+	if w.located() {
+		w.request.StartRevision = reached.revision + 1
+	}
+	w.start()
+	return nil
 }
 
 // endOfHistory converts the status for a cursor that is compacted, or that of other shards.
-func endOfHistory(ctx context.Context, status error) error {
-	if name := nameOf(named(ctx, status)); name == "FOREIGN_SNAPSHOT" {
+func endOfHistory(status error) error {
+	if name := nameOf(status); name == "FOREIGN_SNAPSHOT" {
 		return &statusError{name: name, code: codes.OutOfRange, err: fmt.Errorf("%s: %w", plain(status), &CompactedError{})}
 	}
 	return &CompactedError{}
 }
 
 // accept notes a message of a member. The first one of a stream must fit the history.
-func (w *Watcher) accept(m *member, wire grpc.ClientStream, header *pb.ResponseHeader) error {
-	m.hasAnswered()
+func (w *Watcher) accept(headers metadata.MD, header *pb.ResponseHeader) error {
 	if w.messages == 0 {
-		headers, _ := wire.Header() // they came before the message
 		if err := w.history.admit(historyOf(headers, header)); err != nil {
 			return err
 		}
@@ -304,7 +309,7 @@ func (w *Watcher) start() {
 }
 
 // deliver passes a message to the reader. It applies the filters, which Store/Watch lacks.
-func (w *Watcher) deliver(ctx context.Context, events []*mvccpb.Event, reached cursor) error {
+func (w *Watcher) deliver(events []*mvccpb.Event, reached cursor) error {
 	next := &batch{origin: reached, end: cursor{reached.revision, maps.Clone(reached.shards)}}
 	for _, event := range events {
 		e := Event{Deleted: event.Type == mvccpb.DELETE, KeyValue: fromWire(event.Kv)}
@@ -328,7 +333,7 @@ func (w *Watcher) deliver(ctx context.Context, events []*mvccpb.Event, reached c
 	case w.batches <- next:
 		w.progress.queued(next)
 		return nil
-	case <-ctx.Done():
-		return ctx.Err()
+	case <-w.ctx.Done():
+		return w.ctx.Err()
 	}
 }

@@ -130,3 +130,29 @@ type WatchRangeResponse struct {
 	Events []*mvccpb.Event  `protobuf:"bytes,1,rep,name=events,proto3"`
 	Cursor []*WatchPosition `protobuf:"bytes,2,rep,name=cursor,proto3"`
 }
+
+// WatchesRequest is a request of Store/Watches. It has one of Range, Keys and Cancel.
+type WatchesRequest struct {
+	tagged
+	ID     int64                  `protobuf:"varint,1,opt,name=id,proto3"`
+	Range  *WatchRangeRequest     `protobuf:"bytes,2,opt,name=range,proto3"`
+	Keys   *pb.WatchCreateRequest `protobuf:"bytes,3,opt,name=keys,proto3"`
+	Cancel bool                   `protobuf:"varint,4,opt,name=cancel,proto3"`
+}
+
+// WatchesResponse is a response of Store/Watches. It has one of Range, Keys and End.
+type WatchesResponse struct {
+	tagged
+	ID    int64               `protobuf:"varint,1,opt,name=id,proto3"`
+	Range *WatchRangeResponse `protobuf:"bytes,2,opt,name=range,proto3"`
+	Keys  *pb.WatchResponse   `protobuf:"bytes,3,opt,name=keys,proto3"`
+	End   *WatchEnd           `protobuf:"bytes,4,opt,name=end,proto3"`
+}
+
+// WatchEnd is the status of one watch.
+type WatchEnd struct {
+	tagged
+	Code    int32  `protobuf:"varint,1,opt,name=code,proto3"`
+	Message string `protobuf:"bytes,2,opt,name=message,proto3"`
+	Name    string `protobuf:"bytes,3,opt,name=name,proto3"`
+}
