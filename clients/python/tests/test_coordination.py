@@ -1,4 +1,6 @@
 import asyncio
+import threading
+import time
 from contextlib import suppress
 
 import pytest
@@ -16,6 +18,35 @@ def test_a_lease_lives_while_its_owner_blocks(endpoints: list[str]) -> None:
         assert watch.poll(0) == []
         client.call(rpc.Lease.LeaseRevoke, rpc_pb2.LeaseRevokeRequest(ID=lease.id))
         assert "no longer has" in str(lease.wait_ended())
+
+
+def test_a_lock_outlasts_a_blocked_listener_and_a_computation(endpoints: list[str]) -> None:
+    entered, release = threading.Event(), threading.Event()
+
+    def block(_: object) -> None:
+        entered.set()
+        release.wait()
+
+    with Client(endpoints, timeout=PATIENCE) as client, client.local_copy(prefix("blocked-listener/")) as copy:
+        copy.add_listener(block)
+        client.put("blocked-listener/key", "")
+        entered.wait()
+        with client.lock("computing", ttl=4) as lock:
+            end = time.monotonic() + 4.1
+            while time.monotonic() < end:
+                pass
+            release.set()
+            assert lock.held
+
+
+async def test_a_loss_is_reported_directly_after_a_blocked_event_loop(client: AsyncClient) -> None:
+    async with client.lock("stalled", ttl=2) as lock:
+        ended = asyncio.create_task(lock.wait_ended())
+        time.sleep(2.1)
+        assert not lock.held
+        for _turn in range(10):
+            await asyncio.sleep(0)
+        assert "in time" in str(ended.result())
 
 
 async def test_a_cancelled_candidate_leaves_the_queue_of_etcds_lock(client: AsyncClient) -> None:

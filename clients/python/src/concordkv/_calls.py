@@ -8,7 +8,9 @@ from collections import defaultdict
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable
 from contextlib import suppress
 from dataclasses import dataclass, field
+from typing import Any
 
+from ._backoff import backoff
 from ._dial import Dialer
 from ._errors import OverdueError, RejectedError, refuses_token
 from ._http2 import Headers
@@ -17,14 +19,21 @@ from ._membership import follow_members
 from ._method import A, Method, Q
 from ._options import Options, Password, check_options, parse_endpoints
 from ._process import T, in_thread
+from ._renewals import Renewals
 from ._router import Route, Router
 from ._shards import ShardRoutes
+from ._shared_watches import SharedWatches
+from ._watch_streams import Request, Response, WatchCall
 from .proto.concord.keyspaces import Keyspaces
 from .proto.concord.keyspaces_pb2 import Keyspace, ListKeyspacesRequest
-from .proto.etcd.rpc import Auth, Cluster
+from .proto.concord.store import Store
+from .proto.concord.store_pb2 import WatchRangeRequest
+from .proto.etcd.rpc import Auth, Cluster, Lease, Watch
 from .proto.etcd.rpc_pb2 import AuthenticateRequest, MemberListRequest
 
 _MAX_LOGINS = 3
+# An attempt that the deadline interrupts would turn a clear refusal into an unknown outcome.
+_LAST_ATTEMPT_SECONDS = 0.5
 _MAX_OPEN_PASSWORD_CALLS = 16
 
 
@@ -61,7 +70,10 @@ class Calls:
         given = parse_endpoints(endpoints, bool(options.get("tls")))
         self._routers: list[Router] = _Routers([Router(given, Dialer(options), selection, Generations())])
         self._shards: dict[Router, ShardRoutes] = {}
+        self._watches: dict[Router, SharedWatches] = {}
+        self._renewals: dict[Router, Renewals] = {}
         self._background_timeout = self.timeout
+        self._outlasts_overload = False
         self._headers = [*selection, ("token", options["token"].strip())] if options.get("token") else selection
         self._own = (
             [_Login(self.keyspace, "token", options["user"], options["password"])] if options.get("user") else []
@@ -81,6 +93,16 @@ class Calls:
         other.timeout = positive("timeout", seconds)
         return other
 
+    def outlasting_overload(self) -> "Calls":
+        """Returns calls that repeat each request after `TOO_MANY_REQUESTS`, with a backoff and within its timeout."""
+        other = copy.copy(self)
+        other._outlasts_overload = True
+        return other
+
+    @property
+    def renewals(self) -> Renewals:
+        return self._renewals[self._begin()]
+
     async def read(self, method: Method[Q, A], request: Q, *, local: bool = False) -> A:
         """Sends a request that several members may execute. A `local` one needs no leader."""
         return (await self._with_tokens(method, lambda h, end: self._unary(method, request, h, end, True, local)))[0]
@@ -99,21 +121,30 @@ class Calls:
         request = ListKeyspacesRequest(name=self.keyspace, routes_only=True)
         return next(iter((await default.read(Keyspaces.List, request, local=True)).keyspaces), Keyspace())
 
-    async def open(self, method: Method[Q, A], request: Q, check: Callable[[A], None] = lambda _: None) -> Stream[A]:
-        """Opens a stream. `check` may turn its first answer into a refusal."""
-
-        async def call(headers: Headers, deadline: float) -> Stream[A]:
+    async def open(self, method: Method[Q, A], request: Q) -> Stream[A]:
+        def call(headers: Headers, deadline: float) -> Awaitable[Stream[A]]:
             headers = [*headers, NEEDS_LEADER]
             route = Route(method.name, lambda to, left: to.stream(method, request, headers, left), deadline, True)
-            stream = await self.router.send(route)
+            return self.router.send(route)
+
+        return await self._with_tokens(method, call)
+
+    async def watch(self, request: Request, check: Callable[[Response], None]) -> WatchCall:
+        """Starts a watch on a shared stream. `check` may turn its first message into a refusal."""
+
+        async def call(headers: Headers, deadline: float) -> WatchCall:
+            headers, watches = [*headers, NEEDS_LEADER], self._watches[self.router]
+            route = Route("Watch", lambda to, left: watches.open(to, request, headers, left), deadline, True)
+            watch = await self.router.send(route)
             try:
-                if first := stream.peek():
+                if first := watch.peek():
                     check(first)
             except BaseException:
-                stream.close()
+                watch.close()
                 raise
-            return stream
+            return watch
 
+        method: Method[Any, Any] = Store.Watch if isinstance(request, WatchRangeRequest) else Watch.Watch
         return await self._with_tokens(method, call)
 
     async def stream(self, method: Method[Q, A], request: Q) -> AsyncGenerator[A, None]:
@@ -142,14 +173,23 @@ class Calls:
         if router.loop is None:
             router.loop = asyncio.get_running_loop()
             calls = self.with_timeout(self._background_timeout)
+            calls._outlasts_overload = False
             calls._routers = [router]  # background work keeps no forgotten client open
             self._shards[router] = ShardRoutes(router, calls.describe)
+            self._watches[router] = SharedWatches(router)
+            self._renewals[router] = Renewals(router, calls._renewal_headers)
             if self._follow_seconds:
                 request = MemberListRequest(linearizable=True)
                 router.spawn(
                     follow_members(router, lambda: calls.read(Cluster.MemberList, request), self._follow_seconds)
                 )
         return router
+
+    async def _renewal_headers(self) -> Headers:
+        async def complete(headers: Headers, _: float) -> Headers:
+            return [*headers, NEEDS_LEADER]
+
+        return await self._with_tokens(Lease.LeaseKeepAlive, complete)
 
     async def _unary(
         self,
@@ -163,7 +203,10 @@ class Calls:
     ) -> tuple[A, dict[str, str]]:
         sent = headers if local else [*headers, NEEDS_LEADER]
         shards = self._shards[self.router]
-        first, shard = shards.find(request, local) if routed and self.keyspace else (None, None)
+        first, shard = None, None
+        if routed and self.keyspace:
+            await shards.await_routes(request, deadline)
+            first, shard = shards.find(request, local)
 
         def send(to: Member, left: float) -> Awaitable[tuple[A, dict[str, str]]]:
             if not shard or to is not first:
@@ -179,12 +222,18 @@ class Calls:
         self._begin()
         deadline = time.monotonic() + self.timeout
         logins = [*self._others, *self._own] if method.path.startswith("/concordkv.v1.Store/") else self._own
-        attempts = _MAX_LOGINS * len(logins)
+        attempts, overloads = _MAX_LOGINS * len(logins), 0
         while True:
             tokens = {login: await self._token(login, deadline) for login in logins}
             try:
                 return await call([*self._headers, *((k.header, v) for k, v in tokens.items() if v)], deadline)
             except RejectedError as error:
+                if self._outlasts_overload and error.name == "TOO_MANY_REQUESTS":
+                    if (pause := backoff(overloads)) + _LAST_ATTEMPT_SECONDS > deadline - time.monotonic():
+                        raise
+                    overloads += 1
+                    await asyncio.sleep(pause)
+                    continue
                 attempts -= 1
                 if attempts <= 0 or not refuses_token(error):
                     raise

@@ -3,14 +3,15 @@
 The library of gRPC has native threads and global state. A child that is forked while they work hangs or crashes. This
 module has neither, so a child just opens its own connections.
 
-A call sends one message. Its answers wait in a queue, which flow control limits to one window beyond a whole message.
+The answers of a call wait in a queue, which flow control limits to one window beyond a whole message.
 """
 
 import asyncio
 import math
 import struct
+import time
 from collections import deque
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from typing import TypeAlias, cast
 from urllib.parse import unquote
@@ -47,6 +48,14 @@ _HTTP_CODES = {
     "404": StatusCode.UNIMPLEMENTED,
     **dict.fromkeys(("429", "502", "503", "504"), StatusCode.UNAVAILABLE),
 }
+_TOO_LARGE = (
+    "a proxy has rejected the request as too large (HTTP status 413): raise its limit, such as client_max_body_size of"
+    " nginx"
+)
+
+
+def status_code(number: str) -> StatusCode:
+    return _CODES.get(number, StatusCode.UNKNOWN)
 
 
 class _Protocol(H2Connection):
@@ -58,29 +67,46 @@ class _Protocol(H2Connection):
 
 
 class Call:
-    """One request with its answers. A reader that is cancelled loses none of them."""
+    """The requests and the answers of one stream. A reader that is cancelled loses no answer."""
 
-    def __init__(self, connection: "Connection", stream: int, request: bytes) -> None:
+    def __init__(self, connection: "Connection", stream: int) -> None:
         self.stream = stream
         self.headers: dict[str, str] = {}
         self.answers: deque[bytes] = deque()
         self.ended = False
         self.failure: RejectedError | None = None
-        self.unsent = memoryview(struct.pack(">BI", 0, len(request)) + request)
+        self.unsent = bytearray()
+        self.has_last_request = False
         self.connection = connection
         self._partial = bytearray()
         self._received = 0
         self._changed = asyncio.Event()
 
+    @property
+    def sending(self) -> bool:
+        """Whether this side of the stream is open."""
+        return bool(self.unsent) or not self.has_last_request
+
+    def send(self, request: bytes, *, last: bool = False) -> None:
+        if not self.ended:
+            self.unsent += struct.pack(">BI", 0, len(request))
+            self.unsent += request
+            self.has_last_request = last
+            self.connection.transmit(self)
+
     async def wait(self, seconds: float, *, for_end: bool = False) -> bool:
-        """Waits for an answer or the end. Returns false after `seconds`."""
+        """As `changed`, but returns false after `seconds`."""
         if not self._has(for_end) and seconds > 0:
             with suppress(TimeoutError):
                 async with asyncio.timeout(seconds):
-                    while not self._has(for_end):
-                        self._changed.clear()
-                        await self._changed.wait()
+                    await self.changed(for_end=for_end)
         return self._has(for_end)
+
+    async def changed(self, *, for_end: bool = False) -> None:
+        """Waits for an answer or the end."""
+        while not self._has(for_end):
+            self._changed.clear()
+            await self._changed.wait()
 
     def _has(self, end: bool) -> bool:
         return self.ended or (not end and bool(self.answers))
@@ -136,35 +162,51 @@ class Connection(asyncio.Protocol):
         self._lost = asyncio.Event()
 
     @property
-    def _max_calls(self) -> int:
-        return self._h2.remote_settings.max_concurrent_streams
+    def shortage(self) -> str:
+        """Why a new call would have to wait; empty if a stream is free."""
+        if len(self._calls) < (limit := self._h2.remote_settings.max_concurrent_streams) or self.failure:
+            return ""
+        advice = "Send fewer calls at once, or raise --max-concurrent-streams or the proxy's limit"
+        return f"the connection has no free stream: the member or its proxy allows {limit} at a time. {advice}"
 
-    async def start(self, path: str, request: bytes, headers: Headers, seconds: float, *, limited: bool) -> Call:
-        """Sends a request within `seconds`. If it is `limited`, the server learns of this time."""
-        if len(self._calls) >= self._max_calls:
+    async def await_stream(self, deadline: float, unless: Callable[[], object] = lambda: False) -> None:
+        """Waits until a call can be opened, or is no longer needed."""
+        if reason := self.shortage:
             try:
-                async with asyncio.timeout(seconds):
-                    while len(self._calls) >= self._max_calls and not self.failure:
+                async with asyncio.timeout(deadline - time.monotonic()):
+                    while self.shortage and not unless():
                         self._vacancy.clear()
                         await self._vacancy.wait()
             except TimeoutError:
-                raise NotSentError(f"the member permits {self._max_calls} open calls", self._endpoint) from None
+                raise NotSentError(reason, self._endpoint) from None
+
+    def open(self, path: str, headers: Headers, seconds: float | None = None) -> Call:
+        """Starts a call directly after `await_stream`. The server learns of its time limit."""
         if self.failure:
             raise NotSentError(self.failure.reason, self._endpoint)
         fields = [(":path", path), ("te", "trailers"), ("content-type", "application/grpc")]
         fields += [("user-agent", "concordkv-python"), *headers]
-        if limited:
+        if seconds is not None:
             fields.append(("grpc-timeout", f"{min(max(1, math.ceil(seconds * 1000)), 99_999_999)}m"))
-        call = Call(self, self._h2.get_next_available_stream_id(), request)
-        self._calls[call.stream] = self._sending[call.stream] = call
+        call = Call(self, self._h2.get_next_available_stream_id())
+        self._calls[call.stream] = call
         # No proxy may put a token into its table of headers.
         sent = [NeverIndexedHeaderTuple(*each) if "token" in each[0] else each for each in self._origin + fields]
         self._h2.send_headers(call.stream, sent)
         self.unanswered = True
-        self._send()
         if call.stream + 2 > _MAX_STREAM_ID:
             self.drain("the connection has used all its streams")
         return call
+
+    def transmit(self, call: Call) -> None:
+        self._sending[call.stream] = call
+        self._send()
+
+    def ping(self) -> None:
+        self.unanswered = True
+        with suppress(H2Error):  # as for a reset
+            self._h2.ping(bytes(8))
+        self._flush()
 
     async def keep(self) -> None:
         """Ends the connection if the server stays silent. Returns when it has ended; a cancellation ends it."""
@@ -176,9 +218,7 @@ class Connection(asyncio.Protocol):
                 except TimeoutError:
                     self._quiet_ticks += bool(self._calls or self.unanswered)
                     if self._quiet_ticks == _TICKS_UNTIL_PING:
-                        self.unanswered = True
-                        self._h2.ping(bytes(8))
-                        self._flush()
+                        self.ping()
                     elif self._quiet_ticks == _TICKS_UNTIL_END:
                         self.abort("the member did not respond to a ping")
         finally:
@@ -264,7 +304,7 @@ class Connection(asyncio.Protocol):
             fields = {name.decode(errors="replace"): value.decode(errors="replace") for name, value in event.headers}
             self._accept_headers(call, fields, event.stream_ended is not None)
         elif isinstance(event, events.StreamEnded) and call:
-            self.end(call, self.error("the response has no status", StatusCode.INTERNAL), bool(call.unsent))
+            self.end(call, self.error("the response has no status", StatusCode.INTERNAL), call.sending)
         elif isinstance(event, events.StreamReset) and call:
             reason = f"the call was reset with the code {int(event.error_code)} of HTTP/2"
             refused = event.remote_reset and event.error_code == ErrorCodes.REFUSED_STREAM
@@ -283,11 +323,13 @@ class Connection(asyncio.Protocol):
         call.headers = call.headers or fields
         if ends and "grpc-status" in fields:
             failure = None
-            if (code := _CODES.get(fields["grpc-status"], StatusCode.UNKNOWN)) != StatusCode.OK:
+            if (code := status_code(fields["grpc-status"])) != StatusCode.OK:
                 reason = unquote(fields.get("grpc-message", "")) or code.name
                 limit, name = fields.get("concord-limit", ""), fields.get("concord-error", "")
                 failure = RejectedError(reason, code, self._endpoint, limit, name)
-            self.end(call, failure, bool(call.unsent))
+            self.end(call, failure, call.sending)
+        elif status == "413":
+            self.end(call, self.error(_TOO_LARGE, StatusCode.RESOURCE_EXHAUSTED), True)
         elif ends or status != "200" or not fields.get("content-type", "").startswith("application/grpc"):
             reason = f"the response is not gRPC: it has the HTTP status {status}"
             self.end(call, self.error(reason, _HTTP_CODES.get(status, StatusCode.UNKNOWN)), True)
@@ -298,8 +340,9 @@ class Connection(asyncio.Protocol):
         for call in list(self._sending.values()):
             while size := min(len(call.unsent), max(0, h2.local_flow_control_window(call.stream))):
                 size = min(size, h2.max_outbound_frame_size)
-                part, call.unsent = call.unsent[:size], call.unsent[size:]
-                h2.send_data(call.stream, bytes(part), end_stream=not call.unsent)
+                part = bytes(call.unsent[:size])
+                del call.unsent[:size]
+                h2.send_data(call.stream, part, end_stream=not call.sending)
             if not call.unsent:
                 del self._sending[call.stream]
         self._flush()

@@ -16,7 +16,8 @@ from .proto.etcd.rpc import KV, Lease
 from .proto.etcd.rpc_pb2 import LeaseGrantRequest, LeaseKeepAliveRequest, LeaseRevokeRequest, PutRequest, PutResponse
 
 _RENEWALS_PER_TTL = 3
-_MAX_OPEN_RENEWALS = 5
+_MAX_OPEN_CALLS = 5
+_UNKNOWN_LEASE = "the cluster no longer has the lease"
 
 
 class AsyncLease(Resource):
@@ -35,8 +36,14 @@ class AsyncLease(Resource):
         self._reason = "no renewal was acknowledged in time"
         self._ended = asyncio.Event()
         self._revocation: asyncio.Task[None] | None = None
+        self._attempts = 0
+        """The renewals since the last successful one. They alternate between the shared stream and a call."""
+        self._open_calls = 0
+        self._renewals = renewals = calls.renewals
+        renewals.count(1)
         self._keeper = calls.router.spawn(self._keep())
         self._keeper.add_done_callback(lambda _: self._end("the client is closed"))
+        self._keeper.add_done_callback(lambda _: renewals.count(-1))
 
     @property
     def alive(self) -> bool:
@@ -72,30 +79,41 @@ class AsyncLease(Resource):
             self._keeper.cancel()
 
     async def _keep(self) -> None:
-        renewals: list[asyncio.Task[None]] = []
         while self.alive:
             now = time.monotonic()
             due = self._renewed + self._ttl / _RENEWALS_PER_TTL
             if now >= due:
-                renewals = [each for each in renewals if not each.done()]
-                if len(renewals) < _MAX_OPEN_RENEWALS:
-                    renewals.append(self._router.spawn(self._renew()))
+                self._router.spawn(self._renew())
                 due = now + min(1, self._ttl / (2 * _RENEWALS_PER_TTL))
             await asyncio.sleep(min(due, self._renewed + self._ttl) - now)
         self._end(self._reason)
 
     async def _renew(self) -> None:
-        sent = time.monotonic()
+        sent, ttl = time.monotonic(), None
+        self._attempts += 1
+        if self._attempts % 2 or self._open_calls >= _MAX_OPEN_CALLS:
+            ttl = await self._renewals.renew(self.id)
+            if ttl is None and self._attempts == 1 and self._open_calls < _MAX_OPEN_CALLS and self.alive:
+                await self._renew()  # the first call follows at once
+        else:
+            ttl = await self._renew_by_call()
+        if ttl is not None and ttl <= 0:
+            self._end(_UNKNOWN_LEASE)
+        elif ttl and self.alive:  # otherwise the owner may already know that the lease is lost
+            self._renewed, self._attempts = max(self._renewed, sent), 0
+
+    async def _renew_by_call(self) -> int | None:
+        self._open_calls += 1
         try:
-            await _renew_once(self._calls, self.id)
-        except LeaseLostError as error:
-            self._end(str(error))
+            return await _renew_once(self._calls, self.id)
+        except LeaseLostError:
+            return 0
         except ConcordError as error:
             if self.alive:
                 self._reason = str(error)
-        else:
-            if self.alive:  # otherwise the owner may already know that the lease is lost
-                self._renewed = max(self._renewed, sent)
+            return None
+        finally:
+            self._open_calls -= 1
 
 
 async def _renew_once(calls: Calls, lease_id: int) -> int:
@@ -105,7 +123,7 @@ async def _renew_once(calls: Calls, lease_id: int) -> int:
     except RejectedError as error:
         if error.code != StatusCode.NOT_FOUND:
             raise
-    raise LeaseLostError("the cluster no longer has the lease")
+    raise LeaseLostError(_UNKNOWN_LEASE)
 
 
 async def grant(calls: Calls, ttl: float) -> AsyncLease:

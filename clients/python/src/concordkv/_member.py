@@ -23,6 +23,8 @@ NEEDS_LEADER = ("hasleader", "true")
 # The time after an answer in which a member gets requests without a check.
 _FRESH_SECONDS = 0.25
 _CHECK_SECONDS = 5
+# A proxy can retire a connection during a check.
+_MAX_CHECK_CONNECTIONS = 3
 _MIN_RECONNECT_SECONDS = 0.1
 _MAX_RECONNECT_SECONDS = 0.5
 
@@ -64,10 +66,32 @@ class Member:
         self._connect_at = 0.0
         self._check: asyncio.Task[RejectedError | None] | None = None
         self._retired = False
+        self._second: Member | None = None
 
     @property
     def fresh(self) -> bool:
         return time.monotonic() < self._fresh_until and self._connection is not None and not self._connection.failure
+
+    @property
+    def outdated(self) -> bool:
+        """Whether a newer primary has appeared since the last successful check."""
+        return self._generations.is_outdated(self.generation)
+
+    @property
+    def shortage(self) -> str:
+        """Why a new call would have to wait; empty if a stream is free."""
+        return self._connection.shortage if self._connection else ""
+
+    def connection(self) -> Connection:
+        if self._connection is None:
+            raise NotSentError("there is no connection", self.endpoint.text)
+        return self._connection
+
+    def for_renewals(self) -> "Member":
+        """Returns the same member with a second connection."""
+        if self._second is None:
+            self._second = Member(self.endpoint, self._dialer, self._selection, self._generations, self._spawn)
+        return self._second
 
     async def unary(
         self, method: Method[Q, A], request: Q, headers: Headers, seconds: float
@@ -79,7 +103,7 @@ class Member:
         if (answer := stream.take()) is None:
             raise RejectedError("the call ended without a response", StatusCode.INTERNAL, self.endpoint.text)
         if method is not Health.Check:
-            self._fresh_until = time.monotonic() + _FRESH_SECONDS
+            self.served()
         if "concord-member" in stream.call.headers:
             self.sharded = True
         return answer, stream.call.headers
@@ -90,21 +114,25 @@ class Member:
         """Sends one request. Returns when the first answer has arrived; for a `single` one, when the call has ended."""
         if not isinstance(request, method.request):
             raise TypeError(f"{method.name} takes a {method.request.__name__}, not {type(request).__name__}")
-        if self._connection is None:
-            raise NotSentError("there is no connection", self.endpoint.text)
-        deadline = time.monotonic() + seconds
-        call = await self._connection.start(method.path, request.SerializeToString(), headers, seconds, limited=single)
+        connection, deadline, body = self.connection(), time.monotonic() + seconds, request.SerializeToString()
+        await connection.await_stream(deadline)
+        call = connection.open(method.path, headers, deadline - time.monotonic() if single else None)
+        call.send(body, last=True)
         stream = Stream(self, call, method.response)
         try:
             if not await call.wait(deadline - time.monotonic(), for_end=single):
-                raise self.failed(
-                    RejectedError("no response in time", StatusCode.DEADLINE_EXCEEDED, self.endpoint.text)
-                )
+                raise self.overdue()
             stream.peek()
         except BaseException:
             stream.close()
             raise
         return stream
+
+    def served(self) -> None:
+        self._fresh_until = time.monotonic() + _FRESH_SECONDS
+
+    def overdue(self) -> RejectedError:
+        return self.failed(RejectedError("no response in time", StatusCode.DEADLINE_EXCEEDED, self.endpoint.text))
 
     def failed(self, error: RejectedError) -> RejectedError:
         """Has the member checked before its next request."""
@@ -120,10 +148,7 @@ class Member:
 
     async def _ask(self) -> RejectedError | None:
         try:
-            if self._connection is None or self._connection.failure:
-                await self._connect()
-            headers = (*self._selection, NEEDS_LEADER)
-            _, received = await self.unary(Health.Check, HealthCheckRequest(), headers, _CHECK_SECONDS)
+            received = await self._ask_health()
         except RejectedError as error:
             if error.code == StatusCode.DEADLINE_EXCEEDED and self._connection and self._connection.unanswered:
                 self._connection.drain("the connection is silent")  # a firewall may have forgotten it
@@ -138,6 +163,19 @@ class Member:
         self.generation = received.get("concord-generation", "")
         self.datacenter = received.get("concord-datacenter-bin", "")
         return None
+
+    async def _ask_health(self, connections: int = _MAX_CHECK_CONNECTIONS) -> dict[str, str]:
+        if self._connection is None or self._connection.failure:
+            await self._connect()
+        headers = (*self._selection, NEEDS_LEADER)
+        try:
+            return (await self.unary(Health.Check, HealthCheckRequest(), headers, _CHECK_SECONDS))[1]
+        except RejectedError as error:
+            unprocessed = isinstance(error, NotSentError) and not self.shortage
+            lost = is_network_failure(error) and self.connection().failure
+            if connections == 1 or not (unprocessed or lost):
+                raise
+        return await self._ask_health(connections - 1)
 
     async def _connect(self) -> None:
         await asyncio.sleep(self._connect_at - time.monotonic())
@@ -154,6 +192,8 @@ class Member:
     def retire(self) -> None:
         """Ends the connection after its open calls."""
         self._retired = True
+        if self._second:
+            self._second.retire()
         if self._connection:
             self._connection.drain("the member has left the cluster")
 

@@ -3,6 +3,7 @@
 1. The preferred member gets the request if it has just answered. Otherwise checks find a member first.
 2. If a member reports that it has not executed the request, the search continues.
 3. A repeatable request also moves on after an unclear failure. If it waits for long, a second member gets it, too.
+   A budget limits these copies, which would add to an overload. Without credit, the first member must miss a check.
 
 Invariant: a write that a member may have executed is never sent again.
 """
@@ -40,6 +41,9 @@ from ._process import T, this_process
 
 _PATIENCE_SECONDS = 0.1
 _HEDGE_SECONDS = 0.5
+# Each successful call earns one credit.
+_HEDGE_COST = 10
+_MAX_HEDGE_CREDIT = 10 * _HEDGE_COST
 _PAUSE_SECONDS = 0.05
 _MAX_CLOSING_SECONDS = 5
 
@@ -61,6 +65,8 @@ class Route(Generic[T]):
     """Replaces the preferred member until it fails this call."""
     excluded: set[Member] = field(default_factory=set)
     """The members that have the request now, or whose role excludes it."""
+    pending: tuple[Member, float] | None = None
+    """The member that has the request, and since when."""
     response: RejectedError | None = None
     """The last error from a member. One that names a shard is replaced only by another such error."""
 
@@ -97,6 +103,7 @@ class Router:
         self.loop: asyncio.AbstractEventLoop | None = None
         self._process = this_process()
         self._closed = False
+        self._hedge_credit = _MAX_HEDGE_CREDIT
         self._tasks: set[asyncio.Task[Any]] = set()
         self._cleanups: set[asyncio.Task[Any]] = set()
 
@@ -130,8 +137,7 @@ class Router:
         first = asyncio.create_task(self.send(route))
         copies = [first]
         try:
-            await asyncio.wait(copies, timeout=_HEDGE_SECONDS)
-            if not first.done():
+            if await self._needs_copy(route, first):
                 copies.append(second := asyncio.create_task(self.send(route)))
                 await asyncio.wait(copies, return_when=asyncio.FIRST_COMPLETED)
                 if second.done() and not _says_nothing(second.exception()):
@@ -144,6 +150,26 @@ class Router:
             raise route.explain(error) from None  # the other copy may have learned more
         finally:
             abandon(*copies)
+
+    async def _needs_copy(self, route: Route[T], first: "asyncio.Task[T]") -> bool:
+        """Waits until a second member should get the request. Returns false if the first copy ends before."""
+        pause = _HEDGE_SECONDS
+        while not (await asyncio.wait([first], timeout=pause))[0]:
+            pause = _HEDGE_SECONDS
+            if not (pending := route.pending):
+                continue
+            if (early := pending[1] + _HEDGE_SECONDS - time.monotonic()) > 0:
+                pause = early
+            elif self._hedge_credit >= _HEDGE_COST:
+                self._hedge_credit -= _HEDGE_COST
+                return True
+            else:
+                check = self.spawn(pending[0].check())
+                await asyncio.wait([first, check], timeout=_HEDGE_SECONDS, return_when=asyncio.FIRST_COMPLETED)
+                passed = check.done() and not check.cancelled() and not check.result()
+                if not passed and route.pending is pending:
+                    return True
+        return False
 
     async def send(self, route: Route[T]) -> T:
         try:
@@ -174,10 +200,16 @@ class Router:
                 self.prefer(member)
                 if first:
                     first.id = 0  # it is silent, so routes avoid it until it passes a check
+            route.pending = member, time.monotonic()
             try:
-                return await route.send(member, seconds)
+                answer = await route.send(member, seconds)
             except RejectedError as error:
                 route.note(refusal := error)
+            else:
+                self._hedge_credit = min(self._hedge_credit + 1, _MAX_HEDGE_CREDIT)
+                return answer
+            finally:
+                route.pending = None
             if not _has_wrong_role(refusal):
                 route.excluded.discard(member)
                 if final := _final_error(route, refusal):
@@ -228,6 +260,8 @@ class Router:
         raise UnreachableError(f"cannot reach {reasons}. Check the endpoints, and whether they need https://")
 
     def _silence(self, member: Member) -> str:
+        if reason := member.shortage:
+            return reason
         proxy = self._dialer.proxy_for(member.endpoint)
         return "no response in time" + (f" through the proxy {host_and_port(proxy.host, proxy.port)}" if proxy else "")
 

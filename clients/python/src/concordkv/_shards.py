@@ -1,7 +1,7 @@
 """Sends calls to the leaders of their shards, as `docs/formats/routing.md` describes.
 
-Routes are learned in the background, so no call waits for one. Any member serves a call without a route, and a shard
-rejects the keys of other shards without an effect. So a wrong route costs only a hop.
+Routes are learned in the background, and only a new client's burst of calls waits for them. Any member serves a call
+without a route, and a shard rejects the keys of other shards without an effect. So a wrong route costs only a hop.
 """
 
 import asyncio
@@ -18,7 +18,7 @@ from google.protobuf.message import Message
 from grpc import StatusCode
 
 from ._buckets import bucket_of
-from ._errors import RejectedError
+from ._errors import ConcordError, RejectedError
 from ._http2 import Headers
 from ._member import Member
 from ._method import A
@@ -29,6 +29,9 @@ from .proto.etcd.rpc_pb2 import DeleteRangeRequest, PutRequest, RangeRequest, Tx
 
 _MIN_PAUSE_SECONDS = 1
 _MAX_PAUSE_SECONDS = 10
+# The calls of a new client that do not wait for its routes, as those of a short script.
+_UNROUTED_CALLS = 3
+_FIRST_LOAD_SECONDS = 1
 
 
 @dataclass
@@ -52,16 +55,44 @@ class ShardRoutes:
         self._load_at = self._probe_at = -math.inf
         self._seed = random.getrandbits(16)
         """Lets clients choose different replicas."""
+        self._unrouted_calls = 0
+        self._first_load: asyncio.Task[None] | None = None
+        self._loading: asyncio.Task[None] | None = None
+        self._spreading: asyncio.Task[None] | None = None
+
+    async def await_routes(self, request: Message, deadline: float) -> None:
+        """Delays a burst of a new client. It would otherwise go to one member, which would forward most of it."""
+        if (self._first_load and self._first_load.done()) or len(self._router.members) == 1:
+            return
+        if any(_ranges(request)):
+            self._unrouted_calls += 1
+            if self._unrouted_calls > _UNROUTED_CALLS:
+                self._first_load = self._first_load or self._router.spawn(self._load_first())
+                await asyncio.wait([self._first_load], timeout=(deadline - time.monotonic()) / 2)
+
+    async def _load_first(self) -> None:
+        router, deadline = self._router, time.monotonic() + _FIRST_LOAD_SECONDS
+        if router.members[0].sharded is None:
+            with suppress(ConcordError):  # each call reports it
+                router.prefer(await router.find(router.members[:], deadline))
+        if router.members[0].sharded:
+            self._refresh()
+            assert self._loading
+            assert self._spreading
+            await asyncio.wait([self._loading, self._spreading], timeout=deadline - time.monotonic())
+
+    def _refresh(self) -> None:
+        if self._stale and time.monotonic() >= self._load_at:
+            self._load_at = math.inf
+            self._loading = self._router.spawn(self._load())
+            self._probe()
 
     def find(self, request: Message, local: bool) -> tuple[Member | None, Shard | None]:
         """Returns the member at which a request should start, and the shard to select there."""
         members = self._router.members
         if len(members) == 1 or not members[0].sharded:
             return None, None
-        if self._stale and time.monotonic() >= self._load_at:
-            self._load_at = math.inf
-            self._router.spawn(self._load())
-            self._probe()
+        self._refresh()
         usable = self._usable()
         if isinstance(request, CommitRequest | LockRequest | ReleaseRequest):
             return usable.get(request.rank.node), None  # this member knows the locks of the transaction
@@ -136,7 +167,7 @@ class ShardRoutes:
             router.spawn(each.check()) for each in router.members if each is router.members[0] or each.id not in usable
         ]
         if self._probe_at == -math.inf:
-            router.spawn(self._spread(checks))
+            self._spreading = router.spawn(self._spread(checks))
         self._probe_at = now + _MIN_PAUSE_SECONDS
 
     async def _spread(self, checks: "list[asyncio.Task[RejectedError | None]]") -> None:

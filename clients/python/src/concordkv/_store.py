@@ -34,6 +34,7 @@ class StoreRuns(Runs):
         super().__init__(calls)
         if priority.upper() not in ("LOW", "NORMAL", "HIGH"):
             raise ValueError(f"the priority is {priority!r}: use low, normal or high")
+        self._plain_calls = calls
         self._priority = priority.upper()
         self._rank: pb.TransactionRank | None = None
         self._locked = False
@@ -127,7 +128,7 @@ class StoreRuns(Runs):
         await super().close()
         if self._locked:
             with suppress(ConcordError):  # the locks end by themselves
-                await self.calls.write(Store.Release, pb.ReleaseRequest(rank=self._rank))
+                await self._plain_calls.write(Store.Release, pb.ReleaseRequest(rank=self._rank))
 
 
 def _to_range(keyspace: str, keys: KeyRange) -> pb.KeyRange:

@@ -80,7 +80,7 @@ class Runs(Resource, ABC):
     """The runs of one transaction."""
 
     def __init__(self, calls: Calls) -> None:
-        self.calls = calls
+        self.calls = calls.outlasting_overload()
         self.views: dict[str, AsyncTransaction] = {}
         self.turn = asyncio.Lock()
         self.outdated = False

@@ -1,7 +1,6 @@
 """Watches that continue at another member."""
 
 import asyncio
-import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
@@ -23,17 +22,14 @@ from ._errors import (
 )
 from ._history import History
 from ._keys import KeyRange, KeyValue, to_pair
-from ._member import Stream
 from ._resource import Resource
+from ._watch_streams import Response, WatchCall
 from .proto.concord import store_pb2
-from .proto.concord.store import Store
 from .proto.concord.store_pb2 import WatchPosition, WatchRangeRequest, WatchRangeResponse
 from .proto.etcd import kv_pb2
-from .proto.etcd.rpc import KV, Watch
-from .proto.etcd.rpc_pb2 import RangeRequest, WatchCreateRequest, WatchRequest, WatchResponse
+from .proto.etcd.rpc import KV
+from .proto.etcd.rpc_pb2 import RangeRequest, WatchCreateRequest, WatchResponse
 
-# The time without a message after which the member is checked.
-_QUIET_SECONDS = 3
 _MAX_REVISION = 2**63 - 1
 
 
@@ -63,9 +59,8 @@ class AsyncWatch(Resource):
         self._next_revision = 0
         self._positions: dict[bytes, WatchPosition] = {}
         self._fragments: list[kv_pb2.Event] = []
-        self._stream: Stream[WatchResponse] | Stream[WatchRangeResponse] | None = None
+        self._call: WatchCall | None = None
         self._closed = False
-        self._heard = 0.0
         self._retries = 0
         self._repair: asyncio.Task[ConcordError | None] | None = None
         if after is not None:
@@ -77,8 +72,8 @@ class AsyncWatch(Resource):
         return to_cursor(self._positions.values()) if self._positions else str(self._next_revision - 1)
 
     def __del__(self) -> None:
-        if self._stream:
-            self._router.finalize(self._stream.close)
+        if self._call:
+            self._router.finalize(self._call.close)
 
     def __aiter__(self) -> Self:
         return self
@@ -93,11 +88,13 @@ class AsyncWatch(Resource):
                 self._repair = None
                 if not repair.cancelled() and (failure := repair.result()):
                     raise failure
-            elif self._stream and await self._stream.ready(self._heard + _QUIET_SECONDS - time.monotonic()):
-                if events := self._receive():
-                    return [_to_event(each) for each in events]
-            elif not self._closed:
-                self._repair = self._router.spawn(self._find_member())
+            elif not self._call:
+                self._repair = self._router.spawn(self._reconnect())
+            elif not self._call.ready:
+                self._interrupt(self._call.stream.interruption)
+                await self._call.changed()
+            elif events := self._receive():
+                return [_to_event(each) for each in events]
         raise StopAsyncIteration
 
     async def close(self) -> None:
@@ -128,16 +125,18 @@ class AsyncWatch(Resource):
     async def _locate(self) -> None:
         """Turns the revision of a range in one shard into a position, which stays valid after a split."""
         if self._next_revision and self._keys.end and await self._calls.sharded():
-            stream = await self._open_shards()
-            first = stream.peek()
-            stream.close()
-            if first and len(first.cursor) == 1:  # members reject a revision for several shards
+            call = await self._open_shards()
+            first = call.peek()
+            call.close()
+            if (
+                isinstance(first, WatchRangeResponse) and len(first.cursor) == 1
+            ):  # members reject a revision for several shards
                 first.cursor[0].revision = max(1, self._next_revision - 1)
                 self._advance(first.cursor)
 
     async def _connect(self) -> Self:
         try:
-            stream = await self._open()
+            call = await self._open()
         except RejectedError as error:
             # A new keyspace refuses the cursor of the old one. etcd 3.4 denies a watch whose token has expired, and
             # the read causes a new login.
@@ -147,31 +146,31 @@ class AsyncWatch(Resource):
                     await self._require_history()
             if not denied:
                 raise
-            stream = await self._open()
-        first = stream.peek()
+            call = await self._open()
+        first, stream = call.peek(), call.stream
         header = first.header if isinstance(first, WatchResponse) and not stream.member.sharded else None
         if first is None or self._history.differs(stream.call.headers, header):
-            stream.close()
+            call.close()
             await self._require_history()
             raise UnreachableError(f"{stream.member.endpoint.text} has not reached the state of the watch yet")
         self._history.adopt(stream.call.headers, header)
-        self._stream = stream
+        self._call = call
         self._receive()  # the first answer has the position, and no events
         return self
 
-    async def _open(self) -> Stream[WatchResponse] | Stream[WatchRangeResponse]:
+    async def _open(self) -> WatchCall:
         start, end = self._keys.start, self._keys.end
         if self._positions or (not self._next_revision and await self._calls.sharded()):
             return await self._open_shards()
         create = WatchCreateRequest(key=start, range_end=end, start_revision=self._next_revision)
         create.prev_kv, create.progress_notify, create.fragment = self._previous, True, True
-        return await self._calls.open(Watch.Watch, WatchRequest(create_request=create), _require_active)
+        return await self._calls.watch(create, _require_active)
 
-    async def _open_shards(self) -> Stream[WatchRangeResponse]:
+    async def _open_shards(self) -> WatchCall:
         span = store_pb2.KeyRange(key=self._keys.start, range_end=self._keys.end)
         request = WatchRangeRequest(range=span, cursor=self._positions.values(), prev_kv=self._previous)
         try:
-            return await self._calls.open(Store.Watch, request)
+            return await self._calls.watch(request, _require_active)
         except CompactedError as error:
             raise _compacted(str(error), error.name) from None
         except RejectedError as error:
@@ -189,42 +188,26 @@ class AsyncWatch(Resource):
             raise _compacted("the keyspace has another history, as after a restore", "")
 
     def _disconnect(self) -> None:
-        if self._stream:
-            self._stream.close()
-        self._stream, self._fragments = None, []
+        if self._call:
+            self._call.close()
+        self._call, self._fragments = None, []
 
-    async def _find_member(self) -> ConcordError | None:
-        """Leaves a silent member, and connects if there is no stream. Returns a failure that ends the watch."""
-        router = self._router
+    async def _reconnect(self) -> ConcordError | None:
+        """Returns a failure that ends the watch."""
         try:
-            if self._stream:
-                present, connection = self._stream.member, self._stream.call.connection
-                candidates = sorted(router.members, key=lambda member: member is not present)
-                found = await router.find(candidates, time.monotonic() + _QUIET_SECONDS, patience=1)
-                if found is not present or connection.failure:
-                    router.prefer(found)
-                    self._interrupt(UnreachableError(f"{present.endpoint.text} does not serve the watch"))
-                    self._disconnect()
-            if not self._stream:
-                self._retries += 1
-                await asyncio.sleep(backoff(self._retries))
-                await self._connect()
-                self._retries = 0
-            else:
-                self._interrupt(None)
+            self._retries += 1
+            await asyncio.sleep(backoff(self._retries))
+            await self._connect()
+            self._retries = 0
         except ConcordError as error:
             if not error.temporary:
                 return error
             self._interrupt(error)
-        self._heard = time.monotonic()
         return None
 
     def _receive(self) -> Sequence[kv_pb2.Event]:
-        self._heard = time.monotonic()
         try:
-            message = self._stream.take() if self._stream else None
-            if message is None:
-                raise RejectedError("the member has ended the watch", StatusCode.UNAVAILABLE)
+            message = self._call.take() if self._call else None
         except RejectedError as error:
             self._disconnect()
             if error.code == StatusCode.OUT_OF_RANGE:
@@ -232,6 +215,9 @@ class AsyncWatch(Resource):
             if not is_unclear(error) and not refuses_token(error):
                 raise
             self._interrupt(error)
+            return []
+        if message is None:
+            self._disconnect()  # it resumes on a new call
             return []
         self._interrupt(None)
         if isinstance(message, WatchRangeResponse):
@@ -270,7 +256,9 @@ def _compacted(reason: str, name: str) -> CompactedError:
     return CompactedError(with_restart_advice(reason))._named(name)
 
 
-def _require_active(message: WatchResponse) -> None:
+def _require_active(message: Response) -> None:
+    if isinstance(message, WatchRangeResponse):
+        return
     if message.compact_revision:
         reason = "etcdserver: mvcc: required revision has been compacted"
         raise _compacted(f"{reason}; the oldest one is {message.compact_revision}", "COMPACTED")

@@ -1,0 +1,123 @@
+"""Chooses the stream for each watch, and checks the members that have such streams.
+
+The watches at one member share a stream of etcd's `Watch`, and in a sharded keyspace one of `Store/Watches`.
+"""
+
+import asyncio
+import time
+from typing import Any
+from weakref import WeakKeyDictionary
+
+from grpc import StatusCode
+
+from ._errors import ConcordError, RejectedError
+from ._http2 import Headers
+from ._member import Member
+from ._method import Method
+from ._router import Router
+from ._watch_streams import EtcdWatchStream, RangeWatchStream, Request, StoreWatchStream, WatchCall, WatchStream
+from .proto.concord.store import Store
+from .proto.concord.store_pb2 import WatchRangeRequest
+from .proto.etcd.rpc import Watch
+
+_CHECK_PERIOD_SECONDS = 3
+# A larger request gets its own stream, because its refusal would end all watches.
+_MAX_SHARED_REQUEST_BYTES = 64 << 10
+# The time after which a member without `Store/Watches` may have been upgraded.
+_OLDER_SECONDS = 60
+
+_METHODS: dict[type[WatchStream], Method[Any, Any]] = {
+    EtcdWatchStream: Watch.Watch,
+    StoreWatchStream: Store.Watches,
+    RangeWatchStream: Store.Watch,
+}
+
+
+class SharedWatches:
+    def __init__(self, router: Router) -> None:
+        self._router = router
+        self._streams: dict[Member, set[WatchStream]] = {}
+        self._shared: dict[object, WatchStream] = {}
+        self._older_until: WeakKeyDictionary[Member, float] = WeakKeyDictionary()
+
+    async def open(self, member: Member, request: Request, headers: Headers, seconds: float) -> WatchCall:
+        """Starts a watch, and returns when its first message has arrived."""
+        deadline = time.monotonic() + seconds
+        watch = (await self._stream_for(member, request, headers, deadline)).add(request)
+        try:
+            async with asyncio.timeout(deadline - time.monotonic()):
+                while not watch.ready:
+                    await watch.changed()
+            watch.peek()
+        except BaseException as error:
+            watch.close()
+            if isinstance(error, TimeoutError):
+                raise member.overdue() from None
+            failure = watch.stream.call.failure
+            if not (isinstance(error, RejectedError) and isinstance(watch.stream, StoreWatchStream)):
+                raise
+            if not failure or failure.code != StatusCode.UNIMPLEMENTED:
+                raise
+            self._older_until[member] = time.monotonic() + _OLDER_SECONDS
+            return await self.open(member, request, headers, deadline - time.monotonic())
+        member.served()
+        return watch
+
+    async def _stream_for(self, member: Member, request: Request, headers: Headers, deadline: float) -> WatchStream:
+        kind: type[WatchStream] = RangeWatchStream if isinstance(request, WatchRangeRequest) else EtcdWatchStream
+        shares = request.ByteSize() <= _MAX_SHARED_REQUEST_BYTES
+        if member.sharded or kind is RangeWatchStream:
+            shares &= time.monotonic() >= self._older_until.get(member, 0)
+            kind = StoreWatchStream if shares else kind
+        # Calls of `Store` can have the tokens of further keyspaces.
+        key = (member, kind, *(name for name, _ in headers)) if shares else object()
+
+        def usable() -> WatchStream | None:
+            stream = self._shared.get(key)
+            return stream if stream and not stream.call.ended and stream.sent_headers == headers else None
+
+        if stream := usable():
+            return stream
+        if old := self._shared.pop(key, None):
+            old.retire()  # so that tokens leave no streams behind
+        connection = member.connection()
+        await connection.await_stream(deadline, unless=usable)
+        if stream := usable():
+            return stream
+        self._shared[key] = opened = kind(member, connection.open(_METHODS[kind].path, headers), headers)
+        if member not in self._streams:
+            self._streams[member] = set()
+            self._router.spawn(self._monitor(member))
+        self._streams[member].add(opened)
+
+        def forget(_: object) -> None:
+            opened.end(connection.error("the client is closed", StatusCode.CANCELLED))
+            self._streams[member].discard(opened)
+            if self._shared.get(key) is opened:
+                del self._shared[key]
+
+        self._router.spawn(opened.dispatch()).add_done_callback(forget)
+        return opened
+
+    async def _monitor(self, member: Member) -> None:
+        """Checks a member once for all its watches, and ends its silent streams if only another member responds."""
+        router, streams = self._router, self._streams[member]
+        while True:
+            await asyncio.sleep(_CHECK_PERIOD_SECONDS)
+            if not streams:
+                del self._streams[member]
+                return
+            start, found, failure = time.monotonic(), member, None
+            try:
+                candidates = sorted(router.members, key=lambda each: each is not member)
+                found = await router.find(candidates, start + _CHECK_PERIOD_SECONDS, patience=1)
+            except ConcordError as error:
+                failure = error
+            for stream in [each for each in streams if each.heard < start]:
+                stream.interrupt(failure)
+                connection = stream.call.connection
+                if found is not member or (not failure and connection.failure and connection.unanswered):
+                    router.prefer(found)
+                    stream.end(connection.error(f"{member.endpoint.text} does not serve the watch"))
+                elif connection.failure:
+                    connection.ping()  # the checks use a newer connection
