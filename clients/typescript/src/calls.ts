@@ -6,31 +6,28 @@ import {
   type MessageShape,
   toBinary,
 } from "@bufbuild/protobuf";
+import { backoff } from "./backoff.js";
 import { type Endpoint, parseEndpoints } from "./endpoints.js";
 import { ignoreFailure, isNamed, OverdueError, type RejectedError } from "./errors.js";
 import { followMembers } from "./following.js";
 import { toBuffer } from "./keys.js";
-import {
-  Generations,
-  type Headers,
-  historyOf,
-  idIn,
-  Member,
-  NEEDS_LEADER,
-  type Request,
-  type Stream,
-} from "./member.js";
+import { Generations, type Headers, historyOf, idIn, Member, NEEDS_LEADER, pathOf, type Request } from "./member.js";
 import { type CallOptions, type ClientOptions, checkOptions, loadTls, type User } from "./options.js";
 import { type Keyspace, Keyspaces } from "./proto/concord/keyspaces_pb.js";
 import { Store } from "./proto/concord/store_pb.js";
-import { Auth, Cluster, Watch } from "./proto/etcd/rpc_pb.js";
+import { Auth, Cluster, Lease, Watch } from "./proto/etcd/rpc_pb.js";
 import { selectProxies } from "./proxy.js";
+import { Renewals } from "./renewals.js";
 import { type CallKind, type Limits, Router } from "./router.js";
 import { ShardRoutes, type Target } from "./shards.js";
+import { SharedWatches } from "./shared-watches.js";
 import { keyspaceOf } from "./texts.js";
-import { positive, Scope, settles } from "./waiting.js";
+import { positive, Scope, settles, sleep } from "./waiting.js";
+import { isRange, type WatchCall, type WatchMessage, type WatchRequest } from "./watch-streams.js";
 
 const MAX_LOGINS = 3;
+/** An attempt that the deadline interrupts would turn a clear refusal into an unknown outcome. */
+const LAST_ATTEMPT_MILLIS = 500;
 
 export type Input<M extends DescMethod> = MessageInitShape<M["input"]>;
 export type Output<M extends DescMethod> = MessageShape<M["output"]>;
@@ -56,7 +53,9 @@ export class Calls {
   readonly router: Router;
   /** It is aborted when the client is closed. */
   readonly life = new Scope();
+  readonly renewals: Renewals;
   readonly #shards: ShardRoutes;
+  readonly #watches = new WeakMap<Member, SharedWatches>();
   readonly #timeoutMillis: number;
   readonly #headers: Headers;
   readonly #own: Login[];
@@ -77,6 +76,12 @@ export class Calls {
       new Member(endpoint, tls, proxyOf(endpoint), selection, this.life.signal, generations);
     this.router = new Router(parseEndpoints(options.endpoints, Boolean(options.tls)).map(connect));
     this.#shards = new ShardRoutes(this.router, () => this.describe({}), this.life.signal);
+    this.renewals = new Renewals(this.router, () =>
+      this.#withTokens(Lease.method.leaseKeepAlive, this.#limits({}, this.life.signal), async (headers) => ({
+        ...headers,
+        ...NEEDS_LEADER,
+      })),
+    );
     this.#headers = { ...selection, token: token.trim() };
     this.#own = user && password ? [{ keyspace, header: "token", user, password }] : [];
     this.#others = Object.entries(keyspaceUsers).map(([name, each]) => ({
@@ -101,30 +106,48 @@ export class Calls {
     input: Input<M>,
     options: CallOptions,
   ): Promise<Output<M>> {
-    const message = create<M["input"]>(method.input, input);
-    const target = this.keyspace ? this.#shards.find(message, kind === "local read") : {};
-    return (await this.exchange(kind, method, message as Input<M>, options, target)).answer;
+    return (await this.exchange(kind, method, input, options, Boolean(this.keyspace))).answer;
+  }
+
+  /** Repeats a request after `TOO_MANY_REQUESTS`, with a backoff and within its timeout. */
+  async outlastOverload<T>(options: CallOptions, send: (options: CallOptions) => Promise<T>): Promise<T> {
+    const { deadline } = this.#limits(options, this.life.signal);
+    for (let retries = 0; ; retries++) {
+      try {
+        return await send(retries ? { ...options, timeoutMillis: Math.max(1, deadline - performance.now()) } : options);
+      } catch (error) {
+        const pause = backoff(retries);
+        if (!isNamed(error, "TOO_MANY_REQUESTS") || performance.now() + pause + LAST_ATTEMPT_MILLIS > deadline)
+          throw error;
+        using scope = this.scope(options);
+        await sleep(pause, scope.signal);
+      }
+    }
   }
 
   /** Reads the partitioning and the shards of the keyspace, as one member knows them. */
   async describe(options: CallOptions): Promise<Keyspace | undefined> {
     const request = { name: this.keyspace, routesOnly: true };
-    const { answer } = await this.exchange("local read", Keyspaces.method.list, request, options, {}, "default");
+    const { answer } = await this.exchange("local read", Keyspaces.method.list, request, options, false, "default");
     return answer.keyspaces[0];
   }
 
-  /** As `send`, with the history of the answer. Without a target, this is the history of the whole keyspace. */
+  /** As `send`, with the history of the answer. Unless it is `routed`, this is the history of the whole keyspace. */
   async exchange<M extends DescMethod>(
     kind: CallKind,
     method: M,
     input: Input<M>,
     options: CallOptions,
-    target: Target = {},
+    routed = false,
     keyspace = this.keyspace,
   ): Promise<Exchange<Output<M>>> {
     using scope = this.scope(options);
     const limits = this.#limits(options, scope.signal);
-    const request = encode(method, input); // at once, since the caller may reuse its buffers
+    const message = create<M["input"]>(method.input, input);
+    const request = encode(method, message as Input<M>); // at once, since the caller may reuse its buffers
+    const routes = routed && this.#shards.awaitedBy(message);
+    if (routes) await settles(routes, (limits.deadline - performance.now()) / 2, limits.signal);
+    const target = routed ? this.#shards.find(message, kind === "local read") : {};
     return await this.#withTokens(method, limits, (headers) =>
       this.#unary(
         kind,
@@ -136,25 +159,23 @@ export class Calls {
     );
   }
 
-  /** Opens a stream that ends with `signal`. `check` may turn its first answer into a refusal. */
-  open<M extends DescMethod>(
-    method: M,
-    input: Input<M>,
+  /** Starts a watch on a shared stream. `check` may turn its first message into a refusal. */
+  watch(
+    request: WatchRequest,
     options: CallOptions,
     signal: AbortSignal,
-    check?: (first: Output<M>) => void,
-  ): Promise<Stream<Output<M>>> {
+    check: (first: WatchMessage) => void,
+  ): Promise<WatchCall> {
     const limits = this.#limits(options, signal);
-    return this.#withTokens(method, limits, async (headers) => {
-      const request = { ...encode(method, input), headers: { ...headers, ...NEEDS_LEADER } };
-      const send = (member: Member, millis: number) => member.stream(request, millis, signal);
-      const stream = await this.router.send({ ...limits, name: method.name, kind: "read", send });
+    return this.#withTokens(isRange(request) ? Store.method.watch : Watch.method.watch, limits, async (headers) => {
+      const send = (member: Member) => this.#watchesAt(member).open(request, { ...headers, ...NEEDS_LEADER }, limits);
+      const watch = await this.router.send({ ...limits, name: "Watch", kind: "read", send });
       try {
-        const first = await stream.next;
-        if (first) check?.(first);
-        return stream;
+        const first = watch.peek();
+        if (first) check(first);
+        return watch;
       } catch (error) {
-        stream.close();
+        watch.close();
         throw error;
       }
     });
@@ -163,7 +184,12 @@ export class Calls {
   /** The timeout applies to each answer. After the first one, the call stays at its member. */
   async *stream<M extends DescMethod>(method: M, input: Input<M>, options: CallOptions): AsyncGenerator<Output<M>> {
     using scope = this.scope(options);
-    const stream = await this.open(method, input, options, scope.signal);
+    const limits = this.#limits(options, scope.signal);
+    const stream = await this.#withTokens(method, limits, (headers) => {
+      const request = { ...encode(method, input), headers: { ...headers, ...NEEDS_LEADER } };
+      const send = (member: Member, millis: number) => member.stream(request, millis, scope.signal);
+      return this.router.send({ ...limits, name: method.name, kind: "read", send });
+    });
     while (await stream.ready(options.timeoutMillis ?? this.#timeoutMillis, scope.signal)) {
       const answer = await stream.take();
       if (!answer) return;
@@ -179,6 +205,12 @@ export class Calls {
       router.members = router.withFirst(await router.find(router.members, this.#limits(options, scope.signal)));
     }
     return Boolean(router.members[0]?.sharded);
+  }
+
+  #watchesAt(member: Member): SharedWatches {
+    const watches = this.#watches.get(member) ?? new SharedWatches(this.router, member, this.life.signal);
+    this.#watches.set(member, watches);
+    return watches;
   }
 
   #limits({ timeoutMillis = this.#timeoutMillis }: CallOptions, signal: AbortSignal): Limits {
@@ -269,7 +301,7 @@ export function refusesToken(error: unknown): boolean {
 
 function encode<M extends DescMethod>(method: M, input: Input<M>): Omit<Request<Output<M>>, "headers"> {
   return {
-    path: `/${method.parent.typeName}/${method.name}`,
+    path: pathOf(method),
     body: toBuffer(toBinary<M["input"]>(method.input, create<M["input"]>(method.input, input))),
     decode: (answer) => fromBinary<M["output"]>(method.output, answer),
   };

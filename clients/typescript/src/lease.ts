@@ -5,10 +5,11 @@ import type { Calls } from "./calls.js";
 import { ignoreFailure, isNamed, isTemporary, LeaseLostError, RejectedError } from "./errors.js";
 import type { CallOptions } from "./options.js";
 import { Lease as Leases } from "./proto/etcd/rpc_pb.js";
-import { positive, type Scope, sleep } from "./waiting.js";
+import { onAbort, positive, type Scope, sleep } from "./waiting.js";
 
 const RENEWALS_PER_TTL = 3;
-const MAX_OPEN_RENEWALS = 5;
+const MAX_OPEN_CALLS = 5;
+const UNKNOWN_LEASE = "the cluster no longer has the lease";
 
 export interface LeaseOptions extends CallOptions {
   /** The time after which a crashed program loses the lease; 10 by default. */
@@ -26,7 +27,9 @@ export class Lease implements AsyncDisposable {
   readonly #life: Scope;
   readonly #ttlMillis: number;
   #renewed: number;
-  #open = 0;
+  /** The renewals since the last successful one. They alternate between the shared stream and a call. */
+  #attempts = 0;
+  #openCalls = 0;
   #failure: unknown;
   #closing?: Promise<unknown>;
 
@@ -40,6 +43,8 @@ export class Lease implements AsyncDisposable {
     this.#life = calls.scope({});
     this.#ttlMillis = ttlMillis;
     this.#renewed = sent;
+    calls.renewals.count(1);
+    onAbort(this.signal, () => calls.renewals.count(-1));
     this.#keep().catch((reason) => this.#life.abort(reason));
   }
 
@@ -82,23 +87,38 @@ export class Lease implements AsyncDisposable {
       const now = performance.now();
       let due = this.#renewed + this.#ttlMillis / RENEWALS_PER_TTL;
       if (now >= due) {
-        if (this.#open < MAX_OPEN_RENEWALS) void this.#renew(now);
+        void this.#renew();
         due = now + Math.min(1000, this.#ttlMillis / (2 * RENEWALS_PER_TTL));
       }
       await sleep(Math.min(due, this.#renewed + this.#ttlMillis) - now, this.signal);
     }
   }
 
-  async #renew(sent: number): Promise<void> {
-    this.#open++;
+  async #renew(): Promise<void> {
+    const sent = performance.now();
+    const shared = ++this.#attempts % 2 === 1 || this.#openCalls >= MAX_OPEN_CALLS;
+    const ttl = await (shared ? this.#calls.renewals.renew(this.id) : this.#renewByCall());
+    if (!this.alive) return;
+    if (ttl === undefined) {
+      if (shared && this.#attempts === 1) await this.#renew(); // the first call follows at once
+    } else if (ttl <= 0) {
+      this.#life.abort(new LeaseLostError(UNKNOWN_LEASE));
+    } else {
+      this.#renewed = Math.max(this.#renewed, sent);
+      this.#attempts = 0;
+    }
+  }
+
+  async #renewByCall(): Promise<bigint | undefined> {
+    this.#openCalls++;
     try {
-      await renewOnce(this.#calls, this.id, { signal: this.signal });
-      if (this.alive) this.#renewed = Math.max(this.#renewed, sent);
+      return await renewOnce(this.#calls, this.id, { signal: this.signal });
     } catch (error) {
       this.#failure = error;
-      if (error instanceof LeaseLostError) this.#life.abort(error);
+      return error instanceof LeaseLostError ? 0n : undefined;
+    } finally {
+      this.#openCalls--;
     }
-    this.#open--;
   }
 }
 
@@ -109,7 +129,7 @@ async function renewOnce(calls: Calls, ID: bigint, options: CallOptions): Promis
   } catch (error) {
     if (!(error instanceof RejectedError && error.code === status.NOT_FOUND)) throw error;
   }
-  throw new LeaseLostError("the cluster no longer has the lease");
+  throw new LeaseLostError(UNKNOWN_LEASE);
 }
 
 /** Makes one attempt, and returns whether its result is final. After a permanent failure, the lease expires. */

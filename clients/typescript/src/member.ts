@@ -1,18 +1,25 @@
 import type { SecureContext } from "node:tls";
+import type { DescMethod } from "@bufbuild/protobuf";
 import * as grpc from "@grpc/grpc-js";
+import { Duplex } from "./duplex.js";
 import type { Endpoint } from "./endpoints.js";
 import { isNamed, isNetworkFailure, RejectedError } from "./errors.js";
 import { security } from "./options.js";
 import { type HttpProxy, route } from "./proxy.js";
-import { isOfMember, NOT_SENT } from "./texts.js";
-import { onAbort, settles } from "./waiting.js";
+import { StreamSlots } from "./slots.js";
+import { isOfMember, isTooLarge, lostConnection, NOT_SENT } from "./texts.js";
+import { onAbort, Scope, settles } from "./waiting.js";
 
 export const NEEDS_LEADER = { hasleader: "true" };
 
 /** The time after an answer in which a member gets requests without a check. */
 const FRESH_MILLIS = 250;
 const CHECK_MILLIS = 5000;
+/** A proxy can retire a connection during a check. */
+const MAX_CHECK_CONNECTIONS = 3;
 const RECONNECT_MILLIS = 500;
+const TOO_LARGE =
+  "a proxy has rejected the request as too large (HTTP status 413): raise its limit, such as client_max_body_size of nginx";
 const CHANNEL_OPTIONS: grpc.ChannelOptions = {
   "grpc.enable_retries": 0,
   "grpc.enable_channelz": 0,
@@ -39,9 +46,8 @@ export class Generations {
   #newest = 0;
 
   /** Notes the answer to a check. A primary has a positive generation, a standby 0, a rebuilt cluster none. */
-  isOutdated(headers: grpc.Metadata): boolean {
-    const [header] = headers.get("concord-generation");
-    if (header === undefined) return this.#newest > 0;
+  isOutdated(header: string): boolean {
+    if (!header) return this.#newest > 0;
     const generation = Number(header) || 0;
     this.#newest = Math.max(this.#newest, generation);
     return generation > 0 && generation < this.#newest;
@@ -57,9 +63,11 @@ export class Member {
   generation = "";
   datacenter = "";
   /** The end of a sentence about a failed connection: it names the proxy, if there is one. */
-  readonly via: string;
+  private readonly via: string;
   readonly #client: grpc.Client;
   readonly #forgetClosing: () => void;
+  readonly #slots: StreamSlots;
+  #second?: Member;
   #openCalls = 0;
   #retired = false;
   #freshUntil = 0;
@@ -67,8 +75,8 @@ export class Member {
 
   constructor(
     readonly endpoint: Endpoint,
-    tls: SecureContext,
-    proxy: HttpProxy | undefined,
+    private readonly tls: SecureContext,
+    private readonly proxy: HttpProxy | undefined,
     private readonly selection: Headers,
     private readonly closed: AbortSignal,
     private readonly generations: Generations,
@@ -77,12 +85,20 @@ export class Member {
     const [target, routing] = route(endpoint, proxy);
     this.via = proxy ? ` (through the proxy ${proxy.address})` : "";
     this.#client = new grpc.Client(target, credentials, { ...CHANNEL_OPTIONS, ...naming, ...routing });
+    this.#slots = new StreamSlots(this.#client.getChannel());
     this.#forgetClosing = onAbort(closed, () => this.#client.close());
+  }
+
+  /** Returns the same member with a second connection. */
+  forRenewals(): Member {
+    this.#second ??= new Member(this.endpoint, this.tls, this.proxy, this.selection, this.closed, this.generations);
+    return this.#second;
   }
 
   /** Refuses new calls, and closes the connection after the open ones. */
   retire(): void {
     this.#retired = true;
+    this.#second?.retire();
     if (this.#openCalls > 0) return;
     this.#forgetClosing();
     this.#client.close();
@@ -93,6 +109,27 @@ export class Member {
     return performance.now() < this.#freshUntil && state === grpc.connectivityState.READY;
   }
 
+  /** Whether a newer primary has appeared since the last successful check. */
+  get outdated(): boolean {
+    return this.generations.isOutdated(this.generation);
+  }
+
+  /** Why the member has not responded so far. */
+  get silence(): string {
+    return this.#slots.shortage || `no response in time${this.via}`;
+  }
+
+  served(): void {
+    this.#freshUntil = performance.now() + FRESH_MILLIS;
+  }
+
+  /** Returns the error for a call that has reached its deadline, with a stream or without one. */
+  overdue(started: boolean): RejectedError {
+    this.#freshUntil = 0;
+    if (!started) return new RejectedError(this.#slots.refusal, grpc.status.UNAVAILABLE, this.endpoint.text);
+    return new RejectedError(`no response in time${this.via}`, grpc.status.DEADLINE_EXCEEDED, this.endpoint.text);
+  }
+
   unary<A>(
     request: Request<A>,
     millis: number,
@@ -100,27 +137,21 @@ export class Member {
     onHeaders?: (headers: grpc.Metadata) => void,
   ): Promise<A> {
     return new Promise((resolve, reject) => {
-      this.#requireOpen(signal);
       const { path, decode, body, headers } = request;
       const options = { deadline: Date.now() + millis };
-      const call = this.#client.makeUnaryRequest(
-        path,
-        () => body,
-        decode,
-        body,
-        toMetadata(headers),
-        options,
-        (error, answer) => {
-          if (error) return reject(this.failure(error));
-          this.#freshUntil = performance.now() + FRESH_MILLIS;
-          resolve(answer as A);
-        },
-      );
-      this.#track(call, signal);
-      call.on("metadata", (received) => {
-        if (received.get("concord-member").length > 0) this.sharded = true;
-        onHeaders?.(received);
-      });
+      const done = (error: grpc.ServiceError | null, answer?: A) => {
+        if (error) return reject(this.failure(error));
+        this.served();
+        resolve(answer as A);
+      };
+      this.#start(millis, signal, () =>
+        this.#client
+          .makeUnaryRequest(path, () => body, decode, body, toMetadata(headers), options, done)
+          .on("metadata", (received) => {
+            if (received.get("concord-member").length > 0) this.sharded = true;
+            onHeaders?.(received);
+          }),
+      ).catch(reject);
     });
   }
 
@@ -130,14 +161,13 @@ export class Member {
     millis: number,
     signal: AbortSignal,
   ): Promise<Stream<A>> {
-    this.#requireOpen(signal);
-    const call = this.#client.makeServerStreamRequest(path, () => body, decode, body, toMetadata(headers));
-    this.#track(call, signal);
+    const deadline = performance.now() + millis;
+    const call = await this.#start(millis, signal, () =>
+      this.#client.makeServerStreamRequest(path, () => body, decode, body, toMetadata(headers)).on("error", () => {}),
+    );
     const stream = new Stream<A>(this, call);
     try {
-      if (!(await stream.ready(millis, signal))) {
-        throw new RejectedError(`no response in time${this.via}`, grpc.status.DEADLINE_EXCEEDED, this.endpoint.text);
-      }
+      if (!(await stream.ready(deadline - performance.now(), signal))) throw this.overdue(true);
       await stream.next;
       return stream;
     } catch (error) {
@@ -146,8 +176,19 @@ export class Member {
     }
   }
 
+  /** Opens a stream in both directions, as soon as one is free. */
+  duplex(path: string, headers: Headers, receive: (message: Buffer) => void): Duplex {
+    const life = new Scope(this.closed);
+    const same = (message: Buffer) => message;
+    const create = () => this.#client.makeBidiStreamRequest(path, same, same, toMetadata(headers));
+    return new Duplex(this, life, (listen) => this.#start(Infinity, life.signal, () => listen(create())), receive);
+  }
+
   failure(error: grpc.ServiceError): RejectedError {
     this.#freshUntil = 0;
+    if (isTooLarge(error.details)) {
+      return new RejectedError(TOO_LARGE, grpc.status.RESOURCE_EXHAUSTED, this.endpoint.text);
+    }
     const [limit, name] = ["concord-limit", "concord-error"].map((trailer) => error.metadata.get(trailer).join());
     let reason = error.details || error.message;
     // gRPC keeps no reason for a failure of the proxy.
@@ -173,17 +214,29 @@ export class Member {
     );
   }
 
-  #track(call: grpc.ClientUnaryCall | grpc.ClientReadableStream<unknown>, signal: AbortSignal): void {
+  /** Waits at most `millis` for a free stream, and creates a call that ends with the signal. */
+  async #start<C extends grpc.ClientUnaryCall>(millis: number, signal: AbortSignal, create: () => C): Promise<C> {
+    const slot = {};
+    let call: C;
+    try {
+      if (!this.#slots.take(slot) && !(await this.#slots.wait(slot, millis, signal))) throw this.overdue(false);
+      this.#requireOpen(signal);
+      call = create();
+    } catch (error) {
+      this.#slots.release(slot);
+      throw error;
+    }
     this.#openCalls++;
     const stop = onAbort(signal, () => call.cancel());
-    call.on("status", () => {
+    return call.on("status", () => {
       stop();
+      this.#slots.release(slot);
       this.#openCalls--;
       if (this.#retired) this.retire();
     });
   }
 
-  async #ask(): Promise<RejectedError | undefined> {
+  async #ask(connections = MAX_CHECK_CONNECTIONS): Promise<RejectedError | undefined> {
     if (this.#client.getChannel().getConnectivityState(true) === grpc.connectivityState.TRANSIENT_FAILURE) {
       // Until its next attempt to connect, gRPC repeats the last failure.
       await new Promise((done) => this.#client.waitForReady(Date.now() + 1.3 * RECONNECT_MILLIS, done));
@@ -194,13 +247,14 @@ export class Member {
     try {
       await this.unary(request, CHECK_MILLIS, this.closed, (answer) => {
         this.sharded = answer.get("concord-member").length > 0;
-        outdated = this.generations.isOutdated(answer);
         this.id = idIn(answer, "concord-member") ?? 0n;
         this.generation = answer.get("concord-generation").join();
+        outdated = this.outdated;
         this.datacenter = answer.get("concord-datacenter-bin").join();
       });
     } catch (error) {
       if (!(error instanceof RejectedError)) throw error;
+      if (connections > 1 && isNetworkFailure(error) && lostConnection(error.reason)) return this.#ask(connections - 1);
       // Any other refusal is an answer, such as that of a proxy without the health service.
       if (isNamed(error, "NO_LEADER") || error.code === grpc.status.DEADLINE_EXCEEDED || isNetworkFailure(error)) {
         return error;
@@ -216,8 +270,6 @@ export class Member {
 export class Stream<A> {
   /** The next answer; `undefined` at the end. */
   next: Promise<A | undefined>;
-  /** The history that the member has named before its first answer. */
-  history = "";
   readonly #answers: AsyncIterator<A, undefined>;
   #arrived = false;
   #wake = () => {};
@@ -226,14 +278,11 @@ export class Stream<A> {
     readonly member: Member,
     private readonly call: grpc.ClientReadableStream<A>,
   ) {
-    call.on("metadata", (headers) => {
-      this.history = historyOf(headers);
-    });
-    this.#answers = call.on("error", () => {})[Symbol.asyncIterator]();
+    this.#answers = call[Symbol.asyncIterator]();
     this.next = this.#read();
   }
 
-  /** Waits for `next`. It has no reaction on this promise, since those of an idle watch would pile up. */
+  /** Waits for `next`. It has no reaction on this promise, since those of an idle stream would pile up. */
   ready(millis: number, signal: AbortSignal): Promise<boolean> {
     const arrival = new Promise<void>((resolve) => {
       this.#wake = resolve;
@@ -265,6 +314,10 @@ export class Stream<A> {
     next.then(arrive, arrive);
     return next;
   }
+}
+
+export function pathOf(method: DescMethod): string {
+  return `/${method.parent.typeName}/${method.name}`;
 }
 
 export function historyOf(headers: grpc.Metadata): string {

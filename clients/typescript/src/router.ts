@@ -18,6 +18,9 @@ import { Scope, settles, sleep } from "./waiting.js";
 
 const PATIENCE_MILLIS = 100;
 const HEDGE_MILLIS = 500;
+/** Each successful call earns one credit. */
+const HEDGE_COST = 10;
+const MAX_HEDGE_CREDIT = 10 * HEDGE_COST;
 const PAUSE_MILLIS = 50;
 
 const WRONG_ROLE = ["NOT_SUPPORTED_FOR_LEARNER", "NOT_SUPPORTED_FOR_WITNESS"];
@@ -39,6 +42,8 @@ export interface Route<T> extends Limits {
   kind: CallKind;
   /** Replaces the preferred member until it fails this call. */
   first?: Member;
+  /** The member that has the request, and since when. */
+  pending?: { member: Member; since: number };
   /** The last error from a member. One that names a shard is replaced only by another such error. */
   response?: RejectedError;
   send: (member: Member, millis: number, signal: AbortSignal) => Promise<T>;
@@ -50,10 +55,13 @@ export interface Route<T> extends Limits {
  * 1. The preferred member gets the request if it has just answered. Otherwise checks find a member first.
  * 2. If a member reports that it has not executed the request, the search continues.
  * 3. A read also moves on after an unclear failure. If it waits for long, a second member gets it, too.
+ *    A budget limits these copies, which would add to an overload. Without credit, the first member must miss a check.
  *
  * Invariant: a write that a member may have executed is never sent again.
  */
 export class Router {
+  #hedgeCredit = MAX_HEDGE_CREDIT;
+
   /** @param members the preferred one first */
   constructor(public members: Member[]) {}
 
@@ -61,7 +69,7 @@ export class Router {
   async hedge<T>(route: Route<T>): Promise<T> {
     const excluded = new Set<Member>();
     const first = this.send(route, excluded);
-    if (route.kind === "write" || this.members.length === 1 || (await settles(first, HEDGE_MILLIS, route.signal))) {
+    if (route.kind === "write" || this.members.length === 1 || !(await this.#needsCopy(route, first))) {
       return first;
     }
     const copies = [first, this.send(route, excluded)];
@@ -69,6 +77,27 @@ export class Router {
       if (!isTemporary(error) && !hasWrongRole(error)) throw error;
       return Promise.any(copies).catch(() => first.catch((error) => Promise.reject(explain(route, error))));
     });
+  }
+
+  /** Waits until a second member should get the request. Returns false if the first copy ends before. */
+  async #needsCopy<T>(route: Route<T>, first: Promise<T>): Promise<boolean> {
+    for (let pause = HEDGE_MILLIS; !(await settles(first, pause, route.signal)); ) {
+      const { pending } = route;
+      pause = pending ? pending.since + HEDGE_MILLIS - performance.now() : HEDGE_MILLIS;
+      if (!pending || pause > 0) continue;
+      if (this.#hedgeCredit >= HEDGE_COST) {
+        this.#hedgeCredit -= HEDGE_COST;
+        return true;
+      }
+      let passed = false;
+      const check = pending.member.check().then((failure) => {
+        passed = !failure;
+      });
+      await settles(Promise.race([first, check]), HEDGE_MILLIS, route.signal);
+      if (!passed && route.pending === pending) return true;
+      pause = HEDGE_MILLIS;
+    }
+    return false;
   }
 
   /** @param excluded the members that have the request now, or whose role excludes it */
@@ -94,12 +123,17 @@ export class Router {
         this.members = this.withFirst(member);
         if (first) first.id = 0n; // it is silent, so routes avoid it until it passes a check
       }
+      route.pending = { member, since: performance.now() };
       try {
-        return await route.send(member, millis, route.signal);
+        const answer = await route.send(member, millis, route.signal);
+        this.#hedgeCredit = Math.min(this.#hedgeCredit + 1, MAX_HEDGE_CREDIT);
+        return answer;
       } catch (error) {
         if (!(error instanceof RejectedError)) throw error;
         refusal = error;
         note(route, error);
+      } finally {
+        route.pending = undefined;
       }
       if (route.kind !== "write") route.signal.throwIfAborted();
       if (!hasWrongRole(refusal)) {
@@ -156,7 +190,7 @@ export class Router {
       if (isNamed(failure, "NO_LEADER")) throw failure;
     }
     const reasons = candidates
-      .map((member) => `${member.endpoint.text}: ${failures.get(member)?.reason ?? `no response in time${member.via}`}`)
+      .map((member) => `${member.endpoint.text}: ${failures.get(member)?.reason ?? member.silence}`)
       .join("; ");
     throw new UnreachableError(`cannot reach ${reasons}. Check the endpoints, and whether they need https://`);
   }

@@ -14,6 +14,9 @@ import { settles } from "./waiting.js";
 
 const MIN_PAUSE_MILLIS = 1000;
 const MAX_PAUSE_MILLIS = 10_000;
+/** The calls of a new client that do not wait for its routes, as those of a short script. */
+const UNROUTED_CALLS = 3;
+const FIRST_LOAD_MILLIS = 1000;
 
 interface Shard {
   id: bigint;
@@ -32,8 +35,8 @@ export interface Target {
 /**
  * Sends calls to the leaders of their shards, as docs/formats/routing.md describes.
  *
- * Routes are learned in the background, so no call waits for one. Any member serves a call without a route, and a shard
- * rejects the keys of other shards without an effect. So a wrong route costs only a hop.
+ * Routes are learned in the background, and only a new client's burst of calls waits for them. Any member serves a call
+ * without a route, and a shard rejects the keys of other shards without an effect. So a wrong route costs only a hop.
  */
 export class ShardRoutes {
   /** Lets clients choose different replicas. */
@@ -45,6 +48,11 @@ export class ShardRoutes {
   #pauseMillis = MIN_PAUSE_MILLIS;
   #loadAt = 0;
   #probeAt = 0;
+  #unroutedCalls = 0;
+  #loaded = false;
+  #firstLoad?: Promise<void>;
+  #loading?: Promise<void>;
+  #spreading?: Promise<void>;
 
   constructor(
     private readonly router: Router,
@@ -52,13 +60,22 @@ export class ShardRoutes {
     private readonly closed: AbortSignal,
   ) {}
 
+  /** Returns the first load of the routes if a call should wait for it. One member would forward most of a burst. */
+  awaitedBy(request: Message): Promise<void> | undefined {
+    if (this.#loaded || this.router.members.length === 1 || rangesOf(request).length === 0) return undefined;
+    if (++this.#unroutedCalls <= UNROUTED_CALLS) return undefined;
+    this.#firstLoad ??= this.#loadFirst()
+      .catch(() => {}) // each call reports it
+      .then(() => {
+        this.#loaded = true;
+      });
+    return this.#firstLoad;
+  }
+
   find(request: Message & { rank?: TransactionRank }, local: boolean): Target {
     const { members } = this.router;
     if (members.length === 1 || !members[0]?.sharded || this.closed.aborted) return {};
-    if (this.#stale && performance.now() >= this.#loadAt) {
-      void this.#load();
-      this.#probe();
-    }
+    this.#refresh();
     const usable = this.#usable();
     const withId = (id: bigint) => usable.find((member) => member.id === id);
     if (request.rank) return { first: withId(request.rank.node) }; // this member knows the locks of the transaction
@@ -116,6 +133,23 @@ export class ShardRoutes {
     return others.every((shard) => shard === first) ? first : undefined;
   }
 
+  async #loadFirst(): Promise<void> {
+    const { router, closed: signal } = this;
+    const deadline = performance.now() + FIRST_LOAD_MILLIS;
+    if (router.members[0]?.sharded === undefined) {
+      router.members = router.withFirst(await router.find(router.members, { deadline, signal }));
+    }
+    if (!router.members[0]?.sharded) return;
+    this.#refresh();
+    await settles(Promise.all([this.#loading, this.#spreading]), deadline - performance.now(), signal);
+  }
+
+  #refresh(): void {
+    if (!this.#stale || performance.now() < this.#loadAt) return;
+    this.#loading = this.#load();
+    this.#probe();
+  }
+
   /** Reads the shards. The pause before the next read doubles while they stay the same. */
   async #load(): Promise<void> {
     this.#loadAt = Infinity;
@@ -139,7 +173,7 @@ export class ShardRoutes {
     const usable = this.#usable();
     const unknown = this.router.members.filter((member, place) => place === 0 || !usable.includes(member));
     const checks = Promise.allSettled(unknown.map((member) => member.check()));
-    if (!this.#probeAt) this.#spread(checks).catch(() => {}); // it fails only if the client is closed
+    this.#spreading ??= this.#spread(checks).catch(() => {}); // it fails only if the client is closed
     this.#probeAt = performance.now() + MIN_PAUSE_MILLIS;
   }
 

@@ -1,14 +1,15 @@
 import { randomBytes } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
-import { create } from "@bufbuild/protobuf";
+import { create, type DescMethod } from "@bufbuild/protobuf";
 import { status } from "@grpc/grpc-js";
 import { backoff } from "./backoff.js";
 import { choose } from "./batch.js";
-import type { Calls } from "./calls.js";
+import type { Calls, Input, Output } from "./calls.js";
 import { ClosedError, ignoreFailure, isNamed, OutcomeUnknownError, RejectedError } from "./errors.js";
 import { identify, type KeyRange, KeyValue, toRange } from "./keys.js";
 import type { CallOptions } from "./options.js";
 import * as pb from "./proto/concord/store_pb.js";
+import type { CallKind } from "./router.js";
 import { type Found, MAX_SCANNED_KEYS, type Protocol, type Write } from "./transaction.js";
 
 /** Members remember the key of a commit for 15 minutes. */
@@ -87,16 +88,20 @@ export class StoreProtocol implements Protocol {
     if (this.#locked) await this.calls.send("write", release, { rank: this.#place.rank }, {}).catch(ignoreFailure);
   }
 
+  #request<M extends DescMethod>(kind: CallKind, method: M, input: Input<M>): Promise<Output<M>> {
+    return this.calls.outlastOverload(this.options, (options) => this.calls.send(kind, method, input, options));
+  }
+
   /** Both steps only save runs. */
   async #repeat(): Promise<void> {
     if (this.#written.size > 0) {
       const request = { ...this.#place, ranges: [...this.#written.values()], exclusive: true };
-      this.#place.rank = (await this.calls.send("write", lock, request, this.options)).rank;
+      this.#place.rank = (await this.#request("write", lock, request)).rank;
       this.#locked = true;
     }
     if (this.#asked.size > 0) {
       const request = { ranges: [...this.#asked.values()], limit: MAX_SCANNED_KEYS, lock: this.#written.size === 0 };
-      const { results, locked } = await this.calls.send("read", read, request, this.options);
+      const { results, locked } = await this.#request("read", read, request);
       for (const id of this.#asked.keys()) this.#early.set(id, results.shift());
       this.#exact = locked;
     }
@@ -106,20 +111,20 @@ export class StoreProtocol implements Protocol {
     this.#early.clear();
     this.#exact = false;
     const request = { ranges: [range], limit: MAX_SCANNED_KEYS, validate: this.#versions };
-    const answer = await this.calls.send("read", read, request, this.options).catch(ignoreConflict);
+    const answer = await this.#request("read", read, request).catch(ignoreConflict);
     return this.#versions.length === 0 || answer?.unchanged ? answer?.results[0] : undefined;
   }
 
   /** Sends a commit until its outcome is known. Requests with one key take effect once. */
   async #send(request: pb.CommitRequest): Promise<pb.CommitResponse> {
     try {
-      return await this.calls.send("write", commit, request, this.options);
+      return await this.#request("write", commit, request);
     } catch (unknown) {
       if (!(unknown instanceof OutcomeUnknownError) || unknown.errorName === "NO_SPACE") throw unknown;
       const deadline = performance.now() + RESEND_MILLIS;
       for (let retries = 0; performance.now() < deadline; retries++) {
         try {
-          return await this.calls.send("write", commit, { ...request, resent: true }, this.options);
+          return await this.#request("write", commit, { ...request, resent: true });
         } catch (error) {
           // The first request may still take effect.
           if (error instanceof ClosedError || this.options.signal?.aborted || isNamed(error, ...DROPPED)) break;

@@ -36,6 +36,10 @@ const PARTLY_DELETED = "(some shards of the keyspace may have deleted their keys
 
 /** The text of gRPC for a request that has not left this process. */
 export const NOT_SENT = "No connection established";
+export const NO_STREAM = "the connection has no free stream";
+
+/** RFC 9113, section 8.7. Node also reports the streams after the last one of a GOAWAY as refused. */
+const UNPROCESSED = [NOT_SENT, NO_STREAM, "Stream refused by server", "Failed to start HTTP/2 stream"];
 
 export function nameOf(text: string): string | undefined {
   if (text.endsWith(PARTLY_DELETED)) return "PARTLY_DELETED";
@@ -52,8 +56,18 @@ export function isOfMember(text: string): boolean {
   return /(etcdserver|concordkv): /.test(text);
 }
 
+/** Whether the text proves that no server has processed the request. */
 export function wasNotSent(text: string): boolean {
-  return text.startsWith(NOT_SENT);
+  return UNPROCESSED.some((start) => text.startsWith(start));
+}
+
+/** Whether a connection was established, and then ended or refused the call. */
+export function lostConnection(text: string): boolean {
+  return ![NOT_SENT, NO_STREAM].some((start) => text.startsWith(start));
+}
+
+export function isTooLarge(text: string): boolean {
+  return text === "Received HTTP status code 413";
 }
 
 export function namesShard(text: string): boolean {

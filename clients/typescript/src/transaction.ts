@@ -179,9 +179,11 @@ export class RevisionProtocol implements Protocol {
 
   async read(_: string, keys: KeyRange): Promise<Found | undefined> {
     const request = { ...keys, revision: this.#revision, limit: MAX_SCANNED_KEYS };
-    const page = await readPage(this.calls, request, this.options).catch((error) => {
-      if (!(error instanceof CompactedError)) throw error;
-    });
+    const page = await this.calls
+      .outlastOverload(this.options, (options) => readPage(this.calls, request, options))
+      .catch((error) => {
+        if (!(error instanceof CompactedError)) throw error;
+      });
     if (!page) return undefined;
     // In a sharded keyspace, the next key can be in a shard with other revisions.
     if (await this.calls.sharded(this.options)) {
@@ -198,6 +200,7 @@ export class RevisionProtocol implements Protocol {
   async commit(writes: Write[]): Promise<boolean> {
     if (writes.length === 0) return true;
     const operations = writes.map(({ key, value, lease }) => (value ? { put: key, value, lease } : { delete: key }));
-    return (await execute(this.calls, operations, { ...this.options, when: this.#conditions })).succeeded;
+    const send = (options: CallOptions) => execute(this.calls, operations, { ...options, when: this.#conditions });
+    return (await this.calls.outlastOverload(this.options, send)).succeeded;
   }
 }

@@ -1,12 +1,19 @@
 import { setMaxListeners } from "node:events";
 
 const MAX_TIMER_MILLIS = 2 ** 31 - 1;
+const ACTIONS = Symbol("the actions at the abort of a scope");
+
+/** Adding a listener to a signal searches all its listeners, and that of a client has one for each watch. */
+type Signal = AbortSignal & { [ACTIONS]?: Set<() => void> };
 
 /** A signal that follows others until it is aborted. In Node 20, `AbortSignal.any` leaks with a long-lived signal. */
 export class Scope extends AbortController {
+  readonly #actions = new Set<() => void>();
+
   constructor(...parents: (AbortSignal | undefined)[]) {
     super();
     setMaxListeners(0, this.signal);
+    (this.signal as Signal)[ACTIONS] = this.#actions;
     for (const parent of parents) {
       if (parent)
         onAbort(
@@ -16,16 +23,25 @@ export class Scope extends AbortController {
     }
   }
 
+  override abort(reason: unknown): void {
+    if (this.signal.aborted) return;
+    super.abort(reason);
+    for (const action of this.#actions) action();
+    this.#actions.clear();
+  }
+
   [Symbol.dispose](): void {
     this.abort("the scope has ended");
   }
 }
 
 /** Runs `action` when the signal is or becomes aborted. Returns the function that stops listening. */
-export function onAbort(signal: AbortSignal, action: () => void): () => void {
+export function onAbort(signal: Signal, action: () => void): () => void {
+  const actions = signal[ACTIONS];
   if (signal.aborted) action();
+  else if (actions) actions.add(action);
   else signal.addEventListener("abort", action, { once: true });
-  return () => signal.removeEventListener("abort", action);
+  return actions ? () => actions.delete(action) : () => signal.removeEventListener("abort", action);
 }
 
 /** Returns whether `work` settles in time. It throws only the reason of the signal. */
@@ -59,6 +75,11 @@ export async function sleep(millis: number, signal: AbortSignal, options?: { kee
 export class Notifier {
   readonly #waiters = new Set<() => void>();
 
+  /** Waits without a limit, which takes little memory. */
+  next(): Promise<void> {
+    return new Promise((resolve) => this.#waiters.add(resolve));
+  }
+
   /** Returns whether a notification came in time. */
   async wait(millis: number, signal: AbortSignal): Promise<boolean> {
     let wake = () => {};
@@ -75,6 +96,7 @@ export class Notifier {
 
   notify(): void {
     for (const wake of this.#waiters) wake();
+    this.#waiters.clear();
   }
 }
 

@@ -1,3 +1,4 @@
+import { create } from "@bufbuild/protobuf";
 import { status } from "@grpc/grpc-js";
 import { backoff } from "./backoff.js";
 import { type Calls, refusesToken } from "./calls.js";
@@ -13,17 +14,15 @@ import {
 } from "./errors.js";
 import { History } from "./history.js";
 import { type KeyRange, KeyValue } from "./keys.js";
-import type { Stream } from "./member.js";
+import { historyOf } from "./member.js";
 import { type CallOptions, checkCall } from "./options.js";
-import { Store, type WatchRangeResponse } from "./proto/concord/store_pb.js";
+import { WatchRangeRequestSchema } from "./proto/concord/store_pb.js";
 import { type Event, Event_EventType } from "./proto/etcd/kv_pb.js";
-import { Watch as Watches, type WatchResponse } from "./proto/etcd/rpc_pb.js";
+import { WatchCreateRequestSchema, type WatchResponse } from "./proto/etcd/rpc_pb.js";
 import { withRestartAdvice } from "./texts.js";
-import { Notifier, notNegative, Scope, sleep } from "./waiting.js";
+import { Notifier, notNegative, onAbort, type Scope, sleep } from "./waiting.js";
+import type { WatchCall, WatchMessage, WatchRequest } from "./watch-streams.js";
 
-/** The time without a message after which the member is checked. */
-const QUIET_MILLIS = 3000;
-const PATIENCE_MILLIS = 1000;
 const CLOSED = Symbol("the watch is closed");
 
 export interface WatchOptions extends CallOptions {
@@ -66,7 +65,7 @@ export class Watch implements AsyncIterable<WatchEvent[]>, Disposable {
   #endReported = false;
   #retries = 0;
   #fragments: Event[][] = [];
-  #stream?: Stream<WatchResponse> | Stream<WatchRangeResponse>;
+  #call?: WatchCall;
 
   private constructor(calls: Calls, keys: KeyRange, options: WatchOptions, onInterruption: () => void) {
     this.#cursor = new Cursor(options.after);
@@ -75,6 +74,11 @@ export class Watch implements AsyncIterable<WatchEvent[]>, Disposable {
     this.#life = calls.scope(options);
     this.#options = { ...options, signal: this.#life.signal };
     this.#onInterruption = onInterruption;
+    onAbort(this.#life.signal, () => {
+      this.#disconnect();
+      this.#arrived.notify();
+      this.#taken.notify();
+    });
   }
 
   /** @param onInterruption is called when an interruption begins or ends */
@@ -105,11 +109,16 @@ export class Watch implements AsyncIterable<WatchEvent[]>, Disposable {
     checkCall(options);
     const limit = options.timeoutMillis === undefined ? Infinity : notNegative("timeoutMillis", options.timeoutMillis);
     const deadline = performance.now() + limit;
-    using scope = new Scope(this.#life.signal, options.signal);
     try {
-      scope.signal.throwIfAborted();
-      while (!this.#unread) {
-        const arrived = await this.#arrived.wait(deadline - performance.now(), scope.signal);
+      for (;;) {
+        this.#life.signal.throwIfAborted();
+        options.signal?.throwIfAborted();
+        if (this.#unread) break;
+        if (limit === Infinity && !options.signal) {
+          await this.#arrived.next();
+          continue;
+        }
+        const arrived = await this.#arrived.wait(deadline - performance.now(), options.signal ?? this.#life.signal);
         if (!arrived && performance.now() >= deadline) throw new OverdueError(`no event came within ${limit} ms`);
       }
     } catch (error) {
@@ -146,9 +155,18 @@ export class Watch implements AsyncIterable<WatchEvent[]>, Disposable {
   async #follow(): Promise<never> {
     const { signal } = this.#life;
     for (;;) {
-      if (this.#stream && (await this.#stream.ready(QUIET_MILLIS, signal))) await this.#receive();
-      else await this.#findMember();
-      while (this.#unread) await this.#taken.wait(Infinity, signal);
+      signal.throwIfAborted();
+      const call = this.#call;
+      if (!call) {
+        await this.#findMember();
+      } else if (call.ready) {
+        this.#receive();
+      } else {
+        const changed = call.changed(); // first, since the observer of the interruption may close the watch
+        this.#interrupt(call.stream.interruption);
+        await changed;
+      }
+      while (this.#unread && !signal.aborted) await this.#taken.next();
     }
   }
 
@@ -162,16 +180,21 @@ export class Watch implements AsyncIterable<WatchEvent[]>, Disposable {
   async #locate(): Promise<void> {
     const { nextRevision } = this.#cursor;
     if (!nextRevision || !this.#history.sharded || this.#keys.rangeEnd.length === 0) return;
-    const stream = await this.#openShards();
-    const [only, ...others] = (await stream.next)?.cursor ?? [];
-    stream.close();
+    const call = await this.#openShards();
+    const first = call.peek();
+    const [only, ...others] = first && "cursor" in first ? first.cursor : [];
+    call.close();
     // Members reject a revision for several shards.
     if (only && others.length === 0) this.#cursor.advance([{ ...only, revision: nextRevision - 1n || 1n }]);
   }
 
-  #openShards(): Promise<Stream<WatchRangeResponse>> {
+  #open(request: WatchRequest): Promise<WatchCall> {
+    return this.#calls.watch(request, this.#options, this.#life.signal, requireActive);
+  }
+
+  #openShards(): Promise<WatchCall> {
     const request = { range: this.#keys, cursor: this.#cursor.positions, prevKv: this.#options.previous };
-    return this.#calls.open(Store.method.watch, request, this.#options, this.#life.signal).catch((error) => {
+    return this.#open(create(WatchRangeRequestSchema, request)).catch((error) => {
       if (error instanceof CompactedError) throw compacted(error.message, error.errorName);
       if (!(error instanceof RejectedError) || error.code !== status.OUT_OF_RANGE) throw error;
       throw new RejectedError(withRestartAdvice(error.reason), error.code, error.endpoint, "", "FOREIGN_SNAPSHOT");
@@ -180,43 +203,33 @@ export class Watch implements AsyncIterable<WatchEvent[]>, Disposable {
 
   /** Returns false if the first answer shows another history. */
   async #connect(): Promise<boolean> {
-    const [options, { signal }, prevKv] = [this.#options, this.#life, this.#options.previous];
     const { positions, nextRevision: startRevision } = this.#cursor;
     if (positions.length > 0 || (!startRevision && this.#history.sharded)) {
-      this.#stream = await this.#openShards();
+      this.#call = await this.#openShards();
     } else {
-      const value = { ...this.#keys, startRevision, prevKv, progressNotify: true, fragment: true };
-      const requestUnion = { case: "createRequest", value } as const;
-      this.#stream = await this.#calls.open(Watches.method.watch, { requestUnion }, options, signal, requireActive);
+      const fields = { startRevision, prevKv: this.#options.previous, progressNotify: true, fragment: true };
+      this.#call = await this.#open(create(WatchCreateRequestSchema, { ...this.#keys, ...fields }));
     }
-    const first = await this.#stream.next;
-    if (first && !this.#history.admit(this.#stream.history, "header" in first ? first.header : undefined)) {
+    const [first, history] = [this.#call.peek(), historyOf(this.#call.stream.call.headers)];
+    const { signal } = this.#life;
+    if (signal.aborted || (first && !this.#history.admit(history, "header" in first ? first.header : undefined))) {
       this.#disconnect();
+      signal.throwIfAborted();
       return false;
     }
-    await this.#receive(); // the first answer has the position, and no events
+    this.#receive(); // the first answer has the position, and no events
     return true;
   }
 
   #disconnect(): void {
-    this.#stream?.close();
-    this.#stream = undefined;
+    this.#call?.close();
+    this.#call = undefined;
     this.#fragments = [];
   }
 
-  /** Leaves a silent member, and connects if there is no stream. */
   async #findMember(): Promise<void> {
-    const [{ router }, { signal }] = [this.#calls, this.#life];
+    const { signal } = this.#life;
     try {
-      if (this.#stream) {
-        const { member } = this.#stream;
-        const limits = { deadline: performance.now() + QUIET_MILLIS, signal };
-        const found = await router.find(router.withFirst(member), limits, true, PATIENCE_MILLIS);
-        if (found === member) return this.#interrupt(undefined);
-        router.members = router.withFirst(found);
-        this.#disconnect();
-        this.#interrupt(new UnreachableError(`${member.endpoint.text} no longer serves the watch`));
-      }
       await sleep(backoff(++this.#retries), signal);
       await this.#reconnect();
       this.#retries = 0;
@@ -240,17 +253,19 @@ export class Watch implements AsyncIterable<WatchEvent[]>, Disposable {
     throw new UnreachableError("the member lags behind the watch");
   }
 
-  async #receive(): Promise<void> {
-    let reason: ConcordError | undefined;
-    const message = await this.#stream?.take().catch((error: RejectedError) => {
+  #receive(): void {
+    let message: WatchMessage | undefined;
+    try {
+      message = this.#call?.take();
+    } catch (error) {
+      if (!(error instanceof RejectedError)) throw error;
       if (error.code === status.OUT_OF_RANGE) throw compacted(error.reason, error.errorName);
       if (!isUnclear(error) && !refusesToken(error)) throw error;
-      reason = error;
-    });
-    this.#life.signal.throwIfAborted();
+      this.#interrupt(error);
+    }
     if (!message) {
-      this.#disconnect();
-      return this.#interrupt(reason ?? new UnreachableError("the member has ended the watch"));
+      this.#disconnect(); // it resumes on a new call
+      return;
     }
     const step = "cursor" in message ? { events: message.events, progress: message.cursor } : this.#accept(message);
     if (step?.events.length) {
@@ -281,7 +296,9 @@ function compacted(reason: string, errorName: string | undefined): CompactedErro
   return new CompactedError(withRestartAdvice(reason), { errorName });
 }
 
-function requireActive({ compactRevision, canceled, cancelReason }: WatchResponse): void {
+function requireActive(message: WatchMessage): void {
+  if ("cursor" in message) return;
+  const { compactRevision, canceled, cancelReason } = message;
   if (compactRevision) {
     const text = `etcdserver: mvcc: required revision has been compacted; the oldest one is ${compactRevision}`;
     throw compacted(text, "COMPACTED");

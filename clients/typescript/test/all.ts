@@ -9,3 +9,4 @@ import "./queries.js";
 import "./readme.js";
 import "./package.js";
 import "./outages.js";
+import "./streams.js";

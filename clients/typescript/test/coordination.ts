@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
+import { setTimeout } from "node:timers/promises";
 import { LeaseLostError, prefix } from "@concordkv/client";
 import { Lease } from "@concordkv/client/proto/etcd/rpc";
 import { Lock } from "@concordkv/client/proto/etcd/v3lock";
@@ -21,6 +22,13 @@ test("a lease is renewed until the cluster no longer has it", async () => {
 test("a blocked event loop notices the loss of its lock", async () => {
   await using lock = await client.lock("blocked", { ttlSeconds: 3 });
   for (let i = 0; i < 600 && lock.held; i++) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 100);
+  assert(lock.signal.reason instanceof LeaseLostError);
+});
+
+test("the signal of a lock is aborted directly after a blocked event loop", async () => {
+  await using lock = await client.lock("stalled", { ttlSeconds: 2 });
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2100);
+  await setTimeout(5);
   assert(lock.signal.reason instanceof LeaseLostError);
 });
 

@@ -1,0 +1,113 @@
+import { isDeepStrictEqual } from "node:util";
+import { toBinary } from "@bufbuild/protobuf";
+import { status } from "@grpc/grpc-js";
+import { ConcordError } from "./errors.js";
+import type { Headers, Member } from "./member.js";
+import { WatchRangeRequestSchema } from "./proto/concord/store_pb.js";
+import type { Limits, Router } from "./router.js";
+import { settles, sleep } from "./waiting.js";
+import {
+  EtcdWatchStream,
+  isRange,
+  RangeWatchStream,
+  StoreWatchStream,
+  type WatchCall,
+  type WatchRequest,
+  type WatchStream,
+} from "./watch-streams.js";
+
+const CHECK_PERIOD_MILLIS = 3000;
+const PATIENCE_MILLIS = 1000;
+/** A larger request gets its own stream, because its refusal would end all watches. */
+const MAX_SHARED_REQUEST_BYTES = 64 << 10;
+/** The time after which a member without `Store/Watches` may have been upgraded. */
+const OLDER_MILLIS = 60_000;
+
+/**
+ * Chooses the stream for each watch at one member, and checks the member while it has such streams.
+ *
+ * The watches share a stream of etcd's `Watch`, and in a sharded keyspace one of `Store/Watches`.
+ */
+export class SharedWatches {
+  readonly #streams = new Set<WatchStream>();
+  readonly #shared = new Map<string, WatchStream>();
+  #olderUntil = 0;
+  #monitored = false;
+
+  constructor(
+    private readonly router: Router,
+    private readonly member: Member,
+    private readonly closed: AbortSignal,
+  ) {}
+
+  /** Starts a watch, and returns when its first message has arrived. */
+  async open(request: WatchRequest, headers: Headers, limits: Limits): Promise<WatchCall> {
+    const stream = this.#streamFor(request, headers);
+    const watch = stream.add(request);
+    try {
+      while (!watch.ready) {
+        if (await settles(watch.changed(), limits.deadline - performance.now(), limits.signal)) continue;
+        throw this.member.overdue(stream.call.started);
+      }
+      watch.peek();
+    } catch (error) {
+      watch.close();
+      if (!(stream instanceof StoreWatchStream && stream.call.failure?.code === status.UNIMPLEMENTED)) throw error;
+      this.#olderUntil = performance.now() + OLDER_MILLIS;
+      return this.open(request, headers, limits);
+    }
+    this.member.served();
+    return watch;
+  }
+
+  #streamFor(request: WatchRequest, headers: Headers): WatchStream {
+    const overShards = this.member.sharded || isRange(request);
+    if (sizeOf(request) > MAX_SHARED_REQUEST_BYTES || (overShards && performance.now() < this.#olderUntil)) {
+      return this.#add(new (isRange(request) ? RangeWatchStream : EtcdWatchStream)(this.member, headers));
+    }
+    const key = [overShards, ...Object.keys(headers)].join(); // calls of `Store` can have tokens of further keyspaces
+    const old = this.#shared.get(key);
+    if (old && !old.call.ended && isDeepStrictEqual(old.headers, headers)) return old;
+    old?.retire(); // so that tokens leave no streams behind
+    const stream = this.#add(new (overShards ? StoreWatchStream : EtcdWatchStream)(this.member, headers));
+    this.#shared.set(key, stream);
+    return stream;
+  }
+
+  #add(stream: WatchStream): WatchStream {
+    this.#streams.add(stream);
+    void stream.call.done.then(() => this.#streams.delete(stream));
+    if (!this.#monitored) this.#monitor().catch(() => {}); // it fails only if the client is closed
+    return stream;
+  }
+
+  /** Checks the member once for all its watches, and ends its silent streams if only another member responds. */
+  async #monitor(): Promise<void> {
+    const { router, member, closed: signal } = this;
+    this.#monitored = true;
+    for (;;) {
+      await sleep(CHECK_PERIOD_MILLIS, signal, { keepsProcess: false });
+      if (this.#streams.size === 0) break;
+      const start = performance.now();
+      const found = await router
+        .find(router.withFirst(member), { deadline: start + CHECK_PERIOD_MILLIS, signal }, true, PATIENCE_MILLIS)
+        .catch((error) => (error instanceof ConcordError && !signal.aborted ? error : Promise.reject(error)));
+      for (const stream of [...this.#streams].filter(({ heard }) => heard < start)) {
+        if (found instanceof ConcordError) {
+          stream.interrupt(found);
+        } else if (found === member) {
+          stream.interrupt(undefined);
+        } else {
+          router.members = router.withFirst(found);
+          stream.end(stream.failure(`${member.endpoint.text} no longer serves the watch`));
+        }
+      }
+    }
+    this.#monitored = false;
+  }
+}
+
+function sizeOf(request: WatchRequest): number {
+  if (isRange(request)) return toBinary(WatchRangeRequestSchema, request).length;
+  return request.key.length + request.rangeEnd.length;
+}

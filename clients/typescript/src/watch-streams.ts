@@ -1,0 +1,245 @@
+// The streams that carry watches. Each watch on them still looks like a call of its own.
+//
+// A stream never waits for a reader. If one falls too far behind, its watch ends at the member. The reader gets the
+// buffered messages, and then resumes from its position. A stream ends with its last watch.
+
+import { create, type DescMethod, fromBinary, isMessage, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
+import { status } from "@grpc/grpc-js";
+import type { Duplex } from "./duplex.js";
+import { type ConcordError, RejectedError } from "./errors.js";
+import { toBuffer } from "./keys.js";
+import { type Headers, type Member, pathOf } from "./member.js";
+import * as store from "./proto/concord/store_pb.js";
+import * as etcd from "./proto/etcd/rpc_pb.js";
+
+export type WatchRequest = etcd.WatchCreateRequest | store.WatchRangeRequest;
+export type WatchMessage = etcd.WatchResponse | store.WatchRangeResponse;
+
+const MAX_BUFFERED_BYTES = 4 << 20;
+/** The memory of a decoded message beyond its encoded size. */
+const MESSAGE_BYTES = 1024;
+const NO_ID = -1n;
+
+export function isRange(request: WatchRequest): request is store.WatchRangeRequest {
+  return isMessage(request, store.WatchRangeRequestSchema);
+}
+
+/** One watch of a stream. After an end without a failure, it should resume at once: its member has no fault. */
+export class WatchCall {
+  id = NO_ID;
+  confirmed = false;
+  ended = false;
+  readonly #buffer: { message: WatchMessage; bytes: number }[] = [];
+  #bufferedBytes = 0;
+  #partial = false;
+  #failure?: RejectedError;
+  #wake?: () => void;
+
+  constructor(readonly stream: WatchStream) {}
+
+  get ready(): boolean {
+    return this.ended || this.#buffer.length > 0;
+  }
+
+  /** Lets the one reader wait for a message, the end, or a change of the stream's `interruption`. */
+  changed(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#wake = resolve;
+    });
+  }
+
+  wake(): void {
+    this.#wake?.();
+  }
+
+  /** Returns the next message of a watch that is `ready`; `undefined` at the end. */
+  peek(): WatchMessage | undefined {
+    if (this.#buffer.length === 0 && this.#failure) throw this.#failure;
+    return this.#buffer[0]?.message;
+  }
+
+  take(): WatchMessage | undefined {
+    const message = this.peek();
+    this.#bufferedBytes -= this.#buffer.shift()?.bytes ?? 0;
+    return message;
+  }
+
+  deliver(message: WatchMessage, size: number): void {
+    // The reader discards incomplete fragments, so it would never get past a revision above the limit.
+    const fits = this.#bufferedBytes <= MAX_BUFFERED_BYTES || this.#partial;
+    if (fits) {
+      this.#buffer.push({ message, bytes: size + MESSAGE_BYTES });
+      this.#bufferedBytes += size + MESSAGE_BYTES;
+      this.#partial = "fragment" in message && message.fragment;
+      this.confirmed = true;
+      this.wake();
+    }
+    if (!fits || this.stream.retired) this.close();
+  }
+
+  close(): void {
+    if (this.ended) return;
+    this.stream.withdraw(this);
+    this.finish(undefined);
+  }
+
+  finish(failure: RejectedError | undefined): void {
+    this.ended = true;
+    this.#failure = failure;
+    this.wake();
+    this.stream.watches.delete(this);
+    if (this.stream.watches.size === 0) this.stream.call.close();
+  }
+}
+
+export abstract class WatchStream<M extends DescMethod = DescMethod> {
+  readonly watches = new Set<WatchCall>();
+  readonly call: Duplex;
+  heard = performance.now();
+  /** Why no member passes a check at the moment. */
+  interruption?: ConcordError;
+  retired = false;
+  protected readonly byId = new Map<bigint, WatchCall>();
+
+  constructor(
+    private readonly method: M,
+    readonly member: Member,
+    readonly headers: Headers,
+  ) {
+    this.call = member.duplex(pathOf(method), headers, (data) => {
+      this.heard = performance.now();
+      this.interrupt(undefined);
+      this.receive(data);
+    });
+    void this.call.done.then((failure) => this.end(failure ?? this.failure("the member has ended the watch")));
+  }
+
+  add(request: WatchRequest): WatchCall {
+    const watch = new WatchCall(this);
+    this.watches.add(watch);
+    this.create(watch, request);
+    return watch;
+  }
+
+  /** Ends a watch at the member. */
+  withdraw(watch: WatchCall): void {
+    if (this.byId.delete(watch.id)) this.cancel(watch.id);
+  }
+
+  /** Has the watches resume on another stream. A new one first gets the response to its creation. */
+  retire(): void {
+    this.retired = true;
+    for (const watch of this.watches) if (watch.confirmed) watch.close();
+  }
+
+  interrupt(reason: ConcordError | undefined): void {
+    const changed = !reason !== !this.interruption;
+    this.interruption = reason;
+    if (changed) for (const watch of this.watches) watch.wake();
+  }
+
+  end(failure: RejectedError): void {
+    this.byId.clear();
+    for (const watch of this.watches) watch.finish(failure);
+  }
+
+  failure(reason: string): RejectedError {
+    return new RejectedError(reason, status.UNAVAILABLE, this.member.endpoint.text);
+  }
+
+  protected send(request: MessageInitShape<M["input"]>): void {
+    const { input } = this.method;
+    this.call.send(toBuffer(toBinary<M["input"]>(input, create<M["input"]>(input, request))));
+  }
+
+  protected abstract create(watch: WatchCall, request: WatchRequest): void;
+  protected abstract cancel(id: bigint): void;
+  protected abstract receive(data: Buffer): void;
+}
+
+/** A stream of etcd's `Watch`. The member chooses the ids, and confirms new watches in order. */
+export class EtcdWatchStream extends WatchStream<typeof etcd.Watch.method.watch> {
+  readonly #creating: WatchCall[] = [];
+
+  constructor(member: Member, headers: Headers) {
+    super(etcd.Watch.method.watch, member, headers);
+  }
+
+  protected create(watch: WatchCall, value: etcd.WatchCreateRequest): void {
+    this.#creating.push(watch);
+    this.send({ requestUnion: { case: "createRequest", value } });
+  }
+
+  protected cancel(watchId: bigint): void {
+    this.send({ requestUnion: { case: "cancelRequest", value: { watchId } } });
+  }
+
+  protected receive(data: Buffer): void {
+    const response = fromBinary(etcd.WatchResponseSchema, data);
+    const created = response.created && this.#creating.shift();
+    if (created) {
+      if (!response.canceled) {
+        created.id = response.watchId;
+        this.byId.set(created.id, created);
+      }
+      if (created.ended) this.withdraw(created);
+      else created.deliver(response, data.length);
+    } else if (response.canceled && response.watchId === NO_ID) {
+      for (const watch of this.watches) watch.deliver(response, data.length);
+    } else {
+      this.byId.get(response.watchId)?.deliver(response, data.length);
+    }
+  }
+}
+
+/** A stream of `Store/Watches`, on which each watch ends with a status of its own. */
+export class StoreWatchStream extends WatchStream<typeof store.Store.method.watches> {
+  #lastId = 0n;
+
+  constructor(member: Member, headers: Headers) {
+    super(store.Store.method.watches, member, headers);
+  }
+
+  protected create(watch: WatchCall, value: WatchRequest): void {
+    watch.id = ++this.#lastId;
+    this.byId.set(watch.id, watch);
+    this.send({ id: watch.id, request: isRange(value) ? { case: "range", value } : { case: "keys", value } });
+  }
+
+  protected cancel(id: bigint): void {
+    this.send({ id, request: { case: "cancel", value: true } });
+  }
+
+  protected receive(data: Buffer): void {
+    const { id, response } = fromBinary(store.WatchesResponseSchema, data);
+    const watch = this.byId.get(id);
+    if (response.case === "end") {
+      const { code, message, name } = response.value;
+      const reason = message || "the member has ended the watch";
+      this.byId.delete(id);
+      watch?.finish(new RejectedError(reason, code || status.UNAVAILABLE, this.member.endpoint.text, "", name));
+    } else if (response.case) {
+      watch?.deliver(response.value, data.length);
+    }
+  }
+}
+
+/** A call of `Store/Watch`, which carries one watch. */
+export class RangeWatchStream extends WatchStream<typeof store.Store.method.watch> {
+  constructor(member: Member, headers: Headers) {
+    super(store.Store.method.watch, member, headers);
+  }
+
+  protected create(_: WatchCall, request: store.WatchRangeRequest): void {
+    this.send(request);
+    this.call.halfClose();
+  }
+
+  protected cancel(): void {
+    this.call.close();
+  }
+
+  protected receive(data: Buffer): void {
+    for (const watch of this.watches) watch.deliver(fromBinary(store.WatchRangeResponseSchema, data), data.length);
+  }
+}
