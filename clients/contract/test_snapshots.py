@@ -60,7 +60,7 @@ def test_a_copy_starts_from_a_snapshot_and_its_cursor(do, server, stop_later, na
     member, methods = stop_later(PassingMember(server.endpoint)), []
 
     def change_before_the_watch(method, _):
-        methods.append(method.rpartition("/")[2])
+        methods.append(method.rpartition("/")[2].replace("Watches", "Watch"))
         if methods[-1] == "Watch" and methods.count("Watch") == 1:
             keyspace.delete(GROUPS[0][0])
             keyspace.put(GROUPS[-1][-1], 2)
