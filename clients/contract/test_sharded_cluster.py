@@ -80,9 +80,14 @@ def test_an_error_names_the_shard_that_is_frozen(do, nodes, name):
     try:
         for node in survivors:
             eventually(node.serves)
-        for command, *words in (["get", key], ["copy", "K", "w"], ["transact", f"put:{key}=2"]):
+        for command, *words in (["get", key], ["copy", "K", "w"], ["transact", f"add:{key}=1"]):
             error = do.failure(command, client, *words)
             assert re.search(rf"shard {shard['id']}\b", error.message), f"{command}: {error}"
+        # A client would resend this commit for 2 minutes, because its outcome is unknown.
+        commit = {"writes": [{"put": {"key": encoded(key)}}], "idempotency_key": encoded(name[-16:].ljust(16))}
+        with pytest.raises(HTTPError) as unknown:
+            Gateway(survivors[0].endpoint, name).call("concordkv/store/commit", **commit)
+        assert re.search(rf"shard {shard['id']}\b", unknown.value.read().decode())
         with pytest.raises(HTTPError) as refused:
             Gateway(survivors[0].endpoint, name).call("concordkv/store/watch", range={"key": encoded(key)})
         assert f"shard {shard['id']} of" in refused.value.read().decode()
