@@ -1,8 +1,10 @@
 """Servers of gRPC for answers that a real cluster gives only by chance. They work on encoded messages."""
 
+import threading
 import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 
 import grpc
 
@@ -73,6 +75,35 @@ class PassingMember(ScriptedMember):
     def close(self) -> None:
         super().close()
         self._channel.close()
+
+
+class ReversingMember(PassingMember):
+    """Reverses the responses to renewals that arrive together, as the shards of a keyspace can."""
+
+    def __init__(self, target: str) -> None:
+        super().__init__(target)
+        self.most_renewals_on_a_stream = 0
+
+    def _pass_on(self, method: str, requests: Iterator[bytes], context: grpc.ServicerContext) -> Iterator[bytes]:
+        responses = super()._pass_on(method, requests, context)
+        if not method.endswith("/LeaseKeepAlive"):
+            yield from responses
+            return
+        arrived: list[bytes] = []
+
+        def read() -> None:
+            with suppress(Exception):  # The client has ended the stream.
+                arrived.extend(responses)
+
+        reader = threading.Thread(target=read)
+        reader.start()
+        sent = 0
+        while reader.is_alive() or sent < len(arrived):
+            reader.join(0.1)
+            together = arrived[sent:]
+            yield from reversed(together)
+            sent += len(together)
+            self.most_renewals_on_a_stream = max(self.most_renewals_on_a_stream, sent)
 
 
 class LaggingMember(PassingMember):

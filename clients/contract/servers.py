@@ -21,7 +21,8 @@ from driver import PATIENCE, eventually
 
 ROOT = Path(__file__).resolve().parents[2]
 ETCD = os.environ.get("CONCORD_TEST_SERVER")
-VARIABLES = {"CONCORD_JAVA_OPTS": "-Xmx256m -XX:TieredStopAtLevel=1", **os.environ}
+FULL = os.environ.get("AMOUNT") == "full"
+VARIABLES = {"CONCORD_JAVA_OPTS": f"-Xmx{1024 if FULL else 256}m -XX:TieredStopAtLevel=1", **os.environ}
 _DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 only_concordkv = pytest.mark.skipif(bool(ETCD), reason="etcd lacks this feature")

@@ -1,16 +1,14 @@
 """Watches and renewals share streams, so a limit of streams limits neither. AMOUNT=full has the sizes of the manual."""
 
-import os
 import time
 
 import grpc
 import pytest
 
 from driver import ClientError, eventually
-from members import PassingMember
-from servers import only_concordkv, running
+from members import PassingMember, ReversingMember
+from servers import FULL, only_concordkv, running
 
-FULL = os.environ.get("AMOUNT") == "full"
 STREAMS, WATCHES, LOCKS = (100, 10_000, 1000) if FULL else (16, 100, 40)
 TTL = 10 if FULL else 5
 SHARDS = [0, pytest.param(3, marks=only_concordkv)]
@@ -94,6 +92,13 @@ def test_a_member_without_shared_watches_serves_each_on_its_own_stream(do, serve
     keyspace.put("k", 1)
     for watch in watches:
         assert do.events(watch, 1) == ["put:k=1"]
+
+
+def test_responses_in_another_order_keep_the_stream_of_renewals(do, server, stop_later):
+    member = stop_later(ReversingMember(server.endpoint))
+    client = do.open(member.endpoint)
+    leases = [do.new("lease", client, 5) for _ in range(10)]
+    eventually(lambda: member.most_renewals_on_a_stream > 2 * len(leases))
 
 
 @only_concordkv

@@ -1,5 +1,6 @@
 #include "renewal_stream.hpp"
 
+#include <algorithm>
 #include <atomic>
 #include <deque>
 
@@ -20,7 +21,7 @@ struct RenewalStream::Renewal {
   std::atomic<std::int64_t> ttl_seconds = 0;
 };
 
-/// The renewals of one stream without a response. Members respond in the order of the requests.
+/// The renewals of one stream without a response. In a sharded keyspace, responses can come in another order.
 class RenewalStream::Pending final : public StreamListener {
  public:
   /// Returns false if the stream has ended or is stuck.
@@ -36,15 +37,16 @@ class RenewalStream::Pending final : public StreamListener {
   void received(std::unique_ptr<MessageLite> message, const std::string& /*history*/) override {
     const auto& response = static_cast<const etcdserverpb::LeaseKeepAliveResponse&>(*message);
     const std::lock_guard lock(mutex_);
-    if (renewals_.empty() || renewals_.front()->id != response.id()) {
+    const auto found = std::ranges::find_if(renewals_, [&](const auto& each) { return each->id == response.id(); });
+    if (found == renewals_.end()) {
       fail_all();
       return;
     }
-    auto& renewal = *renewals_.front();
+    auto& renewal = **found;
     renewal.ttl_seconds = response.ttl();
     renewal.answered = true;
     renewal.done.notify();
-    renewals_.pop_front();
+    renewals_.erase(found);
   }
 
   void ended(const Status& /*status*/) override {

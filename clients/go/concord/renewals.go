@@ -2,6 +2,7 @@ package concord
 
 import (
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -29,7 +30,8 @@ type renewalStream struct {
 	member  *member
 	session *session
 
-	// pending is in the order of the requests, as the responses are. The mutex of renewals guards it.
+	// pending is in the order of the requests. In a sharded keyspace, the responses can have another one.
+	// The mutex of renewals guards it.
 	pending []pendingRenewal
 }
 
@@ -100,10 +102,11 @@ func (r *renewals) run(c *Client, s *renewalStream) {
 func (r *renewals) received(s *renewalStream, answer *pb.LeaseKeepAliveResponse) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if len(s.pending) == 0 || s.pending[0].id != LeaseID(answer.ID) {
+	i := slices.IndexFunc(s.pending, func(each pendingRenewal) bool { return each.id == LeaseID(answer.ID) })
+	if i < 0 {
 		return errors.New("the response is for another lease")
 	}
-	s.pending[0].ttl <- answer.TTL
-	s.pending = s.pending[1:]
+	s.pending[i].ttl <- answer.TTL
+	s.pending = slices.Delete(s.pending, i, i+1)
 	return nil
 }

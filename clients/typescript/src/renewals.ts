@@ -42,7 +42,7 @@ export class Renewals {
   }
 }
 
-/** Members respond in the order of the requests. */
+/** In a sharded keyspace, the responses can have another order than the requests. */
 class RenewalStream {
   readonly #pending: { id: bigint; sent: number; resolve: (ttl?: bigint) => void }[] = [];
   #call?: Duplex;
@@ -78,7 +78,8 @@ class RenewalStream {
     if (this.#ended) return;
     this.#call = this.member.duplex(pathOf(METHOD), sent, (data) => {
       const { ID, TTL } = fromBinary(METHOD.output, data);
-      if (this.#pending[0]?.id === ID) this.#pending.shift()?.resolve(TTL);
+      const index = this.#pending.findIndex(({ id }) => id === ID);
+      if (index >= 0) this.#pending.splice(index, 1)[0]?.resolve(TTL);
       else this.end();
     });
     for (const { id } of this.#pending) this.#send(id);

@@ -54,7 +54,7 @@ class Renewals:
 
 
 class _RenewalStream:
-    """Members respond in the order of the requests."""
+    """In a sharded keyspace, the responses can have another order than the requests."""
 
     def __init__(self, router: Router, member: Member, headers: Callable[[], Awaitable[Headers]]) -> None:
         self._member = member
@@ -90,16 +90,17 @@ class _RenewalStream:
                 if not call.answers:
                     return
                 answer = LeaseKeepAliveResponse.FromString(call.take())
-                if not self._pending or self._pending[0].id != answer.ID:
+                if not (answered := next((each for each in self._pending if each.id == answer.ID), None)):
                     return
-                self._complete(answer.TTL)
+                self._complete(answered, answer.TTL)
 
-    def _complete(self, ttl: int | None) -> None:
-        if not (result := self._pending.popleft().ttl).done():
-            result.set_result(ttl)
+    def _complete(self, renewal: _Renewal, ttl: int | None) -> None:
+        self._pending.remove(renewal)
+        if not renewal.ttl.done():
+            renewal.ttl.set_result(ttl)
 
     def _end(self, _: object) -> None:
         if self._call:
             self._call.cancel()
         while self._pending:
-            self._complete(None)
+            self._complete(self._pending[0], None)

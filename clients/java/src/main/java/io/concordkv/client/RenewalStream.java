@@ -85,7 +85,7 @@ final class RenewalStream {
     return renewal.done;
   }
 
-  /// Members respond in the order of the requests.
+  /// In a sharded keyspace, the responses can have another order than the requests.
   private final class Stream extends ClientCall.Listener<LeaseKeepAliveResponse> {
     private final MemberConnection member;
     private final MemberConnection connection;
@@ -155,8 +155,9 @@ final class RenewalStream {
     public void onMessage(LeaseKeepAliveResponse response) {
       Renewal answered;
       synchronized (RenewalStream.this) {
-        var oldest = pending.peek();
-        answered = oldest != null && oldest.id == response.getID() ? pending.poll() : null;
+        answered =
+            pending.stream().filter(each -> each.id == response.getID()).findFirst().orElse(null);
+        pending.remove(answered);
       }
       if (answered == null) {
         end(Status.INTERNAL.withDescription("the response is for another lease"));
