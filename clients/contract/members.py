@@ -106,6 +106,21 @@ class ReversingMember(PassingMember):
             self.most_renewals_on_a_stream = max(self.most_renewals_on_a_stream, sent)
 
 
+class SlowWatchMember(PassingMember):
+    """Passes on the requests of a watch stream in turn, each after a delay."""
+
+    delay = 0.0
+
+    def _pass_on(self, method: str, requests: Iterator[bytes], context: grpc.ServicerContext) -> Iterator[bytes]:
+        def delayed() -> Iterator[bytes]:
+            with suppress(grpc.RpcError):  # The client has ended the stream.
+                for request in requests:
+                    time.sleep(self.delay)
+                    yield request
+
+        return super()._pass_on(method, delayed() if method.endswith("/Watch") else requests, context)
+
+
 class LaggingMember(PassingMember):
     """Its first watch begins as on a member that has applied nothing yet, and its first lease renewal takes 1.5 s."""
 

@@ -6,7 +6,8 @@ import grpc
 import pytest
 
 from driver import ClientError, eventually
-from members import PassingMember, ReversingMember
+from members import PassingMember, ReversingMember, SlowWatchMember
+from relays import Relay
 from servers import FULL, only_concordkv, running
 
 STREAMS, WATCHES, LOCKS = (100, 10_000, 1000) if FULL else (16, 100, 40)
@@ -53,6 +54,18 @@ def test_a_slow_reader_delays_no_other_watch_and_misses_nothing(do, server, name
     keyspace.put(f"{name}/quick", 1)
     assert do.events(quick, 1) == [f"put:{name}/quick=1"]
     assert do.events(slow, len(values)) == [f"put:{name}/slow={value}" for value in values]
+
+
+def test_watches_resume_although_their_turn_comes_after_the_timeout(do, server, stop_later, name):
+    member = stop_later(SlowWatchMember(server.endpoint))
+    relay = stop_later(Relay(member.endpoint))
+    client = do.open(relay.endpoint, timeout=2000)
+    copies = [do.new("copy", client, name) for _ in range(60)]
+    member.delay = 0.1
+    relay.lead_to(member.endpoint)
+    server.put(name, 1)
+    for copy in copies:
+        eventually(lambda copy=copy: do("pairs", copy), [f"{name}=1"])
 
 
 def test_a_watch_that_ends_leaves_the_others_of_its_stream(do, server, client, name):

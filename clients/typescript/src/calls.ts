@@ -165,10 +165,12 @@ export class Calls {
     options: CallOptions,
     signal: AbortSignal,
     check: (first: WatchMessage) => void,
+    resumes: boolean,
   ): Promise<WatchCall> {
     const limits = this.#limits(options, signal);
     return this.#withTokens(isRange(request) ? Store.method.watch : Watch.method.watch, limits, async (headers) => {
-      const send = (member: Member) => this.#watchesAt(member).open(request, { ...headers, ...NEEDS_LEADER }, limits);
+      const sent = { ...headers, ...NEEDS_LEADER };
+      const send = (member: Member) => this.#watchesAt(member).open(request, sent, limits, resumes);
       const watch = await this.router.send({ ...limits, name: "Watch", kind: "read", send });
       try {
         const first = watch.peek();

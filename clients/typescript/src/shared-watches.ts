@@ -40,21 +40,27 @@ export class SharedWatches {
     private readonly closed: AbortSignal,
   ) {}
 
-  /** Starts a watch, and returns when its first message has arrived. */
-  async open(request: WatchRequest, headers: Headers, limits: Limits): Promise<WatchCall> {
+  /**
+   * Starts a watch, and returns when its first message has arrived.
+   *
+   * One that `resumes` waits while the member confirms others. A retry would only make their queue longer.
+   */
+  async open(request: WatchRequest, headers: Headers, limits: Limits, resumes: boolean): Promise<WatchCall> {
+    const millis = limits.deadline - performance.now();
     const stream = this.#streamFor(request, headers);
     const watch = stream.add(request);
     try {
       while (!watch.ready) {
-        if (await settles(watch.changed(), limits.deadline - performance.now(), limits.signal)) continue;
-        throw this.member.overdue(stream.call.started);
+        const left = Math.max(limits.deadline, resumes ? stream.lastConfirmed + millis : 0) - performance.now();
+        if (left <= 0) throw this.member.overdue(stream.call.started);
+        await settles(watch.changed(), left, limits.signal);
       }
       watch.peek();
     } catch (error) {
       watch.close();
       if (!(stream instanceof StoreWatchStream && stream.call.failure?.code === status.UNIMPLEMENTED)) throw error;
       this.#olderUntil = performance.now() + OLDER_MILLIS;
-      return this.open(request, headers, limits);
+      return this.open(request, headers, limits, resumes);
     }
     this.member.served();
     return watch;

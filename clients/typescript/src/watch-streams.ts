@@ -71,6 +71,7 @@ export class WatchCall {
       this.#buffer.push({ message, bytes: size + MESSAGE_BYTES });
       this.#bufferedBytes += size + MESSAGE_BYTES;
       this.#partial = "fragment" in message && message.fragment;
+      if (!this.confirmed) this.stream.lastConfirmed = performance.now();
       this.confirmed = true;
       this.wake();
     }
@@ -96,6 +97,7 @@ export abstract class WatchStream<M extends DescMethod = DescMethod> {
   readonly watches = new Set<WatchCall>();
   readonly call: Duplex;
   heard = performance.now();
+  lastConfirmed = -Infinity;
   /** Why no member passes a check at the moment. */
   interruption?: ConcordError;
   retired = false;

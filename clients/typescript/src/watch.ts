@@ -189,7 +189,7 @@ export class Watch implements AsyncIterable<WatchEvent[]>, Disposable {
   }
 
   #open(request: WatchRequest): Promise<WatchCall> {
-    return this.#calls.watch(request, this.#options, this.#life.signal, requireActive);
+    return this.#calls.watch(request, this.#options, this.#life.signal, requireActive, this.#retries > 0);
   }
 
   #openShards(): Promise<WatchCall> {

@@ -129,12 +129,12 @@ class Calls:
 
         return await self._with_tokens(method, call)
 
-    async def watch(self, request: Request, check: Callable[[Response], None]) -> WatchCall:
+    async def watch(self, request: Request, check: Callable[[Response], None], resumes: bool) -> WatchCall:
         """Starts a watch on a shared stream. `check` may turn its first message into a refusal."""
 
         async def call(headers: Headers, deadline: float) -> WatchCall:
             headers, watches = [*headers, NEEDS_LEADER], self._watches[self.router]
-            route = Route("Watch", lambda to, left: watches.open(to, request, headers, left), deadline, True)
+            route = Route("Watch", lambda to, left: watches.open(to, request, headers, left, resumes), deadline, True)
             watch = await self.router.send(route)
             try:
                 if first := watch.peek():

@@ -5,6 +5,7 @@ The watches at one member share a stream of etcd's `Watch`, and in a sharded key
 
 import asyncio
 import time
+from contextlib import suppress
 from typing import Any
 from weakref import WeakKeyDictionary
 
@@ -40,26 +41,33 @@ class SharedWatches:
         self._shared: dict[object, WatchStream] = {}
         self._older_until: WeakKeyDictionary[Member, float] = WeakKeyDictionary()
 
-    async def open(self, member: Member, request: Request, headers: Headers, seconds: float) -> WatchCall:
-        """Starts a watch, and returns when its first message has arrived."""
+    async def open(
+        self, member: Member, request: Request, headers: Headers, seconds: float, resumes: bool
+    ) -> WatchCall:
+        """Starts a watch, and returns when its first message has arrived.
+
+        One that `resumes` waits while the member confirms others. A retry would only make their queue longer.
+        """
         deadline = time.monotonic() + seconds
         watch = (await self._stream_for(member, request, headers, deadline)).add(request)
         try:
-            async with asyncio.timeout(deadline - time.monotonic()):
-                while not watch.ready:
-                    await watch.changed()
+            while not watch.ready:
+                end = max(deadline, watch.stream.last_confirmed + seconds) if resumes else deadline
+                if end <= time.monotonic():
+                    raise member.overdue()
+                with suppress(TimeoutError):
+                    async with asyncio.timeout(end - time.monotonic()):
+                        await watch.changed()
             watch.peek()
         except BaseException as error:
             watch.close()
-            if isinstance(error, TimeoutError):
-                raise member.overdue() from None
             failure = watch.stream.call.failure
             if not (isinstance(error, RejectedError) and isinstance(watch.stream, StoreWatchStream)):
                 raise
             if not failure or failure.code != StatusCode.UNIMPLEMENTED:
                 raise
             self._older_until[member] = time.monotonic() + _OLDER_SECONDS
-            return await self.open(member, request, headers, deadline - time.monotonic())
+            return await self.open(member, request, headers, deadline - time.monotonic(), resumes)
         member.served()
         return watch
 

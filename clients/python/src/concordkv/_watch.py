@@ -164,13 +164,13 @@ class AsyncWatch(Resource):
             return await self._open_shards()
         create = WatchCreateRequest(key=start, range_end=end, start_revision=self._next_revision)
         create.prev_kv, create.progress_notify, create.fragment = self._previous, True, True
-        return await self._calls.watch(create, _require_active)
+        return await self._calls.watch(create, _require_active, self._retries > 0)
 
     async def _open_shards(self) -> WatchCall:
         span = store_pb2.KeyRange(key=self._keys.start, range_end=self._keys.end)
         request = WatchRangeRequest(range=span, cursor=self._positions.values(), prev_kv=self._previous)
         try:
-            return await self._calls.watch(request, _require_active)
+            return await self._calls.watch(request, _require_active, self._retries > 0)
         except CompactedError as error:
             raise _compacted(str(error), error.name) from None
         except RejectedError as error:

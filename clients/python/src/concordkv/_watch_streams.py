@@ -79,6 +79,8 @@ class WatchCall:
         if self._buffered_bytes > MAX_BUFFERED_BYTES and not self._partial:
             self.close()
             return
+        if not self.confirmed:
+            self.stream.last_confirmed = time.monotonic()
         self._buffer.append((message, size + _MESSAGE_BYTES))
         self._buffered_bytes += size + _MESSAGE_BYTES
         self.confirmed, self._partial = True, isinstance(message, WatchResponse) and message.fragment
@@ -106,6 +108,7 @@ class WatchStream(ABC):
         self.sent_headers = headers
         self.watches: set[WatchCall] = set()
         self.heard = time.monotonic()
+        self.last_confirmed = 0.0
         self.interruption: ConcordError | None = None
         """Why no member passes a check at the moment."""
         self.retired = False
