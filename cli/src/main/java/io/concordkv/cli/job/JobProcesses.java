@@ -19,6 +19,12 @@ import java.util.stream.Stream;
 /// the terminal from the job. Elsewhere, an orphan is found only if an earlier scan has seen it.
 public final class JobProcesses {
   private static final int PR_SET_CHILD_SUBREAPER = 36;
+  private static final int SIG_IGN = 1;
+
+  /// Signals that would end this process without its job: SIGUSR1, SIGALRM, SIGSTKFLT, SIGXCPU,
+  /// SIGVTALRM, SIGPROF, SIGIO and SIGPWR.
+  private static final List<Integer> STRAY_SIGNALS = List.of(10, 14, 16, 24, 26, 27, 29, 30);
+
   private static final int WNOHANG = 1;
 
   private final boolean adopting;
@@ -34,8 +40,18 @@ public final class JobProcesses {
     adopting =
         CallerState.isLinuxCommand() && LinuxCalls.call("prctl", PR_SET_CHILD_SUBREAPER, 1) == 0;
     foreign = adopting ? ProcessHandle.current().descendants().collect(toSet()) : Set.of();
+    if (CallerState.isLinuxCommand()) {
+      STRAY_SIGNALS.forEach(JobProcesses::survive);
+    }
     program = start.get();
     seen.add(program.process());
+  }
+
+  /// Gives a signal a handler without an effect, since the job would inherit an ignored signal.
+  private static void survive(int signal) {
+    if (LinuxCalls.call("signal", signal, LinuxCalls.address("getpid").address()) == SIG_IGN) {
+      LinuxCalls.call("signal", signal, SIG_IGN);
+    }
   }
 
   public ChildProgram program() {

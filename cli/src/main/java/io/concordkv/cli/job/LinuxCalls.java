@@ -5,6 +5,7 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
+import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
 import java.util.Arrays;
 
@@ -24,9 +25,13 @@ final class LinuxCalls {
 
   private LinuxCalls() {}
 
+  static MemorySegment address(String name) {
+    return Linker.nativeLinker().defaultLookup().findOrThrow(name);
+  }
+
   /// @param arguments integers and addresses; missing ones are 0
   static int call(String name, long... arguments) {
-    var address = Linker.nativeLinker().defaultLookup().findOrThrow(name);
+    var address = address(name);
     var all = Arrays.copyOf(arguments, MAX_ARGUMENTS);
     try {
       return (int) FUNCTION.invokeExact(address, all[0], all[1], all[2], all[3], all[4], all[5]);

@@ -122,7 +122,9 @@ final class LockedJobIT {
   void a_signal_ends_all_subprocesses_before_the_next_holder_starts() throws Exception {
     var holder =
         lock("trap 'echo cleaned >log; exit 9' TERM\n" + WORKERS + "wait", "--kill-after=2s");
-    signal("TERM", holder);
+    for (var name : List.of("USR1", "ALRM", "PROF", "TERM")) {
+      signal(name, holder);
+    }
     checkNextHolderIsAlone();
     assertThat(exit(holder)).isEqualTo(9);
     assertThat(read("log")).isEqualTo("cleaned\n");
