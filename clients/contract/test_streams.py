@@ -34,7 +34,9 @@ def test_there_can_be_more_watches_and_locks_than_streams(do, narrow, name, shar
     watches = [do.new("watch_key", client, key) for key in keys[::2]]
     watches += [do.new("watch", client, key) for key in keys[1::2]]
     locks = [do.new("lock", client, f"{name}-{{{number}}}", TTL, 0) for number in range(LOCKS)]
+    reads = narrow.metric("etcd_mvcc_range_total") if shards else 0
     time.sleep(TTL + 1)
+    assert not shards or narrow.metric("etcd_mvcc_range_total") - reads <= 2 * LOCKS, "a holder does not poll"
     for key, watch in zip(keys[::2] + keys[1::2], watches, strict=True):
         do("put", client, key, 1)
         assert do.events(watch, 1) == [f"put:{key}=1"]

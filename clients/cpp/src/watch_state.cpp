@@ -222,6 +222,7 @@ void WatchState::connect(Member& member) {
   token_ = std::move(*token);
   member_ = member.shared_from_this();
   stream_ = cursor_.open(member, {.token = token_, .keyspace = core_->options().keyspace}, signal_);
+  connected_at_ = Clock::now();
   registered_ = false;
   search_at_ = Clock::now() + check_period();
 }
@@ -286,7 +287,8 @@ void WatchState::disconnected(const Status& status) {
     connect(*member_);  // only the watch of etcd reports the oldest revision
     return;
   }
-  search_at_ = Clock::now() + backoff(++failures_);
+  // The pause counts from the start of the stream, so watches that are read in turn share it.
+  search_at_ = connected_at_ + backoff(++failures_);
   Error reason = rejected(watch_call, *member_, status);
   if (status.name == "KEYSPACE_IS_SHARDED") {
     core_->note_answer(true);

@@ -91,6 +91,7 @@ class WatchState {
   Members searched_;
   std::optional<MemberSearch> search_;
   TimePoint search_at_;
+  TimePoint connected_at_;
   /// The number of failures since the last message.
   int failures_ = 0;
   TimePoint search_limit_;

@@ -64,6 +64,7 @@ export class Watch implements AsyncIterable<WatchEvent[]>, Disposable {
   #unread?: Step;
   #endReported = false;
   #retries = 0;
+  #attempted = performance.now();
   #fragments: Event[][] = [];
   #call?: WatchCall;
 
@@ -230,7 +231,9 @@ export class Watch implements AsyncIterable<WatchEvent[]>, Disposable {
   async #findMember(): Promise<void> {
     const { signal } = this.#life;
     try {
-      await sleep(backoff(++this.#retries), signal);
+      // The pause counts from the last attempt, so watches that are read in turn share it.
+      await sleep(Math.max(0, this.#attempted + backoff(++this.#retries) - performance.now()), signal);
+      this.#attempted = performance.now();
       await this.#reconnect();
       this.#retries = 0;
     } catch (error) {

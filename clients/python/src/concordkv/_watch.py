@@ -1,6 +1,7 @@
 """Watches that continue at another member."""
 
 import asyncio
+import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
@@ -62,6 +63,7 @@ class AsyncWatch(Resource):
         self._call: WatchCall | None = None
         self._closed = False
         self._retries = 0
+        self._attempted = time.monotonic()
         self._repair: asyncio.Task[ConcordError | None] | None = None
         if after is not None:
             self._restore(str(after))
@@ -196,7 +198,9 @@ class AsyncWatch(Resource):
         """Returns a failure that ends the watch."""
         try:
             self._retries += 1
-            await asyncio.sleep(backoff(self._retries))
+            # The pause counts from the last attempt, so watches that are read in turn share it.
+            await asyncio.sleep(self._attempted + backoff(self._retries) - time.monotonic())
+            self._attempted = time.monotonic()
             await self._connect()
             self._retries = 0
         except ConcordError as error:

@@ -368,8 +368,10 @@ public final class Watcher implements AutoCloseable {
             true,
             current == null ? CallAttempt.PATIENCE_MILLIS : PATIENCE_MILLIS,
             Deadline.after(SEARCH_MILLIS, TimeUnit.MILLISECONDS));
+    // The pause counts from the last search or message, so watches that are read in turn share it.
+    long sinceMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - heardNanos);
     calls.later(
-        fruitless > 0 ? RetryBackoff.millis(fruitless) : 0,
+        fruitless > 0 ? Math.max(0, RetryBackoff.millis(fruitless) - sinceMillis) : 0,
         () -> {
           var unused = search.start().thenAccept(this::logIn);
         });

@@ -65,7 +65,7 @@ final class KeyOwnership {
         closeWatch();
       } else if (!candidacy.isStored()) {
         deleted();
-      } else if (changes != null && changes.revision() > 0) {
+      } else if (changes != null && isRegistered(changes)) {
         awaitDeletion(changes, retries);
       } else {
         retry(retries);
@@ -79,6 +79,11 @@ final class KeyOwnership {
     } catch (RuntimeException cannotKnow) {
       lose(cannotKnow);
     }
+  }
+
+  /// In a sharded keyspace, the position is a cursor.
+  private static boolean isRegistered(Watcher changes) {
+    return changes.revision() > 0 || !changes.cursor().isEmpty();
   }
 
   private void retry(int retries) {
