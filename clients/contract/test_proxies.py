@@ -5,7 +5,9 @@ import time
 
 import pytest
 
+from driver import ClientError
 from proxies import KINDS, Proxy
+from relays import Relay
 
 TTL = 10
 
@@ -54,6 +56,14 @@ def test_watches_locks_and_writes_continue_across_reloads(do, server, proxy, nam
     for number, watch in enumerate(watches):
         assert do.events(watch, 1) == [f"put:{name}/{number}=1"]
     assert do.holds("guarded", client, lock, f"{name}-guarded", 1)
+
+
+def test_a_proxy_without_its_member_is_not_taken_for_another_protocol(do, stop_later, tmp_path, name):
+    proxy = stop_later(Proxy("nginx", stop_later(Relay(None)).endpoint, tmp_path))
+    with pytest.raises(ClientError) as raised:
+        do("get", do.open(proxy.endpoint, timeout=2000), name)
+    assert "502" in raised.value.message
+    assert "gRPC" not in raised.value.message
 
 
 def test_a_value_that_the_proxy_rejects_is_no_unknown_outcome(do, server, stop_later, tmp_path, name):

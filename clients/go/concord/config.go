@@ -41,7 +41,7 @@ type Config struct {
 	// The default is 5 s.
 	RequestTimeout time.Duration
 
-	// DialTimeout limits the time in which no member accepts a connection. Then a request fails
+	// DialTimeout limits the time in which no member responds at all. Then a request fails
 	// with [ErrUnavailable]. The default is 2 s.
 	DialTimeout time.Duration
 

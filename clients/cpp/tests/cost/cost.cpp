@@ -14,8 +14,8 @@ namespace {
 const std::string value(256, 'v');
 
 struct Ours {
-  void put() { client.put("bench", value).value(); }
-  void get() { client.get("bench").value(); }
+  void put() { static_cast<void>(client.put("bench", value).value()); }
+  void get() { static_cast<void>(client.get("bench").value()); }
   void idle() { watches.push_back(open("idle/" + std::to_string(watches.size()))); }
   void watch(long count) {
     auto watch = open("bench");

@@ -332,6 +332,8 @@ class Connection(asyncio.Protocol):
             self.end(call, self.error(_TOO_LARGE, StatusCode.RESOURCE_EXHAUSTED), True)
         elif ends or status != "200" or not fields.get("content-type", "").startswith("application/grpc"):
             reason = f"the response is not gRPC: it has the HTTP status {status}"
+            if status in ("502", "503", "504"):
+                reason = f"a proxy has no response from its member: HTTP status {status}"
             self.end(call, self.error(reason, _HTTP_CODES.get(status, StatusCode.UNKNOWN)), True)
 
     def _send(self) -> None:

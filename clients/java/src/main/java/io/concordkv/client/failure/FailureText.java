@@ -52,7 +52,10 @@ public final class FailureText {
       return "context deadline exceeded";
     }
     if (text.startsWith("HTTP status code ")) {
-      return "it does not speak gRPC: " + text.lines().findFirst().orElse(text);
+      var line = text.lines().findFirst().orElse(text);
+      boolean gateway = line.matches("HTTP status code 50[234]");
+      return (gateway ? "a proxy has no response from its member: " : "it does not speak gRPC: ")
+          + line;
     }
     return text.equals("Network closed for unknown reason") ? "connection closed" : text;
   }
