@@ -1,5 +1,6 @@
 """Real reverse proxies on loopback, with their default limits or with the configurations of the manual."""
 
+import itertools
 import os
 import re
 import shutil
@@ -29,12 +30,14 @@ def documented(kind: str) -> str:
 
 
 class Proxy:
-    def __init__(self, kind: str, target: str, directory: Path, bare: bool = True) -> None:
+    def __init__(self, kind: str, targets: str, directory: Path, bare: bool = True) -> None:
+        """`targets` has one endpoint, or three with commas."""
         program = shutil.which(kind, path=f"{os.environ['PATH']}:/usr/sbin")
         if not program:
             pytest.skip(f"{kind} is not installed")
         (self.endpoint,) = free_addresses(1)
-        text = re.sub(r"10\.0\.0\.\d:2379", target, _BARE[kind] if bare else documented(kind))
+        members = itertools.cycle(targets.split(","))
+        text = re.sub(r"10\.0\.0\.\d:2379", lambda _: next(members), _BARE[kind] if bare else documented(kind))
         text = re.sub(r"(listen|bind) :?2379", rf"\1 {self.endpoint}", text)
         file = directory / f"{kind}.conf"
         if kind == "nginx":

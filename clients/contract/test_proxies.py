@@ -5,7 +5,7 @@ import time
 
 import pytest
 
-from driver import ClientError
+from driver import ClientError, eventually
 from proxies import KINDS, Proxy
 from relays import Relay
 
@@ -56,6 +56,19 @@ def test_watches_locks_and_writes_continue_across_reloads(do, server, proxy, nam
     for number, watch in enumerate(watches):
         assert do.events(watch, 1) == [f"put:{name}/{number}=1"]
     assert do.holds("guarded", client, lock, f"{name}-guarded", 1)
+
+
+def test_a_watch_leaves_a_frozen_member_behind_haproxy(do, server, stop_later, tmp_path, name):
+    frozen, *others = (stop_later(Relay(each)) for each in (server.endpoint, None, None))
+    endpoints = ",".join(each.endpoint for each in (frozen, *others))
+    proxy = stop_later(Proxy("haproxy", endpoints, tmp_path, bare=False))
+    eventually(lambda: (tmp_path / "haproxy.log").read_text().count("is DOWN"), len(others))
+    watch = do.new("watch_key", do.open(proxy.endpoint), name)
+    for each in others:
+        each.lead_to(server.endpoint)
+    frozen.silent = True
+    server.put(name, 1)
+    assert do.events(watch, 1) == [f"put:{name}=1"]
 
 
 def test_a_proxy_without_its_member_is_not_taken_for_another_protocol(do, stop_later, tmp_path, name):
