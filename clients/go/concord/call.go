@@ -276,10 +276,15 @@ func call[T any](
 		limit, old, r := firstLimit<<min(begun/width, 10), old, r
 		open++
 		begun++
-		c.spawn(func() {
+		run := func() {
 			sleep(ctx, pause)
 			results <- try(ctx, c, r, excluded, busy, old, limit, send)
-		})
+		}
+		if r.repeatable {
+			c.spawn(run)
+		} else {
+			run() // it is never hedged, and a goroutine costs a third of its time
+		}
 	}
 	begin(0)
 	var hedge <-chan time.Time
