@@ -183,7 +183,7 @@ def member() -> Iterator[str]:
         flags += [f"--initial-advertise-peer-urls={peer}", f"--initial-cluster=default={peer}", f"--data-dir={data}/d"]
         with subprocess.Popen([ROOT / "bin/etcd", *flags], stdout=log, stderr=log) as process:
             try:
-                put = [ROOT / "bin/concord", f"--endpoints={client}", "put", "bench", "first"]
+                put: Command = [ROOT / "bin/concord", f"--endpoints={client}", "put", "bench", "first"]
                 while subprocess.run(put, capture_output=True).returncode:
                     if process.poll() is not None:
                         sys.exit(f"the member stopped; see {log.name}")
