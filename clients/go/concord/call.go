@@ -283,7 +283,7 @@ func call[T any](
 		if r.repeatable {
 			c.spawn(run)
 		} else {
-			run() // it is never hedged, and a goroutine costs a third of its time
+			run() // it is never hedged, and a goroutine would add a fifth to its CPU time
 		}
 	}
 	begin(0)
