@@ -87,7 +87,7 @@ final class BusyApplicationIT {
       boolean held = lock.held() && client.kv().get(lock.key()).isPresent();
       client.kv().delete(lock.key());
       var lost = lock.lost().get(30, TimeUnit.SECONDS);
-      IO.println("held=" + held + " lost=" + lost.getMessage().contains("was deleted"));
+      IO.println("held=" + held + " lost=" + lost.toString().contains("was deleted"));
     }
   }
 }
