@@ -1,5 +1,6 @@
 """Servers of gRPC for answers that a real cluster gives only by chance. They work on encoded messages."""
 
+import itertools
 import threading
 import time
 from collections.abc import Callable, Iterator
@@ -21,6 +22,20 @@ def field(number: int, value: int | str | bytes) -> bytes:
 
 def _varint(number: int) -> bytes:
     return bytes([number]) if number < 128 else bytes([number & 127 | 128]) + _varint(number >> 7)
+
+
+def fields(message: bytes) -> dict[int, int | bytes]:
+    """Decodes the numbers and the nested bytes of a message. Of a repeated field, it keeps the last value."""
+    found: dict[int, int | bytes] = {}
+    rest = iter(message)
+
+    def varint(byte: int) -> int:
+        return byte if byte < 128 else byte & 127 | varint(next(rest)) << 7
+
+    for first in rest:
+        tag, value = varint(first), varint(next(rest))
+        found[tag >> 3] = bytes(itertools.islice(rest, value)) if tag & 7 == 2 else value
+    return found
 
 
 class ScriptedMember(grpc.GenericRpcHandler):
@@ -55,11 +70,16 @@ class PassingMember(ScriptedMember):
     def __init__(self, target: str) -> None:
         self.on_request: Callable[[str, grpc.ServicerContext], object] = lambda method, context: None
         self.on_headers: Callable[[str, dict[str, str], grpc.ServicerContext], object] = lambda *_: None
+        self.commits: list[bytes] = []
+        """The requests of `Store/Commit`."""
         self._channel = grpc.insecure_channel(target, [("grpc.enable_http_proxy", 0)])
         super().__init__(self._pass_on)
 
     def _pass_on(self, method: str, requests: Iterator[bytes], context: grpc.ServicerContext) -> Iterator[bytes]:
         self.on_request(method, context)
+        if method.endswith("/Commit"):
+            self.commits.append(request := next(requests))
+            requests = iter([request])
         sent = [each for each in context.invocation_metadata() if each.key != "user-agent"]
         call = self._channel.stream_stream(method)(requests, metadata=sent)
         context.add_callback(call.cancel)

@@ -66,6 +66,29 @@ class Relay:
         _shut(sink)
 
 
+class StatusLosingRelay(Relay):
+    """Ends the next call with `marker` in its request without a status, as a proxy that loses trailers."""
+
+    marker: bytes | None = None
+    lost = 0
+    _stream = b""
+
+    def _copy(self, source: socket.socket, sink: socket.socket, answers: bool) -> None:
+        data, headers, end_stream, preface_bytes = 0, 1, 1, 24
+        with suppress(OSError), source.makefile("rb") as frames:
+            sink.sendall(b"" if answers else frames.read(preface_bytes))
+            while len(head := frames.read(9)) == 9:
+                payload, kind, stream = frames.read(int.from_bytes(head[:3], "big")), head[3], head[5:]
+                if not answers and self.marker and self.marker in payload:
+                    self.marker, self._stream = None, stream
+                elif answers and kind == headers and head[4] & end_stream and stream == self._stream:
+                    # An earlier call has put these trailers into the table of HPACK, so they can be dropped.
+                    head, payload, self._stream = bytes([0, 0, 0, data, end_stream]) + stream, b"", b""
+                    self.lost += 1
+                sink.sendall(head + payload)
+        _shut(sink)
+
+
 class HttpProxy(Relay):
     """Accepts `CONNECT` for its target only."""
 

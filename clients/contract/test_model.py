@@ -208,6 +208,23 @@ def test_a_transaction_writes_all_shards(world, name):
     assert world.keyspace.contents(f"{name}/") == [f"{second}=0"]
 
 
+@only_concordkv
+@covers("add")
+def test_adds(world, name):
+    for key in world.keys(name):
+        assert world("add", key, 5) == ["5"]
+        assert world("add", key, -7, -2, 0) == ["-2"]
+    assert world.keyspace.contents(f"{name}/") == sorted(pairs(world.keys(name), -2))
+
+
+@covers("transact:sum")
+def test_a_transaction_adds_in_all_shards(world, name):
+    first, second = keys = world.keys(name)
+    world.write(keys, 100)
+    world("transact", f"sum:{first}=-10,0", f"sum:{second}=10,-,110")
+    assert world.keyspace.contents(f"{name}/") == sorted([f"{first}=90", f"{second}=110"])
+
+
 def test_a_transaction_with_writes_reads_one_point_in_time_beside_a_writer(world, do, name):
     keys, client = world.keys(name), world.client()
     counters = world.keys(f"{name}-count")
@@ -220,17 +237,19 @@ def test_a_transaction_with_writes_reads_one_point_in_time_beside_a_writer(world
 
 
 @only_concordkv
-@covers("transact_across", *(f"transact_across:{step}" for step in ("in", "get", "scan", "add", "put", "delete")))
+@covers(
+    "transact_across", *(f"transact_across:{step}" for step in ("in", "get", "scan", "add", "sum", "put", "delete"))
+)
 def test_a_transaction_across_keyspaces(world, server, name):
     other = server.create_keyspace(name, settings={"transactions": True})
     first, second = keys = world.keys(name)
     world.write(keys, 100)
     other.put("old", 7)
     here = [f"in:{world.name}", f"get:{second}", f"add:{first}=-1", f"add:{second}=-1", f"scan:{name}/"]
-    there = [f"in:{name}", "get:old", "delete:old", "put:new=2"]
+    there = [f"in:{name}", "get:old", "delete:old", "put:new=2", "sum:count=3"]
     assert world("transact_across", *there, *here) == ["old=7", f"{second}=100", *sorted(pairs(keys, 99))]
     assert world.keyspace.contents(f"{name}/") == sorted(pairs(keys, 99))
-    assert other.contents("new") + other.contents("old") == ["new=2"]
+    assert other.contents("count") + other.contents("new") + other.contents("old") == ["count=3", "new=2"]
 
 
 @covers("watch", "watch_key", "next")

@@ -7,6 +7,7 @@ import grpc
 import pytest
 
 from members import PassingMember, ScriptedMember, plain_answer, reject
+from relays import StatusLosingRelay
 from servers import only_concordkv
 
 
@@ -43,6 +44,18 @@ def test_a_read_backs_off_from_an_unavailable_member(do, stop_later):
     endpoints, times = failing(stop_later, 1, lambda context: reject(context, "UNAVAILABLE", "TIMEOUT"))
     do.failure("get", do.open(endpoints, timeout=3000), "the-key")
     assert 2 <= len(times) <= 25
+
+
+def test_a_read_without_a_status_is_repeated_and_such_a_write_is_unknown(do, server, stop_later, name):
+    relay = stop_later(StatusLosingRelay(server.endpoint))
+    client = do.open(relay.endpoint)
+    do("put", client, name, 1)
+    relay.marker = name.encode()
+    assert do("get", client, name) == ["1"]
+    relay.marker = name.encode()
+    assert do.failure("put", client, name, 2).kind == "unknown"
+    assert relay.lost == 2
+    assert [pair["version"] for pair in server.pairs(name) if pair["key"] == name] == ["2"]
 
 
 def test_a_watch_backs_off_and_recovers(do, server, relay, stop_later, name):

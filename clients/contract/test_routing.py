@@ -97,6 +97,52 @@ def test_routes_follow_a_new_leader(do, nodes, stop_later, name, hints):
     puts.await_leaders(do, client)
 
 
+def test_adds_and_transactions_go_to_the_leaders_of_their_shards(do, nodes, stop_later, name):
+    admin, members, calls = nodes[0], [stop_later(PassingMember(node.endpoint)) for node in nodes], []
+    admin.create_keyspace(name, 3, settings={"replicas": 1})
+    keys = [admin.word_in_shard(name, place) for place in range(3)]
+    leaders = [shard["placement"][0] for shard in admin.shards_in_order(name)]
+    assert len(set(leaders)) == 3
+    for node, member in zip(nodes, members, strict=True):
+        member.on_request = lambda method, _, at=node.id(): calls.append((method.rpartition("/")[2], at))  # noqa: B008
+    client = do.open(endpoints(members), keyspace=name)
+
+    def route(*command):
+        calls.clear()
+        do(command[0], client, *command[1:])
+        return [(method == "Commit", at) for method, at in calls if method in ("Range", "Txn", "Read", "Commit")]
+
+    for key, leader in zip(keys, leaders, strict=True):
+        eventually(lambda key=key: route("add", key, 1), [(True, leader)])
+    for first, second in ((0, 1), (2, 1), (2, 0)):
+        steps = f"add:{keys[first]}=-1", f"add:{keys[second]}=1"
+        expected = [(False, leaders[first]), (False, leaders[second]), (True, leaders[max(first, second)])]
+        eventually(lambda steps=steps: route("transact", *steps), expected)
+
+
+def test_adds_follow_a_new_leader_without_hints(do, nodes, stop_later, name):
+    admin, members, calls = nodes[0], [stop_later(PassingMember(node.endpoint)) for node in nodes], []
+    admin.create_keyspace(name, 2)
+    key = admin.word_in_shard(name, 0)
+    for node, member in zip(nodes, members, strict=True):
+        member.on_request = lambda method, _, at=node.id(): method.endswith("/Commit") and calls.append(at)  # noqa: B008
+    client = do.open(endpoints(members), keyspace=name)
+
+    def add_reaches_the_leader():
+        do("add", client, key, 1)
+        return calls[-1] == admin.shards_in_order(name)[0].get("leader")
+
+    eventually(add_reaches_the_leader)
+    # Their responses name the leader, and this hint becomes outdated.
+    for _ in range(20):
+        do("put", client, key, 0)
+    shard = admin.shards_in_order(name)[0]
+    heir = next(each for each in shard["placement"] if each != shard["leader"])
+    admin.call("concordkv/inspection/transferleader", shard=shard["id"], to=heir, **{"from": shard["leader"]})
+    eventually(lambda: admin.shards_in_order(name)[0].get("leader"), heir)
+    eventually(add_reaches_the_leader)
+
+
 def test_each_of_many_puts_goes_to_its_shard(do, nodes, stop_later, name):
     nodes[0].create_keyspace(name, 3)
     puts = ObservedPuts(nodes, stop_later)

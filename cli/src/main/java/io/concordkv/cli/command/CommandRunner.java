@@ -31,6 +31,7 @@ public final class CommandRunner {
             new PutCommand(),
             new GetCommand(),
             new DelCommand(),
+            new AddCommand(),
             new TxnCommand(),
             new WatchCommand(),
             new LeaseCommand(),

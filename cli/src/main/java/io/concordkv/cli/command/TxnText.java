@@ -9,6 +9,7 @@ import io.concordkv.proto.etcdserverpb.Compare;
 import io.concordkv.proto.etcdserverpb.Compare.CompareResult;
 import io.concordkv.proto.etcdserverpb.Compare.CompareTarget;
 import io.concordkv.proto.etcdserverpb.RequestOp;
+import io.concordkv.proto.v1.Write;
 import java.util.List;
 import picocli.CommandLine;
 
@@ -147,6 +148,27 @@ public final class TxnText {
     } catch (CommandLine.ParameterException e) {
       throw invalid("invalid txn request: " + line + " (" + e.getMessage() + ")");
     }
+  }
+
+  /// Parses a write of a commit across keyspaces, which may also be an add. It sets no keyspace.
+  public static Write.Builder write(String line) {
+    var words = words(line);
+    if (words.indexOf("add") == 0) {
+      try {
+        var rest = words.stream().skip(1).toArray(String[]::new);
+        return Write.newBuilder().setAdd(parsed(new AddArguments(), rest).request());
+      } catch (CommandLine.ParameterException e) {
+        throw invalid("invalid txn request: " + line + " (" + e.getMessage() + ")");
+      }
+    }
+    var operation = operation(line);
+    return switch (operation.getRequestCase()) {
+      case REQUEST_PUT -> Write.newBuilder().setPut(operation.getRequestPut());
+      case REQUEST_DELETE_RANGE ->
+          Write.newBuilder().setDeleteRange(operation.getRequestDeleteRange());
+      case REQUEST_RANGE, REQUEST_TXN, REQUEST_NOT_SET ->
+          throw invalid("only put, del and add can write: " + line);
+    };
   }
 
   private static <A> A parsed(A arguments, String[] words) {

@@ -17,6 +17,8 @@ final class UsageErrors {
   private static final Map<String, String> OTHER_NAMES =
       Map.ofEntries(
           entry("insert", "put"),
+          entry("incr", "add"),
+          entry("decr", "add"),
           entry("remove", "del"),
           entry("rm", "del"),
           entry("read", "get"),

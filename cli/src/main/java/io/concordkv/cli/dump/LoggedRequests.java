@@ -2,6 +2,7 @@ package io.concordkv.cli.dump;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import io.concordkv.mvcc.Addition;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.RangeQuery;
@@ -21,6 +22,8 @@ import io.concordkv.server.wire.ByteStrings;
 final class LoggedRequests {
   /// The number of a target that etcd does not have.
   private static final int COUNT_TARGET = 64;
+
+  private static final int SUM_TARGET = 65;
 
   private LoggedRequests() {}
 
@@ -108,7 +111,11 @@ final class LoggedRequests {
       case MOD -> message.setModRevision(compare.number());
       case LEASE -> message.setLease(compare.number());
       case VALUE -> message.setValue(ByteStrings.of(compare.value()));
-      // Only transactions over several keyspaces have it.
+      // Only the steps of transactions have these two.
+      case SUM ->
+          message
+              .setTargetValue(SUM_TARGET)
+              .setValue(ByteString.copyFromUtf8(String.valueOf(Addition.of(compare))));
       case COUNT -> message.setTargetValue(COUNT_TARGET).setVersion(compare.number());
     }
     return message.build();

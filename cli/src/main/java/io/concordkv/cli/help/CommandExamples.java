@@ -20,6 +20,8 @@ public final class CommandExamples {
       concord get greeting --rev=12
       concord del greeting
       concord del workers/ --prefix
+      concord add visits 1
+      concord add stock -1 --min=0
       concord watch workers/ --prefix
       concord watch greeting --rev=12
       printf 'value("stock") = "4"\\n\\nput stock 3\\n\\nget stock\\n' | concord txn

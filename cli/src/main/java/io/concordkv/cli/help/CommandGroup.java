@@ -7,7 +7,7 @@ import picocli.CommandLine;
 
 /// The commands of `concord` by task. Common groups and common commands come first.
 public enum CommandGroup {
-  KEYS("Read and write keys", "put get del watch txn lease shell"),
+  KEYS("Read and write keys", "put get del add watch txn lease shell"),
   SERVERS("Run servers", "server cluster demo etcd"),
   HEALTH("Check a cluster", "status doctor top du endpoint alarm watchers connections check"),
   COPIES(

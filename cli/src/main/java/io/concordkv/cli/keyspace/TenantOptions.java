@@ -96,7 +96,7 @@ public final class TenantOptions {
     return password;
   }
 
-  /// Creates a keyspace and gives it its root, or else tells who can use it.
+  /// Creates a keyspace with its root user. Without a root password, it explains the access rules.
   ///
   /// @param create gets the settings of these options
   public Keyspace create(

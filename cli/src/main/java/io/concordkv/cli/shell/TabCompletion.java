@@ -18,7 +18,8 @@ import picocli.CommandLine;
 
 /// Completion by the tab key: commands, flags after a dash, otherwise keys.
 final class TabCompletion implements Completer {
-  private static final Set<String> TAKE_KEYS = new TreeSet<>(List.of("get", "put", "del", "watch"));
+  private static final Set<String> TAKE_KEYS =
+      new TreeSet<>(List.of("get", "put", "del", "add", "watch"));
 
   private final KeySource keys;
   private final CommandLine commands;
@@ -52,7 +53,7 @@ final class TabCompletion implements Completer {
           .filter(name -> name.startsWith("--"))
           .sorted()
           .forEach(name -> add(candidates, name));
-    } else if (TAKE_KEYS.contains(command.getCommandName())) {
+    } else if (depth == 1 && TAKE_KEYS.contains(command.getCommandName())) {
       keys.startingWith(line.word()).stream()
           .filter(TabCompletion::isPlain)
           .forEach(key -> add(candidates, key));

@@ -10,7 +10,6 @@ import io.concordkv.cli.text.WordSplitter;
 import io.concordkv.client.transaction.TransactionPriority;
 import io.concordkv.proto.v1.CommitRequest;
 import io.concordkv.proto.v1.Condition;
-import io.concordkv.proto.v1.Write;
 import java.io.IOException;
 import java.util.ArrayList;
 import picocli.CommandLine.Command;
@@ -24,6 +23,7 @@ import picocli.CommandLine.Option;
       "Input: comparisons, an empty line, writes. Each line begins with a keyspace:",
       "  orders value(\"stock/apples\") = \"4\"     (also create, mod, ver, lease; = != < >)",
       "  orders put stock/apples 3               (also del)",
+      "  orders add stock/pears -1 --min=0       (also --max)",
       "Prints SUCCESS, or FAILURE if a comparison is false. Then nothing is written,",
       "and the error output names that comparison.",
       "Each keyspace must allow it: concord keyspace alter NAME --transactions"
@@ -48,7 +48,7 @@ final class CommitCommand extends ClientCommand {
               .setCompare(TxnText.comparison(rest(line))));
     }
     for (var line = next(lines); !line.isEmpty(); line = next(lines)) {
-      request.addWrites(write(line));
+      request.addWrites(TxnText.write(rest(line)).setKeyspace(keyspace(line)));
     }
     if (request.getWritesCount() == 0) {
       throw new CommandFailure(
@@ -83,16 +83,5 @@ final class CommitCommand extends ClientCommand {
 
   private static String rest(String line) {
     return WordSplitter.trimmed(line.substring(keyspace(line).length()));
-  }
-
-  private static Write write(String line) {
-    var operation = TxnText.operation(rest(line));
-    var write = Write.newBuilder().setKeyspace(keyspace(line));
-    return switch (operation.getRequestCase()) {
-      case REQUEST_PUT -> write.setPut(operation.getRequestPut()).build();
-      case REQUEST_DELETE_RANGE -> write.setDeleteRange(operation.getRequestDeleteRange()).build();
-      case REQUEST_RANGE, REQUEST_TXN, REQUEST_NOT_SET ->
-          throw new CommandFailure(ExitCode.INVALID_INPUT, "only put and del can write: " + line);
-    };
   }
 }

@@ -447,8 +447,14 @@ final class CallAttempt<Q, A> {
     return switch (status.getCode()) {
       case UNAVAILABLE -> true;
       // A lost connection. gRPC reports it as unknown if it occurs during a write.
-      case UNKNOWN, INTERNAL, CANCELLED -> !trace.answered();
+      case UNKNOWN, INTERNAL, CANCELLED -> !trace.answered() || lacksStatus(status);
       default -> false;
     };
+  }
+
+  /// Whether the response has ended without trailers, which a proxy can lose. gRPC shows this only
+  /// in the text.
+  private static boolean lacksStatus(Status status) {
+    return String.valueOf(status.getDescription()).startsWith("Received unexpected EOS on");
   }
 }

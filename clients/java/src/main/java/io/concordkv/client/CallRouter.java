@@ -394,17 +394,15 @@ final class CallRouter implements MemberOrder, AutoCloseable {
   }
 
   /// As [#read], for several keyspaces. The call has the tokens for all of them.
-  <Q, A> CompletableFuture<A> readKeyspaces(MethodDescriptor<Q, A> method, Q request) {
-    return logins.with(headers -> call(method, request, CallKind.READ, this, headers));
+  <Q, A> CompletableFuture<A> readKeyspaces(
+      MethodDescriptor<Q, A> method, Q request, MemberOrder order) {
+    return logins.with(headers -> call(method, request, CallKind.READ, order, headers));
   }
 
   /// As [#write], for several keyspaces. The call has the tokens for all of them.
-  ///
-  /// @param member the id of the member that knows the locks of the transaction; 0: none
   <Q, A> CompletableFuture<A> writeKeyspaces(
-      MethodDescriptor<Q, A> method, Q request, long member) {
-    return logins.with(
-        headers -> call(method, request, CallKind.WRITE, shards.startingAt(member), headers));
+      MethodDescriptor<Q, A> method, Q request, MemberOrder order) {
+    return logins.with(headers -> call(method, request, CallKind.WRITE, order, headers));
   }
 
   /// Sends a read to one member only.

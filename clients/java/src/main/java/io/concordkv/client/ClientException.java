@@ -243,14 +243,19 @@ public abstract sealed class ClientException extends RuntimeException {
     private final Endpoint endpoint;
 
     OutcomeUnknown(String call, Endpoint endpoint, String reason, Throwable cause) {
-      super(
+      this(
           call
               + " at "
               + endpoint
               + " may or may not have been applied: "
               + reason
               + "; check before you repeat it",
+          endpoint,
           cause);
+    }
+
+    OutcomeUnknown(String message, Endpoint endpoint, Throwable cause) {
+      super(message, cause);
       this.endpoint = endpoint;
     }
 

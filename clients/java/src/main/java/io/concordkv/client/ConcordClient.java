@@ -1,10 +1,12 @@
 package io.concordkv.client;
 
+import io.concordkv.client.failure.FailureText;
 import io.concordkv.client.index.IndexClient;
 import io.concordkv.client.inspection.BackupClient;
 import io.concordkv.client.inspection.InspectionClient;
 import io.concordkv.client.inspection.JournalClient;
 import io.concordkv.client.inspection.ShadowClient;
+import io.concordkv.client.kv.AtomicAdds;
 import io.concordkv.client.kv.IsolationLevel;
 import io.concordkv.client.kv.OptimisticTransaction;
 import io.concordkv.client.series.SeriesClient;
@@ -28,6 +30,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A client of one cluster. It is thread-safe and keeps one connection per endpoint, opened on
@@ -57,8 +60,8 @@ public final class ConcordClient implements AutoCloseable {
     this.auth = new AuthClient(calls);
     this.keyspaces = new KeyspaceClient(calls);
     this.store = new StoreClient(calls);
-    this.transactions =
-        new StoreTransactions(new OverloadRetries(store, calls.options().callTimeout()));
+    var retries = new OverloadRetries(store, calls.options().callTimeout());
+    this.transactions = new StoreTransactions(retries, retries::commitWithoutLocks);
     this.blocks =
         new SpanningTransactions(new TransactionRoute(calls), transactions, calls::aborted);
     this.placement = new PlacementClient(calls);
@@ -216,7 +219,8 @@ public final class ConcordClient implements AutoCloseable {
   /// Runs `block` in a serializable transaction, and commits its writes atomically. Its keys may be
   /// in any shards and keyspaces. If another client has changed a key that the block has read, the
   /// block is retried, for at most 100 attempts, so it must have no side effects. An exception from
-  /// the block ends the transaction without a write.
+  /// the block ends the transaction without a write. After a conflict, the transactions of this
+  /// client take turns at the contended keys.
   ///
   /// @throws ClientException.Rejected with the code `ABORTED` if every attempt had a conflict
   /// @throws ClientException.OutcomeUnknown if the commit may have been applied. One that spans
@@ -228,14 +232,15 @@ public final class ConcordClient implements AutoCloseable {
   /// As [#transact(Function)], at another isolation level.
   public <T extends @Nullable Object> T transact(
       IsolationLevel level, Function<OptimisticTransaction, T> block) {
-    return blocks.run(level, TransactionPriority.NORMAL, block);
+    return rejectingFailedAdds(() -> blocks.run(level, TransactionPriority.NORMAL, block));
   }
 
   /// As [#transact(Function)], with a priority for locks and under overload. Another priority than
   /// `NORMAL` needs the setting `transactions`.
   public <T extends @Nullable Object> T transact(
       TransactionPriority priority, Function<OptimisticTransaction, T> block) {
-    return blocks.run(IsolationLevel.SERIALIZABLE_SNAPSHOT, priority, block);
+    return rejectingFailedAdds(
+        () -> blocks.run(IsolationLevel.SERIALIZABLE_SNAPSHOT, priority, block));
   }
 
   /// An older form of [#transact(Function)], whose reads and writes each name their keyspace. Each
@@ -260,7 +265,18 @@ public final class ConcordClient implements AutoCloseable {
       TransactionIsolation isolation,
       TransactionPriority priority,
       Function<ClientTransaction, T> block) {
-    return transactions.run(isolation, priority, block, calls::aborted);
+    return rejectingFailedAdds(() -> transactions.run(isolation, priority, block, calls::aborted));
+  }
+
+  /// Gives an add that the client has computed the exception of one that the server has rejected.
+  private <T extends @Nullable Object> T rejectingFailedAdds(Supplier<T> transaction) {
+    try {
+      return transaction.get();
+    } catch (AtomicAdds.Failure failure) {
+      var status = failure.getStatus();
+      throw new ClientException.Rejected(
+          status.getCode(), FailureText.of(status), calls.preferred(), failure);
+    }
   }
 
   /// Cancels all calls and closes all connections.

@@ -1,6 +1,7 @@
 package io.concordkv.client;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.client.kv.AtomicAdds;
 import io.concordkv.client.kv.CursorText;
 import io.concordkv.client.kv.KeyScan;
 import io.concordkv.client.kv.KvBatch;
@@ -238,6 +239,41 @@ public final class KvClient {
     var byKey = new LinkedHashMap<String, PutResult>();
     puts.keySet().forEach(key -> byKey.put(key, results.next()));
     return byKey;
+  }
+
+  /// Atomically adds `delta` to the integer in a key, and returns the sum. The value is a signed
+  /// 64-bit integer as decimal text; a missing key counts as 0. The key keeps its lease. It needs
+  /// the permissions to read and to write.
+  ///
+  /// Without a response, the client resends the add for up to 2 minutes. It takes effect at most
+  /// once.
+  ///
+  /// @throws ClientException.Rejected with `NOT_AN_INTEGER` or `INTEGER_OVERFLOW`, or with
+  ///   `ADD_TO_VALIDATED_KEY` if a validator checks the key. With etcd and members of release
+  ///   1.0.0, it [is unsupported][ClientException.Rejected#isUnsupported]
+  /// @throws ClientException.OutcomeUnknown if the outcome or the sum is still unknown after that
+  ///   time
+  public long add(ByteString key, long delta) {
+    return add(key, delta, Long.MIN_VALUE, Long.MAX_VALUE);
+  }
+
+  /// As [#add(ByteString, long)], with inclusive bounds for the sum.
+  ///
+  /// @param min `Long.MIN_VALUE` for none
+  /// @param max `Long.MAX_VALUE` for none
+  /// @throws ClientException.Rejected with `OUT_OF_BOUNDS` if the sum would be outside them
+  public long add(ByteString key, long delta, long min, long max) {
+    return new StoreClient(calls).add(AtomicAdds.of(key, delta, min, max));
+  }
+
+  /// As [#add(ByteString, long)], with the key encoded as UTF-8.
+  public long add(String key, long delta) {
+    return add(ByteString.copyFromUtf8(key), delta);
+  }
+
+  /// As [#add(ByteString, long, long, long)], with the key encoded as UTF-8.
+  public long add(String key, long delta, long min, long max) {
+    return add(ByteString.copyFromUtf8(key), delta, min, max);
   }
 
   ClientException aborted(String reason) {

@@ -75,7 +75,7 @@ public final class LeaseClient {
     return Math.max(1, timeToLive.plusSeconds(1).minusNanos(1).toSeconds());
   }
 
-  /// Grants a lease that nobody renews, and makes a write with it. Several members may get the
+  /// Grants a lease without renewals, and makes a write with it. Several members may get the
   /// request for the lease: an unused one just expires.
   <T> T expiring(Duration timeToLive, LongFunction<T> write) {
     if (timeToLive.isNegative() || timeToLive.isZero()) {

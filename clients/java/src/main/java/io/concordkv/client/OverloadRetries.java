@@ -43,6 +43,10 @@ record OverloadRetries(StoreClient store, Duration timeout) implements StoreCall
     return send(timeout, () -> store.commit(request));
   }
 
+  CommitResponse commitWithoutLocks(CommitRequest request) {
+    return send(timeout, () -> store.commit(request, 0));
+  }
+
   @Override
   public LockResponse lock(LockRequest request) {
     return send(timeout, () -> store.lock(request));

@@ -8,6 +8,7 @@ import io.concordkv.client.kv.SplitScans;
 import io.concordkv.client.shard.ShardTable;
 import io.concordkv.proto.etcdserverpb.RequestOp;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
+import io.concordkv.proto.v1.KeyRange;
 import io.concordkv.proto.v1.Keyspace;
 import io.concordkv.proto.v1.KeyspacesGrpc;
 import io.concordkv.proto.v1.ListKeyspacesRequest;
@@ -51,7 +52,8 @@ import org.jspecify.annotations.Nullable;
 /// 4. When responses show that a replica has moved, or a member refuses a call because of its
 ///    shard, the client reads the shards again, and any member serves the call meanwhile.
 ///
-/// All other calls, such as commits, move to a random member after step 1.
+/// Reads and commits of the service `Store` start at a leader, too ([#leaderOfLast]). All other
+/// calls move to a random member after step 1.
 final class ShardDiscovery {
   /// The id of the member that answers. Only sharded keyspaces send it.
   static final Metadata.Key<String> MEMBER =
@@ -261,6 +263,32 @@ final class ShardDiscovery {
     };
   }
 
+  /// Returns the order of all members for a call of the service `Store`. It begins with the leader
+  /// of the last shard of `ranges`, if they are all in the client's keyspace. A burst blocks until
+  /// the first routes are loaded.
+  MemberOrder leaderOfLast(List<KeyRange> ranges) {
+    var own = calls.options().keyspace();
+    if (ranges.isEmpty()
+        || !ranges.stream()
+            .map(KeyRange::getKeyspace)
+            .allMatch(name -> name.isEmpty() || name.equals(own))) {
+      return calls;
+    }
+    var routes = awaitedByBurst();
+    if (routes != null) {
+      CallRouter.await(routes);
+    }
+    var now = sharded() ? now() : null;
+    if (now == null) {
+      return calls;
+    }
+    // The responses have no hints, so only the list of the shards shows new leaders and splits.
+    var shard = now.table().last(ranges);
+    hintless.add(shard.getId());
+    renew();
+    return route(now, shard).leaderFirst();
+  }
+
   /// Call it when the known members have changed: the routes choose from them.
   void forgetRoutes() {
     var now = known;
@@ -375,7 +403,7 @@ final class ShardDiscovery {
     return now;
   }
 
-  /// Reads the shards again, because a route is wrong.
+  /// Reads the shards again, because a route may be wrong.
   ///
   /// @return false: they were read a short time ago
   boolean renew() {

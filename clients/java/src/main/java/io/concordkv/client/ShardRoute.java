@@ -66,6 +66,11 @@ final class ShardRoute {
     return hint == 0 ? shard.getLeader() : hint;
   }
 
+  /// The members, beginning with the shard's leader.
+  MemberOrder leaderFirst() {
+    return leaderFirst;
+  }
+
   /// The members, beginning with one of them.
   private final class Order implements MemberOrder {
     private volatile List<MemberConnection> members;

@@ -1,11 +1,14 @@
 package io.concordkv.client;
 
+import com.google.protobuf.ByteString;
 import io.concordkv.client.failure.ErrorNames;
 import io.concordkv.client.failure.RetryBackoff;
 import io.concordkv.client.transaction.StoreCalls;
 import io.concordkv.client.transaction.StoreTransactions;
+import io.concordkv.proto.v1.Add;
 import io.concordkv.proto.v1.CommitRequest;
 import io.concordkv.proto.v1.CommitResponse;
+import io.concordkv.proto.v1.KeyRange;
 import io.concordkv.proto.v1.ListTransactionsRequest;
 import io.concordkv.proto.v1.LockRequest;
 import io.concordkv.proto.v1.LockResponse;
@@ -15,9 +18,12 @@ import io.concordkv.proto.v1.ReadResponse;
 import io.concordkv.proto.v1.ReleaseRequest;
 import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.proto.v1.TransactionRank;
+import io.concordkv.proto.v1.Write;
 import io.grpc.Status;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 
 /// Reads and atomic commits over several keyspaces. Most programs use
 /// [ConcordClient#transact(io.concordkv.client.transaction.TransactionIsolation,
@@ -30,8 +36,8 @@ public final class StoreClient implements StoreCalls {
   private static final long FIRST_PAUSE_MILLIS = 20;
   private static final long MAX_PAUSE_MILLIS = 1000;
 
-  /// The begin of the answer to a request for a lock that another transaction has. The client must
-  /// not simply try again, since the lock may be held for long.
+  /// Maximum number of idempotency keys with which a single add is sent.
+  private static final int MAX_ADD_ATTEMPTS = 10;
 
   private final CallRouter calls;
 
@@ -42,7 +48,14 @@ public final class StoreClient implements StoreCalls {
   /// Reads ranges of several keyspaces, all as of one point in time.
   @Override
   public ReadResponse read(ReadRequest request) {
-    return CallRouter.await(calls.readKeyspaces(StoreGrpc.getReadMethod(), request));
+    var first =
+        request.getRangesList().stream()
+            .limit(1)
+            .map(range -> range.toBuilder().clearRangeEnd().build())
+            .toList();
+    return CallRouter.await(
+        calls.readKeyspaces(
+            StoreGrpc.getReadMethod(), request, calls.shards().leaderOfLast(first)));
   }
 
   /// Commits writes to several keyspaces. Without an answer, the client sends the commit again for
@@ -52,25 +65,32 @@ public final class StoreClient implements StoreCalls {
   /// @throws ClientException.OutcomeUnknown if there is still no answer
   @Override
   public CommitResponse commit(CommitRequest request) {
+    return commit(request, request.getRank().getNode());
+  }
+
+  /// @param lockNode the ID of the member that knows the locks of the transaction, or 0 for none
+  CommitResponse commit(CommitRequest request, long lockNode) {
     long start = System.nanoTime();
     long pauseMillis = FIRST_PAUSE_MILLIS;
     var first =
         request.getIdempotencyKey().isEmpty()
             ? request.toBuilder().setIdempotencyKey(StoreTransactions.newKey()).build()
             : request;
-    var next = first;
     ClientException.OutcomeUnknown unknown = null;
     while (true) {
+      var order =
+          lockNode == 0
+              ? calls.shards().leaderOfLast(ranges(first))
+              : calls.shards().startingAt(lockNode);
+      var next = unknown == null ? first : resent(first, System.nanoTime() - start);
       try {
-        return CallRouter.await(
-            calls.writeKeyspaces(StoreGrpc.getCommitMethod(), next, next.getRank().getNode()));
+        return CallRouter.await(calls.writeKeyspaces(StoreGrpc.getCommitMethod(), next, order));
       } catch (ClientException.OutcomeUnknown failure) {
         unknown = failure;
-        next = first.toBuilder().setResent(true).build();
       } catch (ClientException failure) {
         // The earlier request may still take effect, whatever happened to this one.
         if (unknown == null) {
-          throw failure;
+          throw explainUnsupportedAdd(first, failure);
         } else if (isOfDroppedKeyspace(failure)) {
           throw unknown;
         }
@@ -81,6 +101,82 @@ public final class StoreClient implements StoreCalls {
       CallRouter.pause(RetryBackoff.jitter(pauseMillis));
       pauseMillis = Math.min(MAX_PAUSE_MILLIS, 2 * pauseMillis);
     }
+  }
+
+  /// A request that the caller has already marked as resent keeps its earlier age, or an unknown
+  /// one.
+  private static CommitRequest resent(CommitRequest first, long elapsedNanos) {
+    if (first.getResent() && first.getAgeMillis() == 0) {
+      return first;
+    }
+    int elapsedMillis = (int) Math.max(1, TimeUnit.NANOSECONDS.toMillis(elapsedNanos));
+    return first.toBuilder()
+        .setResent(true)
+        .setAgeMillis(first.getAgeMillis() + elapsedMillis)
+        .build();
+  }
+
+  /// The keys that a commit validates, compares or writes.
+  private static List<KeyRange> ranges(CommitRequest request) {
+    var ranges = new ArrayList<KeyRange>();
+    request.getValidateList().forEach(read -> ranges.add(read.getRange()));
+    for (var condition : request.getConditionsList()) {
+      var compare = condition.getCompare();
+      ranges.add(range(condition.getKeyspace(), compare.getKey(), compare.getRangeEnd()));
+    }
+    for (var write : request.getWritesList()) {
+      var delete = write.getDeleteRange();
+      var key =
+          write.hasAdd()
+              ? write.getAdd().getKey()
+              : write.hasPut() ? write.getPut().getKey() : delete.getKey();
+      ranges.add(range(write.getKeyspace(), key, delete.getRangeEnd()));
+    }
+    return ranges;
+  }
+
+  private static KeyRange range(String keyspace, ByteString key, ByteString end) {
+    return KeyRange.newBuilder().setKeyspace(keyspace).setKey(key).setRangeEnd(end).build();
+  }
+
+  /// Replaces the misleading errors of servers that do not know adds.
+  private static ClientException explainUnsupportedAdd(
+      CommitRequest request, ClientException failure) {
+    if (!(failure instanceof ClientException.Rejected rejected)
+        || request.getWritesList().stream().noneMatch(Write::hasAdd)) {
+      return failure;
+    }
+    String reason;
+    if (rejected.errorName().equals("KEY_NOT_FOUND")) {
+      reason = "this member's release has no atomic add: upgrade the members";
+    } else if (rejected.isUnsupported() && rejected.errorName().isEmpty()) {
+      reason =
+          "this server has no atomic add, which needs ConcordKV: with etcd, add in a transaction";
+    } else {
+      return failure;
+    }
+    var status = Status.UNIMPLEMENTED.withDescription(reason);
+    return new ClientException.Rejected(
+        status.getCode(), reason, rejected.endpoint(), status.asRuntimeException());
+  }
+
+  /// Commits a single add, and returns its sum.
+  long add(Add add) {
+    var request = CommitRequest.newBuilder().addWrites(Write.newBuilder().setAdd(add)).build();
+    for (int attempt = 0; attempt < MAX_ADD_ATTEMPTS; attempt++) {
+      var response = commit(request);
+      if (response.hasSum()) {
+        return response.getSum();
+      }
+      if (response.getCommitted()) {
+        var reason = "the add was applied, but its result is no longer known; read the key instead";
+        throw new ClientException.OutcomeUnknown(
+            reason, calls.preferred(), Status.UNKNOWN.withDescription(reason).asRuntimeException());
+      }
+      // An earlier request with this idempotency key has failed, so a new key is safe.
+    }
+    throw calls.aborted(
+        "the add failed in each of " + MAX_ADD_ATTEMPTS + " attempts, so nothing was written");
   }
 
   /// No member can tell the outcome of such a commit any more. A new keyspace of the same name
@@ -100,7 +196,7 @@ public final class StoreClient implements StoreCalls {
   public LockResponse lock(LockRequest request) {
     try {
       return CallRouter.await(
-          calls.writeKeyspaces(StoreGrpc.getLockMethod(), request, request.getRank().getNode()));
+          calls.writeKeyspaces(StoreGrpc.getLockMethod(), request, atNodeOf(request.getRank())));
     } catch (ClientException.OutcomeUnknown failure) {
       // Nothing was written, and the cluster ends a lost lock.
       throw calls.aborted("no response to a lock request: " + failure.getMessage());
@@ -110,7 +206,11 @@ public final class StoreClient implements StoreCalls {
   @Override
   public void release(TransactionRank rank) {
     var request = ReleaseRequest.newBuilder().setRank(rank).build();
-    var unused = calls.writeKeyspaces(StoreGrpc.getReleaseMethod(), request, rank.getNode());
+    var unused = calls.writeKeyspaces(StoreGrpc.getReleaseMethod(), request, atNodeOf(rank));
+  }
+
+  private MemberOrder atNodeOf(TransactionRank rank) {
+    return calls.shards().startingAt(rank.getNode());
   }
 
   /// The transaction can continue without locks, also with members that do not know them.

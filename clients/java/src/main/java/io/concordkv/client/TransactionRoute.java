@@ -13,6 +13,11 @@ record TransactionRoute(CallRouter calls) implements TransactionLoop.Route {
   }
 
   @Override
+  public boolean sharded() {
+    return calls.shards().sharded();
+  }
+
+  @Override
   public Optional<TxnResponse> send(TxnRequest request) {
     try {
       return calls.shards().spansShards(request)

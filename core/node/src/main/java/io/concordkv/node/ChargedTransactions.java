@@ -32,15 +32,7 @@ record ChargedTransactions(
   public void commit(CommitRequest request, Reply<CommitOutcome> reply) {
     Consumer<Reply<CommitOutcome>> commit =
         admitted ->
-            inner.commit(
-                new CommitRequest(
-                    request.parts(),
-                    request.priority(),
-                    request.rank(),
-                    request.idempotencyKey(),
-                    request.resent(),
-                    timeoutMillis(request.timeoutMillis(), reply)),
-                admitted);
+            inner.commit(request.within(timeoutMillis(request.timeoutMillis(), reply)), admitted);
     dispatcher.start(
         request.resent() ? ofResent(reply) : reply,
         caller -> charge(request.parts(), caller, commit));

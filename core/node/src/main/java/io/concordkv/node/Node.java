@@ -150,7 +150,13 @@ public final class Node {
     hosted = shards.defaultShard();
     transactions =
         new TransactionDriver(
-            env, id(), hosted.stateMachine()::shardMap, shards::local, transport, config.leaders());
+            env,
+            id(),
+            hosted.stateMachine()::shardMap,
+            shards::local,
+            transport,
+            config.leaders(),
+            shards.levels());
     shards.connect(transactions);
     cuts =
         new ConsistentCuts(

@@ -24,6 +24,7 @@ import io.concordkv.node.auth.PasswordHash;
 import io.concordkv.node.auth.RolePermission;
 import io.concordkv.testkit.Gen;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
@@ -211,7 +212,9 @@ final class NonInterferenceProperty {
       Gen gen, long revision, int depth, List<Bytes> puts) {
     var compares = new ArrayList<Compare>();
     for (int i = gen.below(3); i > 0; i--) {
-      var targets = Compare.Target.values();
+      var targets =
+          EnumSet.range(Compare.Target.VERSION, Compare.Target.COUNT)
+              .toArray(Compare.Target[]::new);
       var results = Compare.Result.values();
       compares.add(
           new Compare(

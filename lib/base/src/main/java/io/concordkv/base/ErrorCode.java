@@ -438,6 +438,17 @@ public enum ErrorCode {
   /// A validator rejected the value. The message includes its name and the reason. Correct the
   /// value.
   VALUE_REFUSED(Kind.INVALID_ARGUMENT, "concordkv: validator"),
+  /// The message names the key. Nothing was written. Put a number there, or use another key.
+  NOT_AN_INTEGER(
+      Kind.FAILED_PRECONDITION,
+      "concordkv: cannot add to a value that is not a decimal 64-bit integer"),
+  /// The message names the key. Nothing was written. Add a smaller number, or reset the key.
+  INTEGER_OVERFLOW(Kind.FAILED_PRECONDITION, "concordkv: the sum does not fit into 64 bits"),
+  /// The message names the key and the bounds of the add. Nothing was written.
+  OUT_OF_BOUNDS(Kind.FAILED_PRECONDITION, "concordkv: the sum would be out of bounds"),
+  ADD_TO_VALIDATED_KEY(
+      Kind.FAILED_PRECONDITION,
+      "concordkv: a validator cannot check the sum of an add: read and put the key in a transaction"),
   /// This text follows that of the failed shard, whose status stays.
   PARTLY_DELETED(
       Kind.UNAVAILABLE,

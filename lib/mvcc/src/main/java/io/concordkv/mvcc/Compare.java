@@ -17,7 +17,9 @@ public record Compare(Span span, Target target, Result result, long number, Byte
     LEASE,
     /// The number of keys in the span. Transactions over several keyspaces check with it that a
     /// range has not changed. The API of etcd does not have it.
-    COUNT
+    COUNT,
+    /// The bounds of an [Addition]. Only a step of a transaction evaluates it.
+    SUM
   }
 
   /// In the order of the numbers on the wire. `ANY` stands for an unknown number, which etcd treats

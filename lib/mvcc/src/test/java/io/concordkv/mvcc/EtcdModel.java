@@ -201,6 +201,7 @@ public final class EtcdModel {
                 case MOD -> Long.compare(pair.modRevision(), compare.number());
                 case LEASE -> Long.compare(pair.lease(), compare.number());
                 case VALUE -> pair.value().compareTo(compare.value());
+                case SUM -> throw new IllegalArgumentException("etcd has no adds");
                 case COUNT -> Long.compare(all(compare.span(), revision).size(), compare.number());
               };
           return switch (compare.result()) {

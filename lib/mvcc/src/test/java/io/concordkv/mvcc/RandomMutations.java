@@ -3,6 +3,7 @@ package io.concordkv.mvcc;
 import io.concordkv.base.Bytes;
 import io.concordkv.testkit.Gen;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 
 /// Draws mutations and queries over a few keys and leases, so that they often conflict.
@@ -119,12 +120,13 @@ public final class RandomMutations {
   }
 
   private Compare compare(long revision) {
-    var targets = Compare.Target.values();
+    var targets =
+        EnumSet.range(Compare.Target.VERSION, Compare.Target.COUNT).toArray(Compare.Target[]::new);
     var results = Compare.Result.values();
     var target = targets[gen.below(targets.length)];
     long number =
         switch (target) {
-          case VERSION, LEASE, VALUE, COUNT -> gen.below(4);
+          case VERSION, LEASE, VALUE, COUNT, SUM -> gen.below(4);
           case CREATE, MOD -> gen.flag() ? 0 : gen.below((int) revision + 2);
         };
     return new Compare(

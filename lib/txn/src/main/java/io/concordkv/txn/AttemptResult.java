@@ -31,8 +31,16 @@ public sealed interface AttemptResult {
   /// As [Failed], for an error other than a false condition.
   record Refused(ErrorCode code) implements AttemptResult {}
 
-  /// This attempt has ended without an effect, because of a lock, a timeout or a new leader.
+  /// As [Committed], for a single add.
+  record Added(long sum) implements AttemptResult {}
+
+  /// This attempt has ended without an effect, because another transaction has locked a key. Before
+  /// the finalization of format 11, other members also send it for [Interrupted].
   record Again() implements AttemptResult {}
+
+  /// This attempt has ended without an effect, because of a late vote, a split or a new leader.
+  /// That is no conflict: the reads of the transaction may still be valid.
+  record Interrupted() implements AttemptResult {}
 
   /// The coordinator lost its leadership while it decided. The attempt may still commit.
   record Unknown() implements AttemptResult {}

@@ -13,18 +13,44 @@ import java.util.List;
 ///   wait
 /// @param parts in the order of the shards, which is the same for all transactions. The last one
 ///   belongs to the coordinator
+/// @param ageMillis the time since the client first sent the commit
 public record CommitAttempt(
     TransactionRank rank,
     Bytes idempotencyKey,
     boolean resent,
     boolean waits,
-    List<TransactionPart> parts) {
+    List<TransactionPart> parts,
+    long ageMillis) {
+  /// The age of a resent commit whose client does not tell it: the time for which keys are kept.
+  public static final long UNKNOWN_AGE_MILLIS = OutcomeRetention.RETENTION_NANOS / 1_000_000;
+
+  private static final long FIRST_NANOS = 1_000_000_000;
+  private static final long LATER_NANOS = 3_000_000_000L;
   private static final int USUAL_PARTS = 16;
   private static final long PART_NANOS = 20_000_000;
 
   public CommitAttempt {
     Check.that(!parts.isEmpty(), "a transaction has a part");
     parts = List.copyOf(parts);
+  }
+
+  /// An attempt of an unknown age.
+  public CommitAttempt(
+      TransactionRank rank,
+      Bytes idempotencyKey,
+      boolean resent,
+      boolean waits,
+      List<TransactionPart> parts) {
+    this(rank, idempotencyKey, resent, waits, parts, UNKNOWN_AGE_MILLIS);
+  }
+
+  /// The time for which a gateway waits for the result, unless it tells the coordinator another
+  /// one. Each vote takes two round trips, and the participants of a waiting attempt vote in turn.
+  public long usualNanos(long roundTripNanos) {
+    long roundTrips = 3 + 3L * (waits ? parts.size() : 1);
+    return (waits ? LATER_NANOS : FIRST_NANOS)
+        + extraNanos(parts.size()) * 5 / 4
+        + roundTrips * roundTripNanos;
   }
 
   /// The time that the votes of a commit with this many parts need beyond the usual limits.

@@ -5,13 +5,18 @@ import java.util.LinkedHashMap;
 import java.util.List;
 
 /// The choice of intents whose coordinator is asked for the outcome. An intent that blocks a
-/// request is asked about after 50 ms, and every other one after 200 ms. Most of them end sooner.
+/// request is asked about after 50 ms, one that may block a request after 200 ms, and every other
+/// one after 1 s. Most of them end sooner, and on slow members each query would add to the load.
 final class IntentRecovery {
   static final long BLOCKED_NANOS = 50_000_000;
   static final long OLD_NANOS = 200_000_000;
+  private static final long UNNEEDED_NANOS = 1_000_000_000;
 
-  /// Time between two queries about the same transaction.
-  private static final long PERIOD_NANOS = 50_000_000;
+  /// Time between two queries about the same transaction. It grows with the age of the intent, so
+  /// that queries do not add to an overload.
+  private static final long MIN_PERIOD_NANOS = 50_000_000;
+
+  private static final long MAX_PERIOD_NANOS = 1_000_000_000;
 
   /// Maximum number of queries at a time.
   private static final int MAX_QUERIES = 1000;
@@ -30,9 +35,11 @@ final class IntentRecovery {
     /// When to ask about it.
     long nextNanos;
 
+    boolean asked;
+
     Seen(long sinceNanos) {
       this.sinceNanos = sinceNanos;
-      nextNanos = sinceNanos + OLD_NANOS + 3 * roundTripNanos;
+      nextNanos = sinceNanos + UNNEEDED_NANOS + 3 * roundTripNanos;
     }
   }
 
@@ -46,6 +53,16 @@ final class IntentRecovery {
       var intent = seen.computeIfAbsent(transaction, _ -> new Seen(nowNanos));
       if (intent.nextNanos - nowNanos > BLOCKED_NANOS) {
         intent.nextNanos = nowNanos + BLOCKED_NANOS;
+      }
+    }
+  }
+
+  /// Some intent blocks a request.
+  void hasten() {
+    for (var intent : seen.values()) {
+      if (!intent.asked) {
+        intent.nextNanos =
+            Math.min(intent.nextNanos, intent.sinceNanos + OLD_NANOS + 3 * roundTripNanos);
       }
     }
   }
@@ -64,7 +81,9 @@ final class IntentRecovery {
       var intent = seen.computeIfAbsent(transaction, _ -> new Seen(nowNanos));
       if (due.size() < MAX_QUERIES && nowNanos - intent.nextNanos >= 0) {
         due.add(transaction);
-        intent.nextNanos = nowNanos + PERIOD_NANOS + 2 * roundTripNanos;
+        intent.asked = true;
+        long period = Math.clamp(nowNanos - intent.sinceNanos, MIN_PERIOD_NANOS, MAX_PERIOD_NANOS);
+        intent.nextNanos = nowNanos + period + 2 * roundTripNanos;
       }
     }
     return due;

@@ -124,7 +124,7 @@ public class ShardTransactions {
 
   /// Begins an attempt. Its result follows as an output.
   public final TransactionId begin(CommitAttempt attempt, long nowNanos) {
-    return begin(attempt, Long.MAX_VALUE / 1_000_000, nowNanos);
+    return begin(attempt, attempt.usualNanos(coordinator.roundTripNanos) / 1_000_000, nowNanos);
   }
 
   /// As [#begin(CommitAttempt, long)], for a gateway that waits at most `limitMillis`.
@@ -136,9 +136,7 @@ public class ShardTransactions {
   /// Whether the votes for an attempt need a shorter time limit than usual, because its gateway
   /// waits only for `limitMillis`.
   public static boolean isShort(CommitAttempt attempt, long limitMillis) {
-    long limitNanos = limitMillis * 1_000_000;
-    return TransactionCoordinator.votesNanos(attempt, limitNanos)
-        < TransactionCoordinator.votesNanos(attempt, Long.MAX_VALUE);
+    return limitMillis < attempt.usualNanos(0) / 1_000_000;
   }
 
   /// A read on a replica of the shard waits for pending writes. A barrier without spans only tells
@@ -384,6 +382,9 @@ public class ShardTransactions {
       }
       for (var id : recovery.due(nowNanos)) {
         outputs.add(new Send(id.shard(), new StatusQuery(id, shard)));
+      }
+      if (isBlocking()) {
+        recovery.hasten();
       }
     }
     locks.time(nowNanos);

@@ -27,13 +27,11 @@ import org.jspecify.annotations.Nullable;
 /// - After the proposal of `decide` only the log decides, never a timer.
 /// - The record remains until each participant has applied the outcome.
 final class TransactionCoordinator {
-  /// Time for the votes of a first attempt, which never waits for a lock.
-  static final long FIRST_VOTES_NANOS = 200_000_000;
+  /// The first pause before a `resolve` message is repeated. Each further one is twice as long,
+  /// because a slow participant logs every late copy.
+  private static final long RESOLVE_PERIOD_NANOS = 400_000_000;
 
-  /// Time for the votes of a later attempt.
-  static final long LATER_VOTES_NANOS = 2_000_000_000;
-
-  private static final long RESOLVE_PERIOD_NANOS = 100_000_000;
+  private static final int MAX_RESOLVE_DOUBLINGS = 2;
 
   /// Maximum number of transactions in one `forget` entry.
   private static final int MAX_FORGOTTEN = 1000;
@@ -89,6 +87,7 @@ final class TransactionCoordinator {
   private static final class Resolving {
     final TreeSet<Long> participants;
     long nextNanos;
+    int sent;
 
     Resolving(List<Long> participants, long nextNanos) {
       this.participants = new TreeSet<>(participants);
@@ -118,25 +117,10 @@ final class TransactionCoordinator {
     return running.isEmpty() && resolving.isEmpty();
   }
 
-  /// The time for the votes: at most 80 % of the time for the attempt.
-  static long votesNanos(CommitAttempt attempt, long limitNanos) {
-    return votesNanos(attempt, limitNanos, 0);
-  }
-
-  /// A vote takes two round trips: to the participant, and within its group. The participants of a
-  /// later attempt vote in turn.
-  private static long votesNanos(CommitAttempt attempt, long limitNanos, long roundTripNanos) {
-    long roundTrips = attempt.waits() ? 2L * attempt.others().size() : 3;
-    long usual =
-        (attempt.waits() ? LATER_VOTES_NANOS : FIRST_VOTES_NANOS)
-            + CommitAttempt.extraNanos(attempt.parts().size());
-    return Math.min(usual + roundTrips * roundTripNanos, limitNanos / 5 * 4);
-  }
-
-  /// @param limitNanos the time for which the gateway waits
+  /// @param limitNanos the time for which the gateway waits. The votes get 80 % of it
   TransactionId begin(CommitAttempt attempt, long limitNanos, long nowNanos) {
     var id = nextId(attempt);
-    var started = new Running(attempt, nowNanos + votesNanos(attempt, limitNanos, roundTripNanos));
+    var started = new Running(attempt, nowNanos + limitNanos / 5 * 4);
     running.put(id, started);
     int others = attempt.others().size();
     if (others == 0) {
@@ -188,11 +172,9 @@ final class TransactionCoordinator {
           fail(id, transaction, new AttemptResult.Failed(vote.shard(), condition), nowNanos);
       case StepResult.Refused(var code) ->
           fail(id, transaction, new AttemptResult.Refused(code), nowNanos);
-      case StepResult.Locked _,
-          StepResult.Moved _,
-          StepResult.Unknown _,
-          StepResult.CommittedEarlier _ ->
-          abort(id, transaction, new AttemptResult.Again());
+      case StepResult.Locked _ -> abort(id, transaction, new AttemptResult.Again());
+      case StepResult.Moved _, StepResult.Unknown _, StepResult.CommittedEarlier _ ->
+          abort(id, transaction, new AttemptResult.Interrupted());
     }
   }
 
@@ -259,8 +241,8 @@ final class TransactionCoordinator {
             failure == null ? new AttemptResult.Failed(failed, condition) : failure);
       }
       case StepResult.Refused(var code) -> abort(id, transaction, new AttemptResult.Refused(code));
-      case StepResult.Locked _, StepResult.Moved _ ->
-          abort(id, transaction, new AttemptResult.Again());
+      case StepResult.Locked _ -> abort(id, transaction, new AttemptResult.Again());
+      case StepResult.Moved _ -> abort(id, transaction, new AttemptResult.Interrupted());
       case StepResult.Unknown _ -> {
         running.remove(id);
         out.accept(new Answer(id, new AttemptResult.Unknown()));
@@ -293,7 +275,8 @@ final class TransactionCoordinator {
   private void send(TransactionId id, long nowNanos) {
     var transaction = resolving.get(id);
     if (transaction != null) {
-      transaction.nextNanos = nowNanos + RESOLVE_PERIOD_NANOS + 2 * roundTripNanos;
+      long pause = RESOLVE_PERIOD_NANOS << Math.min(transaction.sent++, MAX_RESOLVE_DOUBLINGS);
+      transaction.nextNanos = nowNanos + pause + 2 * roundTripNanos;
       for (long participant : transaction.participants) {
         out.accept(new Send(participant, new TransactionMessage.Resolve(id, true)));
       }
@@ -323,7 +306,7 @@ final class TransactionCoordinator {
     for (var id : List.copyOf(running.keySet())) {
       var transaction = running.get(id);
       if (transaction != null && !transaction.deciding && nowNanos - transaction.endNanos >= 0) {
-        abort(id, transaction, new AttemptResult.Again());
+        abort(id, transaction, new AttemptResult.Interrupted());
       }
     }
     for (var each : resolving.entrySet()) {
@@ -370,7 +353,7 @@ final class TransactionCoordinator {
         out.accept(new Answer(id, new AttemptResult.Unknown()));
       } else {
         // No other node can decide this transaction.
-        abort(id, transaction, new AttemptResult.Again());
+        abort(id, transaction, new AttemptResult.Interrupted());
       }
     }
   }

@@ -49,10 +49,10 @@ final class CommitTimeoutTest {
   }
 
   @Test
-  void a_commit_without_a_vote_ends() {
+  void a_commit_without_a_vote_ends_without_a_conflict() {
     begin();
     shard.pass(LATE_MILLIS);
-    assertThat(results()).containsExactly(new AttemptResult.Again());
+    assertThat(results()).containsExactly(new AttemptResult.Interrupted());
   }
 
   @Test

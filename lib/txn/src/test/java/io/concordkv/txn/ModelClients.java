@@ -247,9 +247,9 @@ final class ModelClients {
         return;
       }
       switch (result) {
-        case AttemptResult.Committed _ -> end(true);
+        case AttemptResult.Committed _, AttemptResult.Added _ -> end(true);
         case AttemptResult.Failed _, AttemptResult.Refused _ -> end(false);
-        case AttemptResult.Again _ ->
+        case AttemptResult.Again _, AttemptResult.Interrupted _ ->
             run.after(
                 run.between(ModelRun.MILLIS, 20 * ModelRun.MILLIS), () -> again(number, resent));
         case AttemptResult.Unknown _ -> again(number, true);

@@ -1,15 +1,20 @@
 package io.concordkv.server.plugin;
 
+import io.concordkv.base.ErrorCode;
 import io.concordkv.node.cluster.ShardRouter;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.proto.v1.CheckValuesRequest;
 import io.concordkv.proto.v1.CommitRequest;
+import io.concordkv.proto.v1.IdentifyRequest;
+import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.proto.v1.ValidatorsGrpc;
+import io.concordkv.proto.v1.Write;
 import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.sharded.SplitRetries;
 import io.concordkv.server.store.KeyspaceCalls;
 import io.concordkv.server.wire.ByteStrings;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.StatusException;
@@ -17,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -62,7 +68,32 @@ public record CommitValidation(KnownValidators known) {
             .add(write.getPut());
       }
     }
-    known.whenKnown(puts.keySet(), call, () -> next(puts, calls, call, commit));
+    var adds = request.getWritesList().stream().filter(Write::hasAdd).toList();
+    var keyspaces = new TreeSet<>(puts.keySet());
+    adds.forEach(add -> keyspaces.add(calls.keyspace(add.getKeyspace())));
+    known.whenKnown(
+        keyspaces,
+        call,
+        () ->
+            adds.stream()
+                .filter(add ->
+                    known.of(calls.keyspace(add.getKeyspace())).stream()
+                        .anyMatch(each -> each.covers(add.getAdd().getKey())))
+                .findFirst()
+                .ifPresentOrElse(
+                    add -> refuse(calls.keyspace(add.getKeyspace()), calls, call),
+                    () -> next(puts, calls, call, commit)));
+  }
+
+  /// Validators run before the log, where a sum is not known. Only a user of the keyspace may learn
+  /// that it has one.
+  private static void refuse(String keyspace, KeyspaceCalls calls, UnaryCall<?> call) {
+    calls.call(
+        keyspace,
+        0,
+        StoreGrpc.getIdentifyMethod(),
+        IdentifyRequest.getDefaultInstance(),
+        _ -> call.fail(ErrorStatuses.of(ErrorCode.ADD_TO_VALIDATED_KEY)));
   }
 
   private void next(

@@ -54,6 +54,7 @@ record ServerSample(Path directory) {
       member.ok("compact", revision);
       member.ok("put changed second");
       member.ok("del key/1");
+      member.ok("add --min=0 counter 7");
       member.ok("series append metrics heat 23.5 --time=2026-01-03");
       Files.writeString(directory.resolve("keys"), "sample " + "7".repeat(64) + "\n");
       backup(member, "save --yes");

@@ -30,6 +30,7 @@ public final class ErrorNames {
           Map.entry("etcdserver: re-configuration failed due to not enough", "NOT_ENOUGH_STARTED"),
           Map.entry("etcdserver: mvcc: database space exceeded", "NO_SPACE"),
           Map.entry("etcdserver: mvcc: required revision has been compacted", "COMPACTED"),
+          Map.entry("etcdserver: key not found", "KEY_NOT_FOUND"),
           Map.entry("etcdserver: request is too large", "REQUEST_TOO_LARGE"),
           Map.entry("etcdserver: too many operations", "TOO_MANY_OPERATIONS"),
           Map.entry("etcdserver: lease already exists", "LEASE_EXISTS"),
@@ -102,6 +103,13 @@ public final class ErrorNames {
   public static @Nullable String sentWith(Throwable failure) {
     var trailers = Status.trailersFromThrowable(failure);
     return trailers == null ? null : trailers.get(TRAILER);
+  }
+
+  /// The trailers of an error that the client raises in place of a member.
+  public static Metadata trailers(String name) {
+    var trailers = new Metadata();
+    trailers.put(TRAILER, name);
+    return trailers;
   }
 
   private static String plain(String text) {

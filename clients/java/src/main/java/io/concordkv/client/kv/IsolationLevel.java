@@ -18,8 +18,8 @@ public enum IsolationLevel {
   /// revisions. The block runs again if a key that it read has changed before the commit.
   REPEATABLE_READS,
 
-  /// Each key comes from its latest revision. The block never runs again, so it can overwrite
-  /// changes of other clients.
+  /// Each key comes from its latest revision. The commit checks only guards and adds, so the block
+  /// can overwrite changes of other clients.
   READ_COMMITTED;
 
   /// Whether all reads of a run see the same revision.

@@ -2,11 +2,14 @@ package io.concordkv.client.kv;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.proto.etcdserverpb.Compare;
+import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RequestOp;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.proto.etcdserverpb.TxnResponse;
 import io.concordkv.proto.mvccpb.KeyValue;
+import io.concordkv.proto.v1.Add;
+import io.concordkv.proto.v1.KeyRange;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -48,6 +51,9 @@ public final class OptimisticTransaction {
   private final Map<ByteString, KeyValue> reads = new TreeMap<>(ORDER);
 
   private final Map<ByteString, RequestOp> writes = new TreeMap<>(ORDER);
+
+  /// Adds whose sums are not computed. Each follows the write of its key, if there is one.
+  private final Map<ByteString, Add> adds = new TreeMap<>(ORDER);
 
   /// Ranges that the block has scanned, with the revision of the scan.
   private final Map<PrefixRange, Long> scans = new HashMap<>();
@@ -110,6 +116,7 @@ public final class OptimisticTransaction {
 
   /// Returns the value of a key, or nothing if the key does not exist.
   public Optional<ByteString> get(ByteString key) {
+    computeAdd(key);
     var write = writes.get(key);
     if (write != null) {
       return write.hasRequestPut()
@@ -155,6 +162,7 @@ public final class OptimisticTransaction {
   public List<KeyValue> scan(ByteString key, ByteString end) {
     var range = new PrefixRange(key, end);
     requireOneName(range::contains);
+    computeAdds(range::contains);
     var answer = call(TxnRequest.newBuilder().addSuccess(range(range, snapshot())), key);
     var stored =
         answer == null
@@ -204,6 +212,7 @@ public final class OptimisticTransaction {
   ///
   /// @param lease the ID of the lease whose end deletes the key, or 0 for none
   public void put(ByteString key, ByteString value, long lease) {
+    computeAdd(key);
     writes.put(key, new KvBatch().put(key, value, lease).request().getSuccess(0));
   }
 
@@ -214,6 +223,7 @@ public final class OptimisticTransaction {
 
   /// Buffers a deletion until the commit. A missing key is not an error.
   public void delete(ByteString key) {
+    computeAdd(key);
     writes.put(key, new KvBatch().delete(key).request().getSuccess(0));
   }
 
@@ -222,10 +232,84 @@ public final class OptimisticTransaction {
     delete(ByteString.copyFromUtf8(key));
   }
 
+  /// Adds `delta` to the integer in a key, as [io.concordkv.client.KvClient#add(ByteString, long)]
+  /// does. In a sharded keyspace and across keyspaces, an add to a key that the block does not
+  /// otherwise use needs no read and causes no conflict. Any other add reads and puts the key. It
+  /// is atomic at every isolation level.
+  ///
+  /// An error of the add ends the transaction without a write, also if the block catches it.
+  public void add(ByteString key, long delta) {
+    add(key, delta, Long.MIN_VALUE, Long.MAX_VALUE);
+  }
+
+  /// As [#add(ByteString, long)]. The transaction fails with `OUT_OF_BOUNDS` unless the sum is from
+  /// `min` to `max`, inclusive.
+  public void add(ByteString key, long delta, long min, long max) {
+    computeAdd(key);
+    adds.put(key, AtomicAdds.of(key, delta, min, max));
+  }
+
+  /// As [#add(ByteString, long)], with the key encoded as UTF-8.
+  public void add(String key, long delta) {
+    add(ByteString.copyFromUtf8(key), delta);
+  }
+
+  /// As [#add(ByteString, long, long, long)], with the key encoded as UTF-8.
+  public void add(String key, long delta, long min, long max) {
+    add(ByteString.copyFromUtf8(key), delta, min, max);
+  }
+
+  /// Replaces the add to a key by the put of its sum. A failed add stays, and fails the commit.
+  private void computeAdd(ByteString key) {
+    var add = adds.get(key);
+    if (add == null) {
+      return;
+    }
+    var write = writes.get(key);
+    PutRequest put;
+    if (write != null) {
+      put = AtomicAdds.apply(add, write.getRequestPut());
+    } else {
+      requireOneName(key::equals);
+      var pair = read(key);
+      put = AtomicAdds.apply(add, pair);
+      if (level == IsolationLevel.READ_COMMITTED) {
+        guards.add(AtomicAdds.unchanged(key, pair));
+      }
+    }
+    writes.put(key, RequestOp.newBuilder().setRequestPut(put).build());
+    adds.remove(key);
+  }
+
+  private void computeAdds(Predicate<ByteString> selected) {
+    var keys = adds.keySet().stream().filter(selected).toList();
+    fetch(keys.stream().filter(key -> !writes.containsKey(key)).toList());
+    keys.forEach(this::computeAdd);
+  }
+
+  /// Leaves only the adds that a spanning run can send to the server.
+  void finishAdds() {
+    if (adds.isEmpty()) {
+      return;
+    }
+    computeAdds(key -> reads.containsKey(key) || writes.containsKey(key));
+    if (adds.isEmpty() || run.spans()) {
+      return;
+    }
+    // After a scan, the change to a spanning run would cost another run.
+    if (run.maySpan() && scans.isEmpty() && run.route.sharded()) {
+      run.span();
+    } else {
+      computeAdds(key -> true);
+    }
+  }
+
   /// A client without a keyspace cannot know whether its address selects `default`.
   private void requireOneName(Predicate<ByteString> read) {
     var alias = run.alias(keyspace);
-    if (alias != null && alias.writes.keySet().stream().anyMatch(read)) {
+    if (alias != null
+        && Stream.concat(alias.writes.keySet().stream(), alias.adds.keySet().stream())
+            .anyMatch(read)) {
       throw new IllegalStateException(
           "the block uses a key both with and without in(\"default\"): use one of the two forms, or"
               + " give the client a keyspace");
@@ -251,6 +335,9 @@ public final class OptimisticTransaction {
   }
 
   private void load(List<ByteString> keys) {
+    if (!run.spans()) {
+      run.beforeRead(keys);
+    }
     var request = TxnRequest.newBuilder();
     for (var key : keys) {
       request.addSuccess(range(key, snapshot()));
@@ -309,7 +396,19 @@ public final class OptimisticTransaction {
   }
 
   void transferWrites(SpanningRun spanning) {
-    spanning.commit(keyspace, guards, writes.values());
+    spanning.commit(keyspace, guards, writes.values(), adds.values());
+  }
+
+  /// The keys that this run has written, except by uncomputed adds.
+  List<KeyRange> written() {
+    return writes.keySet().stream()
+        .map(key -> KeyRange.newBuilder().setKeyspace(keyspace).setKey(key).build())
+        .toList();
+  }
+
+  /// The keys that this run has both read and written.
+  List<KeyRange> contended() {
+    return written().stream().filter(each -> reads.containsKey(each.getKey())).toList();
   }
 
   private static RequestOp range(ByteString key, long revision) {
@@ -360,7 +459,7 @@ public final class OptimisticTransaction {
     var keys = new ArrayList<ByteString>();
     if (level != IsolationLevel.READ_COMMITTED) {
       keys.addAll(reads.keySet());
-      reads.forEach((key, pair) -> request.addCompare(unchanged(key, pair)));
+      reads.forEach((key, pair) -> request.addCompare(AtomicAdds.unchanged(key, pair)));
       scans.forEach((range, at) ->
           request.addCompare(
               notWrittenSince(range.key(), at).toBuilder().setRangeEnd(range.end())));
@@ -384,14 +483,6 @@ public final class OptimisticTransaction {
       next.note(keys, answer, next.fetched);
     }
     return answer.getSucceeded();
-  }
-
-  private static Compare unchanged(ByteString key, KeyValue pair) {
-    return Compare.newBuilder()
-        .setKey(key)
-        .setTarget(Compare.CompareTarget.MOD)
-        .setModRevision(pair.getModRevision())
-        .build();
   }
 
   private static Compare notWrittenSince(ByteString key, long revision) {

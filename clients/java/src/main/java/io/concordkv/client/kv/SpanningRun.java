@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.concordkv.proto.etcdserverpb.Compare;
 import io.concordkv.proto.etcdserverpb.RequestOp;
 import io.concordkv.proto.mvccpb.KeyValue;
+import io.concordkv.proto.v1.Add;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -23,8 +24,15 @@ public interface SpanningRun {
   /// Locks a key until the transaction ends.
   void lock(String keyspace, ByteString key);
 
-  /// Adds conditions and writes to the commit.
-  void commit(String keyspace, Collection<Compare> conditions, Collection<RequestOp> writes);
+  /// Passes conditions, writes and adds to the commit. An add follows the write of its key.
+  void commit(
+      String keyspace,
+      Collection<Compare> conditions,
+      Collection<RequestOp> writes,
+      Collection<Add> adds);
+
+  /// The transaction's turn at hot keys. It also serves the runs that do not span.
+  TransactionTurn turn();
 
   /// Returns the exception that ends this run. The block runs again, also if it catches it.
   RuntimeException abandon();

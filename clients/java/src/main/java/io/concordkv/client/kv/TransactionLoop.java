@@ -22,6 +22,11 @@ public final class TransactionLoop {
     default String keyspace() {
       return "";
     }
+
+    /// Whether the keyspace is known to be sharded.
+    default boolean sharded() {
+      return false;
+    }
   }
 
   private final Route route;
@@ -65,11 +70,13 @@ public final class TransactionLoop {
       Function<OptimisticTransaction, T> block,
       Function<String, RuntimeException> conflict) {
     var current = new TransactionRun(level, route, spanning, spans);
+    var turn = spanning == null ? null : spanning.turn();
     for (int run = 1; run <= MAX_RUNS; run++) {
       var transaction = current.part("");
       var next = new TransactionRun(level, route, spanning, false);
       try {
         var result = block.apply(transaction);
+        current.finishAdds();
         if (current.spans() || transaction.commit(next.part("")) || current.spans()) {
           return result;
         }
@@ -82,10 +89,14 @@ public final class TransactionLoop {
         if (current.spans()) {
           spans = true;
           current.transferWrites();
+        } else if (turn != null) {
+          turn.afterRun(transaction::written);
         }
       }
-      // After a pause, the values of the last commit are old.
-      current = ConflictPause.after(run) ? new TransactionRun(level, route, spanning, false) : next;
+      boolean waited =
+          turn == null ? ConflictPause.after(run) : turn.beforeRerun(run, transaction.contended());
+      // After a wait, the values of the last commit are old.
+      current = waited ? new TransactionRun(level, route, spanning, false) : next;
     }
     throw conflict.apply(
         "other clients changed the keys of the transaction in each of "

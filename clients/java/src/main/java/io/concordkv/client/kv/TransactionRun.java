@@ -1,6 +1,8 @@
 package io.concordkv.client.kv;
 
+import com.google.protobuf.ByteString;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -64,6 +66,19 @@ final class TransactionRun {
       part("").transferReads(spanning);
     }
     return spanning;
+  }
+
+  /// Takes the turn if one of these keys of the client's keyspace is hot. A spanning run does this
+  /// itself.
+  void beforeRead(List<ByteString> keys) {
+    if (spanning != null) {
+      keys.forEach(key -> spanning.turn().beforeRead("", key));
+    }
+  }
+
+  /// Computes the adds that the commit cannot carry. Call it after the block.
+  void finishAdds() {
+    parts.values().forEach(OptimisticTransaction::finishAdds);
   }
 
   /// Passes all buffered writes to the spanning run.

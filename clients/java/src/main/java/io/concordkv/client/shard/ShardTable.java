@@ -1,6 +1,7 @@
 package io.concordkv.client.shard;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.proto.v1.KeyRange;
 import io.concordkv.proto.v1.Keyspace;
 import io.concordkv.proto.v1.Shard;
 import java.util.List;
@@ -34,6 +35,17 @@ public final class ShardTable {
   /// The shard of a key.
   public Shard shard(ByteString key) {
     return shards.floorEntry(buckets.of(key)).getValue();
+  }
+
+  /// The last shard that can have keys of `ranges`, which must not be empty.
+  public Shard last(List<KeyRange> ranges) {
+    int last = 0;
+    for (var range : ranges) {
+      last =
+          Math.max(
+              last, buckets.common(range.getKey(), range.getRangeEnd()).orElse(shards.lastKey()));
+    }
+    return shards.floorEntry(last).getValue();
   }
 
   /// The shards that can have keys from `key` to before `end`, in their order.

@@ -1,11 +1,14 @@
 package io.concordkv.client.transaction;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.client.kv.AtomicAdds;
 import io.concordkv.client.kv.PrefixRange;
+import io.concordkv.client.kv.TransactionTurn;
 import io.concordkv.proto.etcdserverpb.Compare;
 import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.mvccpb.KeyValue;
+import io.concordkv.proto.v1.Add;
 import io.concordkv.proto.v1.CommitRequest;
 import io.concordkv.proto.v1.Condition;
 import io.concordkv.proto.v1.KeyRange;
@@ -28,7 +31,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// One run of the block of [io.concordkv.client.ConcordClient#transact(TransactionIsolation,
 /// java.util.function.Function)].
@@ -62,6 +67,7 @@ public final class ClientTransaction {
   private final TransactionIsolation isolation;
   private final ClientLocks locks;
   private final ContendedKeys contended;
+  private final TransactionTurn turn;
 
   /// Results of keys that the block has not asked for. They are true at the read point.
   private final Map<KeyRange, RangeResult> early = new HashMap<>();
@@ -78,6 +84,10 @@ public final class ClientTransaction {
   private final Map<String, Long> revisions = new HashMap<>();
 
   private final Map<String, NavigableMap<ByteString, Write>> writes = new TreeMap<>();
+
+  /// Adds whose sums are not computed. Each follows the write of its key, if there is one.
+  private final Map<KeyRange, Add> adds = new LinkedHashMap<>();
+
   private final List<Condition> conditions = new ArrayList<>(0);
   private boolean outdated;
 
@@ -96,11 +106,17 @@ public final class ClientTransaction {
       StoreCalls calls,
       TransactionIsolation isolation,
       ClientLocks locks,
-      ContendedKeys contended) {
+      ContendedKeys contended,
+      TransactionTurn turn) {
     this.calls = calls;
     this.isolation = isolation;
     this.locks = locks;
     this.contended = contended;
+    this.turn = turn;
+  }
+
+  TransactionTurn turn() {
+    return turn;
   }
 
   /// Locks and reads the keys of earlier runs before the block begins.
@@ -150,13 +166,18 @@ public final class ClientTransaction {
   ///
   /// @param keyspace its name; empty: the keyspace of the client
   public Optional<ByteString> get(String keyspace, ByteString key) {
-    var written = writes.get(keyspace);
-    var write = written == null ? null : written.get(key);
+    computeAdd(keyspace, key);
+    var write = buffered(keyspace, key);
     if (write != null) {
       return write.hasPut() ? Optional.of(write.getPut().getValue()) : Optional.empty();
     }
     var pair = stored(keyspace, key);
     return pair.getModRevision() == 0 ? Optional.empty() : Optional.of(pair.getValue());
+  }
+
+  private @Nullable Write buffered(String keyspace, ByteString key) {
+    var written = writes.get(keyspace);
+    return written == null ? null : written.get(key);
   }
 
   /// The pair of a key without this run's writes; a default instance if it is missing.
@@ -209,6 +230,7 @@ public final class ClientTransaction {
 
   void lock(String keyspace, ByteString key) {
     var range = List.of(single(keyspace, key));
+    awaitTurn(range);
     boolean first = versions.isEmpty() && early.isEmpty() && isolation.checksReads();
     var reads = first ? range : List.<KeyRange>of();
     expect(reads, locks.lock(range, reads));
@@ -243,8 +265,17 @@ public final class ClientTransaction {
     }
   }
 
+  private void awaitTurn(List<KeyRange> keys) {
+    for (var key : keys) {
+      if (turn.beforeRead(key.getKeyspace(), key.getKey())) {
+        early.clear();
+      }
+    }
+  }
+
   /// Finds the pairs of single keys, if possible without a request.
   private void find(List<KeyRange> keys) {
+    awaitTurn(keys);
     if (versions.isEmpty() && early.isEmpty() && isolation.checksReads() && !locks.used()) {
       var likely = contended.find(keys.get(0), System.nanoTime());
       if (likely != null) {
@@ -271,13 +302,14 @@ public final class ClientTransaction {
   /// @throws IllegalArgumentException if there are more than [#MAX_SCANNED_KEYS] keys
   public NavigableMap<ByteString, ByteString> scan(
       String keyspace, ByteString key, ByteString end) {
+    var range = range(keyspace, key, end);
+    computeAdds(each -> contains(range, each));
     var found = new TreeMap<ByteString, ByteString>(ORDER);
     stored(keyspace, key, end).forEach(pair -> found.put(pair.getKey(), pair.getValue()));
     var written = writes.get(keyspace);
     if (written != null) {
-      boolean endless = end.size() == 1 && end.byteAt(0) == 0;
       var inside = written.tailMap(key, true);
-      (endless ? inside : inside.headMap(end, false))
+      (isEndless(end) ? inside : inside.headMap(end, false))
           .forEach((each, write) -> {
             if (write.hasPut()) {
               found.put(each, write.getPut().getValue());
@@ -343,11 +375,12 @@ public final class ClientTransaction {
   ///
   /// @param lease the ID of a lease in that keyspace, whose end deletes the key, or 0 for none
   public void put(String keyspace, ByteString key, ByteString value, long lease) {
-    write(
-        keyspace,
-        key,
-        Write.newBuilder()
-            .setPut(PutRequest.newBuilder().setKey(key).setValue(value).setLease(lease)));
+    computeAdd(keyspace, key);
+    put(keyspace, PutRequest.newBuilder().setKey(key).setValue(value).setLease(lease).build());
+  }
+
+  void put(String keyspace, PutRequest put) {
+    write(keyspace, put.getKey(), Write.newBuilder().setPut(put));
   }
 
   /// As [#put(String, ByteString, ByteString)], with strings encoded as UTF-8.
@@ -357,6 +390,7 @@ public final class ClientTransaction {
 
   /// Buffers a deletion until the commit. A missing key is not an error.
   public void delete(String keyspace, ByteString key) {
+    computeAdd(keyspace, key);
     write(
         keyspace,
         key,
@@ -371,6 +405,78 @@ public final class ClientTransaction {
   /// Deletes the keys that [#scanPrefix] returns.
   public void deletePrefix(String keyspace, String prefix) {
     scanPrefix(keyspace, prefix).keySet().forEach(key -> delete(keyspace, key));
+  }
+
+  /// Adds `delta` to the integer in a key, as [io.concordkv.client.KvClient#add(ByteString, long)]
+  /// does. An add to a key that the block does not otherwise use needs no read and causes no
+  /// conflict. Any other add reads and puts the key. It is atomic at every isolation level.
+  ///
+  /// An error of the add ends the transaction without a write, also if the block catches it.
+  public void add(String keyspace, ByteString key, long delta) {
+    add(keyspace, key, delta, Long.MIN_VALUE, Long.MAX_VALUE);
+  }
+
+  /// As [#add(String, ByteString, long)]. The transaction fails with `OUT_OF_BOUNDS` unless the sum
+  /// is from `min` to `max`, inclusive.
+  public void add(String keyspace, ByteString key, long delta, long min, long max) {
+    add(keyspace, AtomicAdds.of(key, delta, min, max));
+  }
+
+  /// As [#add(String, ByteString, long)], with the key encoded as UTF-8.
+  public void add(String keyspace, String key, long delta) {
+    add(keyspace, ByteString.copyFromUtf8(key), delta);
+  }
+
+  /// As [#add(String, ByteString, long, long, long)], with the key encoded as UTF-8.
+  public void add(String keyspace, String key, long delta, long min, long max) {
+    add(keyspace, ByteString.copyFromUtf8(key), delta, min, max);
+  }
+
+  void add(String keyspace, Add add) {
+    computeAdd(keyspace, add.getKey());
+    adds.put(single(keyspace, add.getKey()), add);
+  }
+
+  /// Replaces the add to a key by the put of its sum. A failed add stays, and fails the commit.
+  private void computeAdd(String keyspace, ByteString key) {
+    var add = adds.isEmpty() ? null : adds.get(single(keyspace, key));
+    if (add == null) {
+      return;
+    }
+    var write = buffered(keyspace, key);
+    if (write != null) {
+      put(keyspace, AtomicAdds.apply(add, write.getPut()));
+    } else {
+      var pair = stored(keyspace, key);
+      put(keyspace, AtomicAdds.apply(add, pair));
+      if (!isolation.checksReads()) {
+        require(keyspace, AtomicAdds.unchanged(key, pair));
+      }
+    }
+    adds.remove(single(keyspace, key));
+  }
+
+  private void computeAdds(Predicate<KeyRange> selected) {
+    var keys = adds.keySet().stream().filter(selected).toList();
+    var unknown = keys.stream().filter(key -> !isReadOrWritten(key)).toList();
+    if (!unknown.isEmpty()) {
+      find(unknown);
+    }
+    keys.forEach(key -> computeAdd(key.getKeyspace(), key.getKey()));
+  }
+
+  private boolean isReadOrWritten(KeyRange key) {
+    return pairs.containsKey(key) || buffered(key.getKeyspace(), key.getKey()) != null;
+  }
+
+  private static boolean contains(KeyRange range, KeyRange key) {
+    return range.getKeyspace().equals(key.getKeyspace())
+        && ORDER.compare(range.getKey(), key.getKey()) <= 0
+        && (isEndless(range.getRangeEnd()) || ORDER.compare(key.getKey(), range.getRangeEnd()) < 0);
+  }
+
+  private static boolean isEndless(ByteString end) {
+    return end.size() == 1 && end.byteAt(0) == 0;
   }
 
   private void write(String keyspace, ByteString key, Write.Builder write) {
@@ -468,7 +574,7 @@ public final class ClientTransaction {
     versions.put(range, version.build());
   }
 
-  /// The keys that this run has written.
+  /// The keys that this run has written, except by uncomputed adds.
   List<KeyRange> written() {
     var written = new ArrayList<KeyRange>();
     writes.forEach(
@@ -479,6 +585,13 @@ public final class ClientTransaction {
   /// The single keys that this run has read, in this order.
   List<KeyRange> read() {
     return versions.keySet().stream().filter(range -> range.getRangeEnd().isEmpty()).toList();
+  }
+
+  /// The single keys that this run has both read and written, in the order of the reads.
+  List<KeyRange> contended() {
+    return read().stream()
+        .filter(key -> buffered(key.getKeyspace(), key.getKey()) != null)
+        .toList();
   }
 
   /// The keys and ranges that this run has requested from the cluster.
@@ -505,7 +618,9 @@ public final class ClientTransaction {
   /// Returns the request that commits this transaction, without a key and a rank. Empty: the reads
   /// need no commit.
   Optional<CommitRequest.Builder> commit() {
-    if (writes.isEmpty() && (exact || !mayHaveRecurred())) {
+    computeAdds(key ->
+        isReadOrWritten(key) || versions.keySet().stream().anyMatch(range -> contains(range, key)));
+    if (writes.isEmpty() && adds.isEmpty() && (exact || !mayHaveRecurred())) {
       return Optional.empty();
     }
     var request = CommitRequest.newBuilder().addAllConditions(conditions);
@@ -513,6 +628,8 @@ public final class ClientTransaction {
       request.addAllValidate(versions.values());
     }
     writes.values().forEach(each -> request.addAllWrites(each.values()));
+    adds.forEach((key, add) ->
+        request.addWrites(Write.newBuilder().setKeyspace(key.getKeyspace()).setAdd(add)));
     return Optional.of(request);
   }
 }

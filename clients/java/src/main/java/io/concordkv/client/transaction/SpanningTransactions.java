@@ -6,9 +6,11 @@ import io.concordkv.client.kv.OptimisticTransaction;
 import io.concordkv.client.kv.PrefixRange;
 import io.concordkv.client.kv.SpanningRun;
 import io.concordkv.client.kv.TransactionLoop;
+import io.concordkv.client.kv.TransactionTurn;
 import io.concordkv.proto.etcdserverpb.Compare;
 import io.concordkv.proto.etcdserverpb.RequestOp;
 import io.concordkv.proto.mvccpb.KeyValue;
+import io.concordkv.proto.v1.Add;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -76,16 +78,24 @@ public record SpanningTransactions(
 
     @Override
     public void commit(
-        String keyspace, Collection<Compare> conditions, Collection<RequestOp> writes) {
+        String keyspace,
+        Collection<Compare> conditions,
+        Collection<RequestOp> writes,
+        Collection<Add> adds) {
       conditions.forEach(condition -> transaction.require(keyspace, condition));
       for (var write : writes) {
         if (write.hasRequestPut()) {
-          var put = write.getRequestPut();
-          transaction.put(keyspace, put.getKey(), put.getValue(), put.getLease());
+          transaction.put(keyspace, write.getRequestPut());
         } else {
           transaction.delete(keyspace, write.getRequestDeleteRange().getKey());
         }
       }
+      adds.forEach(add -> transaction.add(keyspace, add));
+    }
+
+    @Override
+    public TransactionTurn turn() {
+      return transaction.turn();
     }
 
     @Override

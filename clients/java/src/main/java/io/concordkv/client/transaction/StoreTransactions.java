@@ -1,8 +1,10 @@
 package io.concordkv.client.transaction;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.client.kv.ConflictPause;
+import io.concordkv.client.kv.HotKeyQueues;
+import io.concordkv.client.kv.TransactionTurn;
 import io.concordkv.proto.v1.CommitRequest;
+import io.concordkv.proto.v1.CommitResponse;
 import io.concordkv.proto.v1.KeyRange;
 import java.security.SecureRandom;
 import java.util.LinkedHashSet;
@@ -18,10 +20,19 @@ public final class StoreTransactions {
   private static final int KEY_BYTES = 16;
 
   private final StoreCalls calls;
+  private final Function<CommitRequest, CommitResponse> commitWithoutLocks;
   private final ContendedKeys contended = new ContendedKeys();
+  private final HotKeyQueues queues = new HotKeyQueues(System::nanoTime);
 
   public StoreTransactions(StoreCalls calls) {
+    this(calls, calls::commit);
+  }
+
+  /// @param commitWithoutLocks sends a commit that need not go to the member in its rank
+  public StoreTransactions(
+      StoreCalls calls, Function<CommitRequest, CommitResponse> commitWithoutLocks) {
     this.calls = calls;
+    this.commitWithoutLocks = commitWithoutLocks;
   }
 
   /// Returns the result of the run that was committed.
@@ -41,8 +52,11 @@ public final class StoreTransactions {
       Function<ClientTransaction, T> block,
       Function<String, RuntimeException> conflict) {
     var locks = new ClientLocks(calls, priority);
+    // A transaction with locks must not wait: the holder of the turn may need them.
+    var turn =
+        new TransactionTurn(queues, () -> priority != TransactionPriority.HIGH && !locks.used());
     boolean committed = false;
-    try {
+    try (turn) {
       // From the second run on, the transaction first locks the keys that it has written before,
       // and reads the others in the same request.
       var written = new LinkedHashSet<KeyRange>();
@@ -50,7 +64,7 @@ public final class StoreTransactions {
       var asked = new LinkedHashSet<KeyRange>();
       var reason = "";
       for (int run = 1; run <= MAX_RUNS; run++) {
-        var transaction = new ClientTransaction(calls, isolation, locks, contended);
+        var transaction = new ClientTransaction(calls, isolation, locks, contended, turn);
         try {
           transaction.repeat(written, read, asked);
           var result = block.apply(transaction);
@@ -69,12 +83,14 @@ public final class StoreTransactions {
             throw failure;
           }
           reason = ". The last reason: " + failure.getMessage();
+        } finally {
+          turn.afterRun(transaction::written);
         }
         written.addAll(transaction.written());
         read.addAll(transaction.read());
         asked.addAll(transaction.asked());
         contended.add(written, read, System.nanoTime());
-        ConflictPause.after(run);
+        turn.beforeRerun(run, transaction.contended());
       }
       throw conflict.apply(
           "other clients changed the keys of the transaction in each of "
@@ -93,7 +109,8 @@ public final class StoreTransactions {
     if (rank != null) {
       request.setRank(rank);
     }
-    var answer = calls.commit(request.build());
+    var answer =
+        locks.used() ? calls.commit(request.build()) : commitWithoutLocks.apply(request.build());
     locks.rank(answer.getRank());
     return answer.getCommitted();
   }

@@ -336,7 +336,7 @@ public final class ContractDriver {
     return "";
   }
 
-  private static FutureTask<Object> start(Callable<Object> work) {
+  static FutureTask<Object> start(Callable<Object> work) {
     var task = new FutureTask<>(work);
     var thread = new Thread(task);
     thread.setDaemon(true);

@@ -15,8 +15,12 @@ import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.Partitioning;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -24,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The commands of the contract that read and write keys, and create no handle.
 record DataCommands(ConcordClient client, Function<String, @Nullable Object> handles) {
-  Object run(String command, List<String> words) {
+  Object run(String command, List<String> words) throws InterruptedException, ExecutionException {
     var kv = client.kv();
     return switch (command) {
       case "create" -> create(words);
@@ -54,6 +58,17 @@ record DataCommands(ConcordClient client, Function<String, @Nullable Object> han
         yield joined(
             words.stream().map(key -> found.containsKey(key) ? key + "=" + found.get(key) : "-"));
       }
+      case "add" ->
+          kv.add(
+              words.get(0),
+              number(words, 1, 0),
+              number(words, 2, Long.MIN_VALUE),
+              number(words, 3, Long.MAX_VALUE));
+      case "race" ->
+          race(
+              Integer.parseInt(words.get(0)),
+              Integer.parseInt(words.get(1)),
+              words.subList(2, words.size()));
       case "delete" -> none(kv.delete(words.get(0)));
       case "delete_range" -> kv.deletePrefix(words.get(0)).getDeleted();
       case "count" -> kv.range(prefix(words.get(0)).setCountOnly(true).build()).getCount();
@@ -129,10 +144,49 @@ record DataCommands(ConcordClient client, Function<String, @Nullable Object> han
           long sum = Long.parseLong(tx.get(parts[1]).orElse("0")) + Long.parseLong(parts[2]);
           tx.put(parts[1], Long.toString(sum));
         }
+        case "sum" -> {
+          var numbers = List.of(parts[2].split(",", -1));
+          tx.add(
+              parts[1],
+              number(numbers, 0, 0),
+              number(numbers, 1, Long.MIN_VALUE),
+              number(numbers, 2, Long.MAX_VALUE));
+        }
         default -> throw new IllegalStateException("unknown step " + step);
       }
     }
     return joined(read.stream());
+  }
+
+  private int race(int callers, int rounds, List<String> steps)
+      throws InterruptedException, ExecutionException {
+    var runs = new AtomicInteger();
+    var tasks = new ArrayList<FutureTask<?>>();
+    var reversed = new ArrayList<>(steps);
+    Collections.reverse(reversed);
+    for (int caller = 0; caller < callers; caller++) {
+      var own = caller % 2 == 0 ? steps : reversed;
+      tasks.add(
+          ContractDriver.start(() -> {
+            for (int round = 0; round < rounds; round++) {
+              client.transact(tx -> {
+                runs.incrementAndGet();
+                return steps(tx, own);
+              });
+            }
+            return "";
+          }));
+    }
+    for (var task : tasks) {
+      task.get();
+    }
+    return runs.get();
+  }
+
+  private static long number(List<String> words, int index, long absent) {
+    return index >= words.size() || words.get(index).equals("-")
+        ? absent
+        : Long.parseLong(words.get(index));
   }
 
   /// Reads at the revision in the word with this index, if there is one.

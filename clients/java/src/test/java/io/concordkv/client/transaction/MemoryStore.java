@@ -1,6 +1,7 @@
 package io.concordkv.client.transaction;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.client.kv.AtomicAdds;
 import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.proto.v1.CommitRequest;
 import io.concordkv.proto.v1.CommitResponse;
@@ -126,6 +127,10 @@ final class MemoryStore implements StoreCalls {
         var store = keyspace(write.getKeyspace());
         if (write.hasPut()) {
           put(store, write.getPut().getKey(), write.getPut().getValue());
+        } else if (write.hasAdd()) {
+          var key = write.getAdd().getKey();
+          var stored = store.pairs.getOrDefault(key, KeyValue.getDefaultInstance());
+          put(store, key, AtomicAdds.apply(write.getAdd(), stored).getValue());
         } else {
           store.pairs.remove(write.getDeleteRange().getKey());
         }

@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.client.kv.AtomicAdds;
 import io.concordkv.proto.v1.CommitRequest;
 import io.concordkv.proto.v1.KeyRange;
 import io.concordkv.proto.v1.Priority;
 import io.concordkv.proto.v1.TransactionRank;
+import io.concordkv.proto.v1.Write;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -364,6 +366,145 @@ final class StoreTransactionsTest {
                 IllegalStateException::new);
     assertThat(store.locks.get(0).getPriority()).isEqualTo(Priority.LOW);
     assertThat(store.commits.get(0).getPriority()).isEqualTo(Priority.LOW);
+  }
+
+  @Test
+  void only_an_add_to_an_untouched_key_is_left_to_the_server() {
+    store.put("a", "read", "1");
+    store.put("a", "p/1", "1");
+
+    var seen =
+        transact(tx -> {
+          tx.get("a", "read");
+          tx.scanPrefix("a", "p/");
+          tx.put("a", "written", "1");
+          for (var key :
+              List.of(
+                  "read", "p/1", "written", "twice", "twice", "got", "q/1", "replaced", "alone")) {
+            tx.add("a", key, 2);
+          }
+          tx.put("a", "replaced", "0");
+          return tx.get("a", "got").orElseThrow() + tx.scanPrefix("a", "q/").size();
+        });
+
+    assertThat(seen).isEqualTo("21");
+    assertThat(last(store.commits).getWritesList())
+        .filteredOn(Write::hasAdd)
+        .map(write -> write.getAdd().getKey().toStringUtf8())
+        .containsExactly("alone");
+    assertThat(List.of("read", "p/1", "written", "twice", "replaced", "alone"))
+        .map(key -> store.get("a", key))
+        .containsExactly("3", "3", "3", "4", "0", "2");
+  }
+
+  @Test
+  void a_failed_add_ends_the_transaction_even_if_the_block_catches_it() {
+    assertThatThrownBy(() ->
+            transact(tx -> {
+              tx.add("a", "k", -1, 0, 9);
+              assertThatThrownBy(() -> tx.delete("a", "k")).isInstanceOf(AtomicAdds.Failure.class);
+              return null;
+            }))
+        .hasMessageEndingWith("out of bounds: key k, delta -1, min 0, max 9. Nothing was written");
+    assertThat(store.commits).isEmpty();
+  }
+
+  @Test
+  void a_computed_add_is_checked_without_checked_reads() {
+    transact(
+        TransactionIsolation.READ_COMMITTED,
+        tx -> {
+          tx.add("a", "k", 1);
+          return tx.get("a", "k");
+        });
+
+    assertThat(last(store.commits).getConditionsList()).hasSize(1);
+  }
+
+  @Test
+  void a_rerun_does_not_lock_the_key_of_an_unread_add() {
+    transact(tx -> {
+      tx.add("a", "sum", 1);
+      tx.put("a", "k", tx.get("a", "k").orElse("none"));
+      if (store.commits.isEmpty()) {
+        store.put("a", "k", "other");
+      }
+      return null;
+    });
+
+    assertThat(store.locks.get(0).getRangesList()).containsExactly(key("a", "k"));
+    assertThat(store.get("a", "sum")).isEqualTo("1");
+  }
+
+  @Test
+  void only_a_commit_with_locks_is_pinned_to_the_member_in_its_rank() {
+    var unpinned = new ArrayList<CommitRequest>();
+    count(
+        new StoreTransactions(
+            store,
+            request -> {
+              unpinned.add(request);
+              return store.commit(request);
+            }),
+        1);
+
+    assertThat(store.commits).hasSize(2);
+    assertThat(unpinned).containsExactly(store.commits.get(0));
+  }
+
+  /// Runs a transaction that reads the hot key, and fails if it starts to wait.
+  private static void readWithoutWaiting(
+      StoreTransactions transactions, TransactionPriority priority, boolean locksFirst) {
+    Thread.currentThread().interrupt();
+    try {
+      var unused =
+          transactions.run(
+              TransactionIsolation.SERIALIZABLE,
+              priority,
+              tx -> {
+                if (locksFirst) {
+                  tx.getForUpdate("a", "cold");
+                }
+                return tx.get("a", "hot");
+              },
+              IllegalStateException::new);
+    } finally {
+      var unused = Thread.interrupted();
+    }
+  }
+
+  @Test
+  void a_high_priority_and_a_holder_of_locks_never_wait_for_a_turn() {
+    var transactions = new StoreTransactions(store);
+    count(transactions, 1);
+
+    var unused =
+        transactions.run(
+            TransactionIsolation.SERIALIZABLE,
+            holder -> {
+              var value = holder.get("a", "hot");
+              readWithoutWaiting(transactions, TransactionPriority.HIGH, false);
+              readWithoutWaiting(transactions, TransactionPriority.NORMAL, true);
+              return value;
+            },
+            IllegalStateException::new);
+  }
+
+  @Test
+  void a_failed_block_releases_its_turn() {
+    var transactions = new StoreTransactions(store);
+    count(transactions, 1);
+
+    assertThatThrownBy(() ->
+            transactions.run(
+                TransactionIsolation.SERIALIZABLE,
+                tx -> {
+                  tx.put("a", "hot", tx.get("a", "hot").orElseThrow());
+                  throw new IllegalArgumentException("no");
+                },
+                IllegalStateException::new))
+        .hasMessage("no");
+    readWithoutWaiting(transactions, TransactionPriority.NORMAL, false);
   }
 
   private static <T> T last(List<T> all) {

@@ -2,13 +2,16 @@ package io.concordkv.server.store;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.mvcc.Addition;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.transaction.CommitOutcome;
 import io.concordkv.node.transaction.ReadVersion;
 import io.concordkv.node.transaction.Transactions;
+import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RequestOp;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
+import io.concordkv.proto.v1.Add;
 import io.concordkv.proto.v1.CommitRequest;
 import io.concordkv.proto.v1.Write;
 import io.concordkv.server.wire.ByteStrings;
@@ -21,6 +24,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.ToIntFunction;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// The reads, conditions and writes of a commit, by keyspace.
 final class CommitParts {
@@ -38,10 +43,14 @@ final class CommitParts {
     final List<Integer> readPlaces = new ArrayList<>();
 
     final List<Integer> conditionPlaces = new ArrayList<>();
+    final List<Addition> adds = new ArrayList<>();
     long bytes;
 
     int size() {
-      return reads.size() + operations.getCompareCount() + operations.getSuccessCount();
+      return reads.size()
+          + operations.getCompareCount()
+          + operations.getSuccessCount()
+          + adds.size();
     }
   }
 
@@ -74,9 +83,11 @@ final class CommitParts {
       part.conditionPlaces.add(place++);
     }
     for (var write : request.getWritesList()) {
-      part(names.apply(write.getKeyspace()), write.getSerializedSize())
-          .operations
-          .addSuccess(operation(write));
+      var keyspace = names.apply(write.getKeyspace());
+      if (write.hasAdd()) {
+        part(keyspace, 0).adds.add(addition(write.getAdd()));
+      }
+      part(keyspace, write.getSerializedSize()).operations.addSuccess(operation(write));
     }
     parts
         .values()
@@ -89,8 +100,25 @@ final class CommitParts {
       case PUT -> RequestOp.newBuilder().setRequestPut(write.getPut()).build();
       case DELETE_RANGE ->
           RequestOp.newBuilder().setRequestDeleteRange(write.getDeleteRange()).build();
+      case ADD -> {
+        var put = addition(write.getAdd()).put();
+        yield RequestOp.newBuilder()
+            .setRequestPut(
+                PutRequest.newBuilder()
+                    .setKey(ByteStrings.of(put.key()))
+                    .setValue(ByteStrings.of(put.value())))
+            .build();
+      }
       case CHANGE_NOT_SET -> throw new ConcordException(ErrorCode.KEY_NOT_FOUND);
     };
+  }
+
+  private static Addition addition(Add add) {
+    return new Addition(
+        ByteStrings.of(add.getKey()),
+        add.getDelta(),
+        add.hasMin() ? add.getMin() : Long.MIN_VALUE,
+        add.hasMax() ? add.getMax() : Long.MAX_VALUE);
   }
 
   private Part part(String keyspace, int bytes) {
@@ -128,10 +156,29 @@ final class CommitParts {
               ids.applyAsInt(keyspace),
               users.getOrDefault(keyspace, Principal.NOBODY),
               part.reads,
-              commit.compares(),
+              Stream.concat(commit.compares().stream(), part.adds.stream().map(Addition::condition))
+                  .toList(),
               commit.success()));
     });
     return all;
+  }
+
+  List<Addition> adds() {
+    return parts.values().stream().flatMap(part -> part.adds.stream()).toList();
+  }
+
+  /// Returns the add whose bounds have failed a commit; null: it has failed for another reason.
+  @Nullable Addition outOfBounds(CommitOutcome.Failed failed, ToIntFunction<String> ids) {
+    for (var each : parts.entrySet()) {
+      var part = each.getValue();
+      int add = failed.condition() - part.readPlaces.size() - part.conditionPlaces.size();
+      if (add >= 0
+          && add < part.adds.size()
+          && ids.applyAsInt(each.getKey()) == failed.keyspace()) {
+        return part.adds.get(add);
+      }
+    }
+    return null;
   }
 
   /// Returns the place in the request of the condition that was false; -1: unknown.

@@ -22,6 +22,7 @@ import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.keyspace.KeyspaceShards;
 import io.concordkv.server.wire.ByteStrings;
 import io.concordkv.server.wire.RequestLimits;
+import io.concordkv.txn.CommitAttempt;
 import io.concordkv.txn.TransactionRank;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -119,11 +120,30 @@ public final class StoreGateway {
         users -> {
           Reply<CommitOutcome> reply = replies.of(outcome -> response(parts, outcome));
           try {
-            transactions.commit(node(request, parts, users, timeoutMillis), reply);
+            transactions.commit(
+                node(request, parts, users, timeoutMillis), withAddErrors(parts, reply));
           } catch (ConcordException e) {
             reply.failed(e);
           }
         });
+  }
+
+  /// A sum outside its bounds is an error, since running the transaction again would not help.
+  private Reply<CommitOutcome> withAddErrors(CommitParts parts, Reply<CommitOutcome> reply) {
+    return new RequestStep<>(
+        reply,
+        outcome -> {
+          var add =
+              outcome instanceof CommitOutcome.Failed failed
+                  ? parts.outOfBounds(failed, this::idOrZero)
+                  : null;
+          if (add == null) {
+            reply.done(outcome);
+          } else {
+            reply.failed(AddErrors.outOfBounds(add));
+          }
+        },
+        error -> reply.failed(AddErrors.withKeys(error, parts.adds())));
   }
 
   /// Locks keys for a transaction. `calls` ends with the user's call.
@@ -257,7 +277,10 @@ public final class StoreGateway {
         request.hasRank() ? RankMessages.rank(request.getRank()) : null,
         ByteStrings.of(request.getIdempotencyKey()),
         request.getResent(),
-        timeoutMillis);
+        timeoutMillis,
+        request.getResent() && request.getAgeMillis() == 0
+            ? CommitAttempt.UNKNOWN_AGE_MILLIS
+            : Integer.toUnsignedLong(request.getAgeMillis()));
   }
 
   /// Asks all keyspaces at once for the user of their part.
@@ -328,9 +351,12 @@ public final class StoreGateway {
   private CommitResponse response(CommitParts parts, CommitOutcome outcome) {
     var response = CommitResponse.newBuilder().setRank(RankMessages.message(outcome.rank()));
     switch (outcome) {
-      case CommitOutcome.Committed _ -> {
-        owners.remove(outcome.rank());
+      case CommitOutcome.Committed(var rank, _, var sum) -> {
+        owners.remove(rank);
         response.setCommitted(true);
+        if (sum != null) {
+          response.setSum(sum);
+        }
       }
       case CommitOutcome.Failed failed -> {
         int place = parts.place(failed, keyspaces::id);

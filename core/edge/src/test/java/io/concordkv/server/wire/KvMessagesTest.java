@@ -69,8 +69,8 @@ final class KvMessagesTest {
 
   @Test
   void targets_and_results_map_by_name() {
-    // etcd's API has no `COUNT`.
-    for (var target : EnumSet.complementOf(EnumSet.of(Target.COUNT))) {
+    // etcd's API has no `COUNT` and no `SUM`.
+    for (var target : EnumSet.complementOf(EnumSet.of(Target.COUNT, Target.SUM))) {
       for (var result : Result.values()) {
         if (result != Result.ANY) {
           var mapped =

@@ -52,7 +52,7 @@ final class ReleaseRules {
           case MOD -> compare.number() == entry.main();
           case VERSION -> compare.number() == entry.version();
           case LEASE -> compare.number() == entry.lease();
-          case VALUE, COUNT -> false;
+          case VALUE, COUNT, SUM -> false;
         };
   }
 }

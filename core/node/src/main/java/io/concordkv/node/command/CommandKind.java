@@ -3,6 +3,7 @@ package io.concordkv.node.command;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.Check;
 import io.concordkv.base.CorruptionError;
+import io.concordkv.mvcc.Addition;
 import io.concordkv.mvcc.PurgeStep;
 import io.concordkv.node.auth.AuthChangeCodec;
 import io.concordkv.node.cluster.ShardMapUpdate;
@@ -66,7 +67,10 @@ public enum CommandKind {
   RATE_LIMITED_SHARD_MAP(76, ClusterFeature.TENANT_CERTIFICATES),
   FINALIZE_UPGRADE(71, ClusterFeature.FINALIZATION),
   SHADOW(72, ClusterFeature.SHADOWS),
-  REVISION_AGES(77, ClusterFeature.REVISION_AGES);
+  REVISION_AGES(77, ClusterFeature.REVISION_AGES),
+  /// As [#PREPARE] and [#DECIDE], with an add, which an older release would take for damage.
+  ADDING_PREPARE(78, ClusterFeature.ADDS),
+  ADDING_DECIDE(79, ClusterFeature.ADDS);
 
   private static final @Nullable CommandKind[] BY_NUMBER = new CommandKind[256];
 
@@ -98,8 +102,9 @@ public enum CommandKind {
       case Command.SetFlushPoint _ -> SET_FLUSH_POINT;
       case Command.Purge _ -> PURGE;
       case Command.Reclaim _ -> RECLAIM;
-      case Command.Prepare _ -> PREPARE;
-      case Command.Decide _ -> DECIDE;
+      case Command.Prepare step ->
+          Addition.isAmong(step.part().compares()) ? ADDING_PREPARE : PREPARE;
+      case Command.Decide step -> Addition.isAmong(step.part().compares()) ? ADDING_DECIDE : DECIDE;
       case Command.Resolve _ -> RESOLVE;
       case Command.Forget _ -> FORGET;
       case Command.Publish _ -> PUBLISH;
@@ -125,6 +130,12 @@ public enum CommandKind {
 
   boolean changesShardMap() {
     return name().endsWith("_SHARD_MAP");
+  }
+
+  boolean isTransactionStep() {
+    return (number >= PREPARE.number && number <= FORGET.number)
+        || this == ADDING_PREPARE
+        || this == ADDING_DECIDE;
   }
 
   boolean isAboutMembers() {
@@ -162,8 +173,8 @@ public enum CommandKind {
       case ENABLE_SHARD_GROWTH -> new EnableShardGrowth();
       case ADVANCE_SPLIT -> new SplitCommand.Advance(in.u64(), SplitCommand.Phase.read(in));
       case FILL_HALF -> SplitCommand.Fill.read(in);
-      case PREPARE -> TransactionCodec.readPrepare(in);
-      case DECIDE -> TransactionCodec.readDecide(in);
+      case PREPARE, ADDING_PREPARE -> TransactionCodec.readPrepare(in);
+      case DECIDE, ADDING_DECIDE -> TransactionCodec.readDecide(in);
       case RESOLVE -> TransactionCodec.readResolve(in);
       case FORGET -> TransactionCodec.readForget(in);
       case JOURNAL -> JournalCommand.read(in);

@@ -127,9 +127,9 @@ public final class EnvelopeCodec {
     long mainRevision = in.varint();
     long authorityTerm = in.varint();
     long resolvedRevision = in.varint();
-    int step = number - WITH_NEEDS;
-    boolean hasNeeds = step >= CommandKind.PREPARE.number() && step <= CommandKind.FORGET.number();
-    var kind = CommandKind.of(hasNeeds ? step : number);
+    var step = number < WITH_NEEDS ? null : CommandKind.of(number - WITH_NEEDS);
+    boolean hasNeeds = step != null && step.isTransactionStep();
+    var kind = hasNeeds ? step : CommandKind.of(number);
     if (kind == null) {
       throw unknown("a log entry has the command kind " + number);
     }

@@ -3,6 +3,7 @@ package io.concordkv.node.command;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.CorruptionError;
+import io.concordkv.mvcc.Addition;
 import io.concordkv.mvcc.Compare;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
@@ -22,6 +23,8 @@ final class MutationCodec {
 
   /// The number of [Compare.Target#COUNT], far from those of etcd.
   private static final int COUNT = 64;
+
+  private static final int SUM = 65;
 
   private static final Compare.Target[] ETCD_TARGETS =
       Arrays.copyOf(Compare.Target.values(), number(Compare.Target.COUNT));
@@ -116,20 +119,31 @@ final class MutationCodec {
 
   private static void writeCompare(ByteWriter out, Compare compare) {
     writeSpan(out, compare.span());
-    boolean count = compare.target() == Compare.Target.COUNT;
-    out.u8(count ? COUNT : number(compare.target())).u8(number(compare.result()));
+    int target =
+        switch (compare.target()) {
+          case COUNT -> COUNT;
+          case SUM -> SUM;
+          case VERSION, CREATE, MOD, VALUE, LEASE -> number(compare.target());
+        };
+    out.u8(target).u8(number(compare.result()));
     out.u64(compare.number()).bytes(compare.value());
   }
 
   private static Compare readCompare(ByteReader in) {
     var span = readSpan(in);
-    int target = in.u8();
-    return new Compare(
-        span,
-        target == COUNT ? Compare.Target.COUNT : one(ETCD_TARGETS, target),
-        one(Compare.Result.values(), in.u8()),
-        in.u64(),
-        in.bytes());
+    int number = in.u8();
+    var target =
+        switch (number) {
+          case COUNT -> Compare.Target.COUNT;
+          case SUM -> Compare.Target.SUM;
+          default -> one(ETCD_TARGETS, number);
+        };
+    var compare =
+        new Compare(span, target, one(Compare.Result.values(), in.u8()), in.u64(), in.bytes());
+    if (number == SUM && compare.value().length() != Addition.BOUNDS_BYTES) {
+      throw new CorruptionError("the bounds of an add have a wrong length");
+    }
+    return compare;
   }
 
   private static void writeQuery(ByteWriter out, RangeQuery query) {

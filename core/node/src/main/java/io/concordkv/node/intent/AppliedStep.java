@@ -2,15 +2,31 @@ package io.concordkv.node.intent;
 
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.store.MvccStore;
+import io.concordkv.node.command.Command;
 import io.concordkv.txn.StepResult;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// The result of an applied step, and its changes of keys.
 ///
 /// @param writes the mutations that `changes` has the outcomes of
-public record AppliedStep(StepResult result, MvccStore.Applied changes, List<Mutation> writes) {
+/// @param withSums the step with puts in place of its adds; null: use the step in the log
+public record AppliedStep(
+    StepResult result,
+    MvccStore.Applied changes,
+    List<Mutation> writes,
+    Command.@Nullable TransactionStep withSums) {
+  /// A step without adds.
+  public AppliedStep(StepResult result, MvccStore.Applied changes, List<Mutation> writes) {
+    this(result, changes, writes, null);
+  }
+
   /// A step that changes no key.
   public AppliedStep(StepResult result, MvccStore.Applied changes) {
     this(result, changes, List.of());
+  }
+
+  AppliedStep as(Command.TransactionStep step) {
+    return new AppliedStep(result, changes, writes, step);
   }
 }

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 /// A hash table with linear probing over a ring of entries. It takes about 40 bytes a key, which
 /// matters for a million keys.
 final class CommitOutcomes {
-  /// The oldest key is forgotten when there are more. At 1,000 commits a second this is later than
-  /// the 15 minutes for which leaders keep the keys.
+  /// The oldest key is dropped when there are more. Above 1,165 commits a second, that is within
+  /// the 15 minutes for which leaders keep the keys; see [OutcomeWindow].
   static final int MAX_KEYS = 1 << 20;
 
   /// The length of an idempotency key.
@@ -21,10 +21,18 @@ final class CommitOutcomes {
 
   private static final int MIN_CAPACITY = 16;
 
-  // The ring of entries. `stored` has the log index and, in the lowest bit, the outcome.
+  private static final int COMMITTED = 1;
+  private static final int HAS_SUM = 2;
+  private static final int FLAG_BITS = 2;
+
+  // The ring of entries. `stored` has the log index and, in the lowest bits, the flags.
   private long[] high = new long[MIN_CAPACITY];
   private long[] low = new long[MIN_CAPACITY];
   private long[] stored = new long[MIN_CAPACITY];
+
+  /// The results of single adds; empty before the first one.
+  private long[] sums = new long[0];
+
   private int first;
   private int size;
 
@@ -46,13 +54,24 @@ final class CommitOutcomes {
 
   /// Whether the commit with this key took effect; null: unknown.
   @Nullable Boolean find(Bytes key) {
+    int place = place(key);
+    return place < 0 ? null : (stored[place] & COMMITTED) != 0;
+  }
+
+  /// The result of the single add with this key; null: there is none.
+  @Nullable Long sum(Bytes key) {
+    int place = place(key);
+    return place < 0 || (stored[place] & HAS_SUM) == 0 ? null : sums[place];
+  }
+
+  /// The position of a key in the ring; negative: it is unknown.
+  private int place(Bytes key) {
     var in = new ByteReader(key);
-    int slot = slot(in.u64(), in.u64());
-    return table[slot] == 0 ? null : (stored[table[slot] - 1] & 1) != 0;
+    return table[slot(in.u64(), in.u64())] - 1;
   }
 
   /// Adds an unknown key. No other one has a higher `index`.
-  void add(Bytes key, long index, boolean committed) {
+  void add(Bytes key, long index, boolean committed, @Nullable Long sum) {
     if (size == high.length) {
       resize(2 * size);
     }
@@ -60,14 +79,18 @@ final class CommitOutcomes {
     int place = (first + size) & (high.length - 1);
     high[place] = in.u64();
     low[place] = in.u64();
-    stored[place] = index << 1 | (committed ? 1 : 0);
+    stored[place] = index << FLAG_BITS | (committed ? COMMITTED : 0) | (sum == null ? 0 : HAS_SUM);
+    if (sum != null) {
+      sums = sums.length == 0 ? new long[high.length] : sums;
+      sums[place] = sum;
+    }
     table[slot(high[place], low[place])] = place + 1;
     size++;
   }
 
   /// The log index of the oldest key. There is one.
   long oldest() {
-    return stored[first] >>> 1;
+    return stored[first] >>> FLAG_BITS;
   }
 
   /// Forgets the keys of the entries up to `index`.
@@ -122,6 +145,7 @@ final class CommitOutcomes {
     high = unrolled(high, capacity);
     low = unrolled(low, capacity);
     stored = unrolled(stored, capacity);
+    sums = sums.length == 0 ? sums : unrolled(sums, capacity);
     first = 0;
     table = new int[2 * capacity];
     for (int place = 0; place < size; place++) {

@@ -3,6 +3,7 @@ package io.concordkv.node.intent;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.InvariantError;
+import io.concordkv.mvcc.Addition;
 import io.concordkv.mvcc.CommitObstacle;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
@@ -52,6 +53,9 @@ import org.jspecify.annotations.Nullable;
 /// | decide | | `Done`: the writes, the outcome and perhaps a record are stored |
 /// | resolve, forget | | `Done`, even if there is nothing to do |
 ///
+/// A successful step first turns each [Addition] into a put. The key stays locked until that put is
+/// applied, so the sum stays right.
+///
 /// A refused or failed decision about a resent commit stores its outcome: otherwise an earlier
 /// attempt could commit after the client has learned of the failure.
 ///
@@ -70,6 +74,7 @@ public final class StoredTransactions implements TransactionState {
   private final LinkedHashSet<Runnable> releaseTasks = new LinkedHashSet<>();
   private ReadBarriers barriers = (_, _, _) -> {};
   private Predicate<Boolean> paused = _ -> false;
+  private final OutcomeWindow window = new OutcomeWindow();
   private TransactionTables tables;
   private long excludedChanges;
 
@@ -174,6 +179,31 @@ public final class StoredTransactions implements TransactionState {
   /// Adds an outcome or a kept record of the shard that was split, with the log entry `index`.
   public void inherit(Bytes key, Bytes value, long index, WriteBatch batch) {
     tables.inherit(key, value, index, batch);
+  }
+
+  /// Whether the commit with this key took effect; null: unknown.
+  public @Nullable Boolean outcome(Bytes idempotencyKey) {
+    return tables.outcome(idempotencyKey);
+  }
+
+  /// The result of the single add with this key; null: unknown.
+  public @Nullable Long sum(Bytes idempotencyKey) {
+    return tables.outcomes().sum(idempotencyKey);
+  }
+
+  /// Whether the shard may have dropped idempotency keys before their expiry, or soon will.
+  public boolean dropsOutcomes() {
+    return tables.outcomes().size() > OutcomeWindow.NEARLY_FULL;
+  }
+
+  /// The minimum age of the dropped idempotency keys. Requires [#dropsOutcomes].
+  public long outcomeWindowNanos(long nowNanos) {
+    return window.nanos(tables.outcomes(), nowNanos);
+  }
+
+  /// Notes the age of the idempotency keys. Call it several times a second, on every replica.
+  public void sampleOutcomes(long nowNanos) {
+    window.sample(tables.outcomes(), appliedIndex(), nowNanos);
   }
 
   /// Whether any key is locked.
@@ -307,13 +337,14 @@ public final class StoredTransactions implements TransactionState {
     if (result != null) {
       return unchanged(result);
     }
-    var part = prepare.part();
+    var part = store.withSums(prepare.part(), loaded);
     var row = TransactionKeys.encode(prepare.rank(), part);
     var intent = new Intent(prepare.transaction(), prepare.rank(), part, row.length());
     return unchanged(
-        tables.add(intent, row, batch)
-            ? done()
-            : new StepResult.Refused(ErrorCode.TOO_MANY_INTENTS));
+            tables.add(intent, row, batch)
+                ? done()
+                : new StepResult.Refused(ErrorCode.TOO_MANY_INTENTS))
+        .as(new Command.Prepare(prepare.transaction(), prepare.rank(), part));
   }
 
   private AppliedStep decide(
@@ -325,15 +356,25 @@ public final class StoredTransactions implements TransactionState {
     var result = known == null ? obstacle(decide.part(), loaded) : known;
     var key = decide.idempotencyKey();
     if (result == null) {
-      tables.addOutcome(key, index, true, batch);
+      var part = store.withSums(decide.part(), loaded);
+      var sum =
+          decide.participants().isEmpty()
+                  && Addition.isAlone(decide.part().compares(), decide.part().success())
+                  && part.success().getFirst() instanceof Operation.Put put
+              ? Addition.parse(put.value())
+              : null;
+      tables.addOutcome(key, index, true, sum, batch);
       if (!decide.participants().isEmpty()) {
         tables.addRecord(decide.transaction(), decide.participants(), batch);
       }
-      return write(decide.part(), loaded, batch);
+      return write(part, loaded, batch)
+          .as(
+              new Command.Decide(
+                  decide.transaction(), decide.participants(), key, decide.resent(), false, part));
     }
     boolean failed = result instanceof StepResult.Failed || result instanceof StepResult.Refused;
     if (failed && (decide.abort() || decide.resent()) && tables.outcome(key) == null) {
-      tables.addOutcome(key, index, false, batch);
+      tables.addOutcome(key, index, false, null, batch);
     }
     return unchanged(result);
   }

@@ -46,8 +46,22 @@ public final class TransactionKeys {
   /// their local index.
   public static Bytes imported(Bytes key, Bytes value, long index) {
     return OUTCOMES.contains(key)
-        ? outcome(index).plus(value.slice(0, CommitOutcomes.KEY_BYTES))
+        ? withSum(outcome(index).plus(value.slice(0, CommitOutcomes.KEY_BYTES)), sum(key))
         : key;
+  }
+
+  /// The key of an outcome ends with the result of a single add. Older releases ignore it there,
+  /// whereas they would reject a longer value in a backup.
+  static Bytes withSum(Bytes outcome, @Nullable Long sum) {
+    return sum == null ? outcome : outcome.plus(new ByteWriter(Long.BYTES).u64(sum).finish());
+  }
+
+  /// The result of a single add in the key of an outcome; null: it has none.
+  static @Nullable Long sum(Bytes outcome) {
+    int afterIndex = outcome.length() - PREFIX_BYTES - Long.BYTES;
+    return afterIndex % CommitOutcomes.KEY_BYTES == Long.BYTES
+        ? new ByteReader(outcome.slice(outcome.length() - Long.BYTES)).u64()
+        : null;
   }
 
   /// Fails with a [CorruptionError] if a row of these tables cannot be read.

@@ -61,7 +61,8 @@ final class TransactionTables {
     } else {
       boolean committed = value.at(CommitOutcomes.KEY_BYTES) != 0;
       long index = TransactionKeys.outcomeIndex(key);
-      outcomes.add(value.slice(0, CommitOutcomes.KEY_BYTES), index, committed);
+      outcomes.add(
+          value.slice(0, CommitOutcomes.KEY_BYTES), index, committed, TransactionKeys.sum(key));
     }
   }
 
@@ -163,8 +164,14 @@ final class TransactionTables {
     return idempotencyKey.isEmpty() ? null : outcomes.find(idempotencyKey);
   }
 
+  CommitOutcomes outcomes() {
+    return outcomes;
+  }
+
   /// @param index the log index of the decision
-  void addOutcome(Bytes idempotencyKey, long index, boolean committed, WriteBatch batch) {
+  /// @param sum the result of a single add; null for other commits
+  void addOutcome(
+      Bytes idempotencyKey, long index, boolean committed, @Nullable Long sum, WriteBatch batch) {
     // A copy may keep a key for longer than its source.
     if (idempotencyKey.isEmpty() || outcomes.find(idempotencyKey) != null) {
       return;
@@ -172,8 +179,10 @@ final class TransactionTables {
     if (outcomes.size() == CommitOutcomes.MAX_KEYS) {
       removeOutcomes(outcomes.oldest(), batch);
     }
-    outcomes.add(idempotencyKey, index, committed);
-    batch.put(TransactionKeys.outcome(index), TransactionKeys.encode(idempotencyKey, committed));
+    outcomes.add(idempotencyKey, index, committed, sum);
+    batch.put(
+        TransactionKeys.withSum(TransactionKeys.outcome(index), sum),
+        TransactionKeys.encode(idempotencyKey, committed));
   }
 
   /// Outcomes expire by the log of this shard. Those of one entry differ by their idempotency keys.

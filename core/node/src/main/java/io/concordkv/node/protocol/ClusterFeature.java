@@ -62,13 +62,17 @@ public enum ClusterFeature {
   TENANT_CERTIFICATES(17, 9),
 
   /// The ages of revisions, for periodic compaction. They are stored only after the finalization.
-  REVISION_AGES(18, 10);
+  REVISION_AGES(18, 10),
+
+  /// Atomic adds, and the fields of format 11 in the frames of commits. Only the log has adds, so
+  /// only the finalization stores this level.
+  ADDS(19, 11);
 
   /// The newest feature that this release knows.
   public static final ClusterFeature NEWEST = values()[values().length - 1];
 
   /// The newest version in docs/formats/versions.md. It tells apart builds with the same name.
-  public static final int FORMAT_VERSION = 10;
+  public static final int FORMAT_VERSION = 11;
 
   private final int level;
   private final int format;

@@ -10,6 +10,7 @@ public final class FormatReleases {
 
   static {
     FIRST_RELEASES.put(10, "1.0.0");
+    FIRST_RELEASES.put(11, "1.1.0");
   }
 
   private FormatReleases() {}

@@ -31,6 +31,7 @@ import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.engine.WriteBatch;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -210,8 +211,9 @@ final class JournalApplier {
     }
     var envelope = run.step;
     if (envelope != null && step != null && !batch.isEmpty()) {
+      var logged = (Command.TransactionStep) envelope.command();
       var effect =
-          JournalRecords.effect((Command.TransactionStep) envelope.command(), step.result());
+          JournalRecords.effect(Objects.requireNonNullElse(step.withSums(), logged), step.result());
       if (effect != null) {
         boolean free = JournalRecords.neededShards(effect, transactions).isEmpty();
         append(

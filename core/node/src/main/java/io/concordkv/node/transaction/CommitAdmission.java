@@ -7,6 +7,7 @@ import io.concordkv.node.api.Reply;
 import io.concordkv.node.api.RequestStep;
 import io.concordkv.txn.Priority;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -16,12 +17,15 @@ import java.util.Objects;
 /// cluster with too much work executes the important ones first.
 ///
 /// A commit should wait here and not in front of a busy processor, where priorities do not count.
-/// So the number of places follows the load ([ConcurrencyLimit]). A commit that waits for locks
-/// needs no place.
+/// So the number of places follows the load ([ConcurrencyLimit], [DeadlineLimit]). A commit that
+/// waits for locks needs no place.
 ///
 /// The classes `HIGH`, `NORMAL` and `LOW` share the free places 8 : 4 : 1. A commit that has waited
 /// for 2 s rises by one class. So each class makes progress. Commits of the cluster itself never
 /// wait.
+///
+/// A commit waits for at most half of its time. In a lasting overload, each would otherwise start
+/// just before its deadline, and none would finish.
 final class CommitAdmission {
   static final int MAX_WAITING = 10_000;
   static final long RISE_NANOS = 2_000_000_000;
@@ -32,6 +36,7 @@ final class CommitAdmission {
   private final Execution execution;
   private final Map<Priority, Queue> queues = new EnumMap<>(Priority.class);
   private final ConcurrencyLimit places = new ConcurrencyLimit();
+  private final DeadlineLimit deadlines = new DeadlineLimit();
   private int executing;
   private int waiting;
   private boolean admitting;
@@ -57,7 +62,11 @@ final class CommitAdmission {
 
   /// @param riseNanos when it rises to the next class
   private record Waiting(
-      CommitRequest request, Reply<CommitOutcome> reply, long endNanos, long riseNanos) {}
+      CommitRequest request, Reply<CommitOutcome> reply, long endNanos, long riseNanos) {
+    boolean isLate(long nowNanos) {
+      return endNanos - nowNanos <= request.timeoutMillis() * 1_000_000 / 2;
+    }
+  }
 
   CommitAdmission(Clock clock, Execution execution) {
     this.clock = clock;
@@ -75,8 +84,8 @@ final class CommitAdmission {
   void enter(CommitRequest request, Reply<CommitOutcome> reply) {
     var rank = request.rank();
     var queue = queues.get(rank == null ? request.priority() : rank.priority());
-    if (queue == null || (executing < places.current() && waiting == 0)) {
-      execute(request, reply);
+    if (queue == null || (hasPlace() && waiting == 0)) {
+      execute(request, request.timeoutMillis(), reply);
     } else if (waiting >= MAX_WAITING) {
       reply.failed(new ConcordException(ErrorCode.TOO_MANY_REQUESTS));
     } else {
@@ -87,11 +96,16 @@ final class CommitAdmission {
     }
   }
 
-  private void execute(CommitRequest request, Reply<CommitOutcome> reply) {
+  private boolean hasPlace() {
+    return executing < deadlines.of(places.current());
+  }
+
+  /// @param leftMillis the rest of the request's time
+  private void execute(CommitRequest request, long leftMillis, Reply<CommitOutcome> reply) {
     executing++;
-    var place = new Place();
+    var place = new Place(request.timeoutMillis());
     execution.start(
-        request,
+        request.within(leftMillis),
         new RequestStep<>(
             reply,
             outcome -> {
@@ -111,13 +125,21 @@ final class CommitAdmission {
   }
 
   private final class Place {
+    private final long startNanos = clock.nanos();
+    private final long timeoutMillis;
     private boolean left;
+
+    Place(long timeoutMillis) {
+      this.timeoutMillis = timeoutMillis;
+    }
 
     void leave() {
       if (!left) {
         left = true;
         executing--;
-        places.ended(waiting > 0, clock.nanos());
+        long now = clock.nanos();
+        places.ended(waiting > 0, now);
+        deadlines.ended((now - startNanos) / 1e6 / timeoutMillis, places.current(), now);
       }
     }
   }
@@ -128,15 +150,15 @@ final class CommitAdmission {
       return;
     }
     admitting = true;
-    while (executing < places.current() && waiting > 0) {
+    while (hasPlace() && waiting > 0) {
       var next = next();
       long leftMillis = (next.endNanos - clock.nanos()) / 1_000_000;
       if (next.reply.cancelled()) {
         next.reply.failed(new ConcordException(ErrorCode.CANCELED));
-      } else if (leftMillis <= 0) {
+      } else if (next.isLate(clock.nanos())) {
         next.reply.failed(new ConcordException(ErrorCode.TOO_MANY_REQUESTS));
       } else {
-        execute(next.request.within(leftMillis), next.reply);
+        execute(next.request, leftMillis, next.reply);
       }
     }
     admitting = false;
@@ -168,15 +190,15 @@ final class CommitAdmission {
     sweptNanos = now;
     rise(Priority.NORMAL, Priority.HIGH, now);
     rise(Priority.LOW, Priority.NORMAL, now);
+    var ended = new ArrayList<Waiting>();
     for (var queue : queues.values()) {
-      for (var each : List.copyOf(queue.waiting)) {
-        boolean late = now - each.endNanos >= 0;
-        if ((late || each.reply.cancelled()) && queue.waiting.remove(each)) {
-          waiting--;
-          var code = late ? ErrorCode.TOO_MANY_REQUESTS : ErrorCode.CANCELED;
-          each.reply.failed(new ConcordException(code));
-        }
-      }
+      queue.waiting.removeIf(
+          each -> (each.isLate(now) || each.reply.cancelled()) && ended.add(each));
+    }
+    waiting -= ended.size();
+    for (var each : ended) {
+      var code = each.isLate(now) ? ErrorCode.TOO_MANY_REQUESTS : ErrorCode.CANCELED;
+      each.reply.failed(new ConcordException(code));
     }
   }
 

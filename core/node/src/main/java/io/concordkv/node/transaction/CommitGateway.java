@@ -25,11 +25,6 @@ import org.jspecify.annotations.Nullable;
 final class CommitGateway {
   static final int MAX_COMMITS = 10_000;
 
-  /// Time for the answer to a first attempt and to a later one, which may wait for locks.
-  private static final long FIRST_NANOS = 1_000_000_000;
-
-  private static final long LATER_NANOS = 3_000_000_000L;
-
   private static final long SHORTEST_NANOS = 100_000_000;
 
   /// Maximum pause between two attempts. A random one separates transactions that meet again.
@@ -37,7 +32,7 @@ final class CommitGateway {
 
   private final Clock clock;
   private final long self;
-  private final long roundTripNanos;
+  private final AttemptTimes times;
   private final RandomGenerator random;
   private final Supplier<ShardMap> map;
   private final Coordinators coordinators;
@@ -92,6 +87,9 @@ final class CommitGateway {
     /// The node with the current attempt.
     long coordinator;
 
+    /// When the current attempt was sent.
+    long sentNanos;
+
     /// When the pause or the wait for an answer ends.
     long nextNanos;
 
@@ -107,6 +105,11 @@ final class CommitGateway {
       this.waits = waits;
       this.endNanos = endNanos;
       resent = request.resent();
+    }
+
+    /// The age of the commit at its current attempt.
+    long ageMillis() {
+      return request.ageMillis() + request.timeoutMillis() - (endNanos - sentNanos) / 1_000_000;
     }
 
     /// Whether the reads of the commit have probably changed, because another transaction had
@@ -127,7 +130,7 @@ final class CommitGateway {
       Supplier<ShardMap> map,
       Coordinators coordinators,
       long roundTripNanos) {
-    this.roundTripNanos = roundTripNanos;
+    times = new AttemptTimes(roundTripNanos);
     this.clock = clock;
     this.self = self;
     this.random = random;
@@ -184,13 +187,19 @@ final class CommitGateway {
     if (waits) {
       commit.waits.run();
     }
-    long limitNanos = attemptNanos(commit, waits, plan.parts().size());
-    commit.nextNanos = clock.nanos() + limitNanos;
-    long current = ++number;
-    pending.put(current, commit);
+    commit.sentNanos = clock.nanos();
     var attempt =
         new CommitAttempt(
-            commit.rank, commit.request.idempotencyKey(), commit.resent, waits, plan.parts());
+            commit.rank,
+            commit.request.idempotencyKey(),
+            commit.resent,
+            waits,
+            plan.parts(),
+            commit.ageMillis());
+    long limitNanos = attemptNanos(commit, attempt);
+    commit.nextNanos = commit.sentNanos + limitNanos;
+    long current = ++number;
+    pending.put(current, commit);
     commit.coordinator =
         coordinators.send(attempt.last().shard(), current, limitNanos / 1_000_000, attempt);
     if (commit.coordinator == 0) {
@@ -199,11 +208,16 @@ final class CommitGateway {
   }
 
   /// An attempt gets at most 80 % of the time that its commit has left.
-  private long attemptNanos(Pending commit, boolean waits, int parts) {
-    long links = (3 + 3L * (waits ? parts : 1)) * roundTripNanos;
+  private long attemptNanos(Pending commit, CommitAttempt attempt) {
     long left = (commit.endNanos - clock.nanos()) * 4 / 5;
-    long usual = (waits ? LATER_NANOS : FIRST_NANOS) + CommitAttempt.extraNanos(parts) * 5 / 4;
-    return Math.clamp(left, SHORTEST_NANOS, usual + links);
+    return Math.clamp(left, SHORTEST_NANOS, times.limitNanos(attempt));
+  }
+
+  /// The current attempt has ended, or is given up.
+  private void measure(Pending commit) {
+    if (commit.attempts == 1) {
+      times.ended(clock.nanos() - commit.sentNanos);
+    }
   }
 
   /// An attempt without writes has had all its locks at these revisions.
@@ -221,7 +235,12 @@ final class CommitGateway {
       return;
     }
     var plan = commit.plan;
+    measure(commit);
     switch (result) {
+      case AttemptResult.Added(var sum) -> {
+        pending.remove(attempt);
+        commit.reply.done(new CommitOutcome.Committed(commit.rank, new TreeMap<>(), sum));
+      }
       case AttemptResult.Committed _ -> {
         pending.remove(attempt);
         var revisions = new TreeMap<Long, Long>();
@@ -236,8 +255,8 @@ final class CommitGateway {
         pending.remove(attempt);
         commit.reply.failed(new ConcordException(code));
       }
-      case AttemptResult.Again _ -> {
-        if (commit.isOutdated()) {
+      case AttemptResult.Again _, AttemptResult.Interrupted _ -> {
+        if (result instanceof AttemptResult.Again && commit.isOutdated()) {
           pending.remove(attempt);
           commit.reply.done(new CommitOutcome.Failed(commit.rank, 0, -1));
         } else if (commit.attempts == 1) {
@@ -274,6 +293,7 @@ final class CommitGateway {
       }
       pending.remove(each.getKey());
       if (plan != null) {
+        measure(commit);
         commit.resent = true;
         commit.silent = plan.parts().getLast().shard();
         coordinators.silent(commit.silent);

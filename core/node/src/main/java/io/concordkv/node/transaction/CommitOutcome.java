@@ -4,6 +4,7 @@ import io.concordkv.txn.TransactionRank;
 import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /// The final outcome of a commit. Later attempts of the same transaction pass its `rank` on, so
 /// that they keep their place in the queues for locks.
@@ -15,9 +16,15 @@ public sealed interface CommitOutcome {
   /// @param revisions only of a commit without writes: for each shard a revision. The values of all
   ///   compared keys at these revisions existed together, at one point in time during the commit.
   ///   Empty if they are unknown
-  record Committed(TransactionRank rank, Map<Long, Long> revisions) implements CommitOutcome {
+  /// @param sum the new value after a single add; null for other commits, and if it is unknown
+  record Committed(TransactionRank rank, Map<Long, Long> revisions, @Nullable Long sum)
+      implements CommitOutcome {
     public Committed {
       revisions = Collections.unmodifiableMap(new TreeMap<>(revisions));
+    }
+
+    public Committed(TransactionRank rank, Map<Long, Long> revisions) {
+      this(rank, revisions, null);
     }
 
     public Committed(TransactionRank rank) {

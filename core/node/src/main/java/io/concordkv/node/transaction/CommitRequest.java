@@ -2,9 +2,11 @@ package io.concordkv.node.transaction;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
+import io.concordkv.mvcc.Addition;
 import io.concordkv.mvcc.Compare;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.node.auth.Principal;
+import io.concordkv.txn.CommitAttempt;
 import io.concordkv.txn.Priority;
 import io.concordkv.txn.TransactionRank;
 import java.util.List;
@@ -19,13 +21,15 @@ import org.jspecify.annotations.Nullable;
 /// @param idempotencyKey 16 random bytes. Requests with the same key are one commit
 /// @param resent whether an earlier request with this key got no answer
 /// @param timeoutMillis the time in which the caller needs the answer
+/// @param ageMillis the time since the first request with this key
 public record CommitRequest(
     List<Part> parts,
     Priority priority,
     @Nullable TransactionRank rank,
     Bytes idempotencyKey,
     boolean resent,
-    long timeoutMillis) {
+    long timeoutMillis,
+    long ageMillis) {
   public static final int KEY_BYTES = 16;
 
   /// The conditions and writes in one keyspace.
@@ -62,9 +66,40 @@ public record CommitRequest(
     Check.that(idempotencyKey.length() == KEY_BYTES, "an idempotency key has 16 bytes");
   }
 
+  /// A first request, or a resent one of an unknown age.
+  public CommitRequest(
+      List<Part> parts,
+      Priority priority,
+      @Nullable TransactionRank rank,
+      Bytes idempotencyKey,
+      boolean resent,
+      long timeoutMillis) {
+    this(
+        parts,
+        priority,
+        rank,
+        idempotencyKey,
+        resent,
+        timeoutMillis,
+        resent ? CommitAttempt.UNKNOWN_AGE_MILLIS : 0);
+  }
+
   /// The same request with another time limit.
-  CommitRequest within(long timeoutMillis) {
-    return new CommitRequest(parts, priority, rank, idempotencyKey, resent, timeoutMillis);
+  public CommitRequest within(long timeoutMillis) {
+    return new CommitRequest(
+        parts, priority, rank, idempotencyKey, resent, timeoutMillis, ageMillis);
+  }
+
+  boolean hasAdd() {
+    return parts.stream().anyMatch(part -> Addition.isAmong(part.compares));
+  }
+
+  /// Whether it is one add and nothing else, which needs no keyspace with transactions.
+  boolean isSingleAdd() {
+    var part = parts.getFirst();
+    return parts.size() == 1
+        && part.reads.isEmpty()
+        && Addition.isAlone(part.compares, part.writes);
   }
 
   /// The same commit after a request without an answer.

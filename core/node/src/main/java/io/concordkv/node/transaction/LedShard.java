@@ -139,15 +139,23 @@ final class LedShard {
   /// @param number that of the attempt at its gateway
   void begin(long number, CommitAttempt attempt, Consumer<AttemptResult> gateway) {
     var limit = limits.remove(number);
-    if (transactions.accepts()) {
-      long limitMillis = limit == null ? Long.MAX_VALUE / 1_000_000 : limit;
-      gateways.put(transactions.begin(attempt, limitMillis, env.clock().nanos()), gateway);
+    long now = env.clock().nanos();
+    var stored = new StoredResults(shard.state(), attempt);
+    var early = stored.early(term, now);
+    if (early != null) {
+      gateway.accept(stored.withSum(early));
+    } else if (transactions.accepts()) {
+      var id =
+          limit == null
+              ? transactions.begin(attempt, now)
+              : transactions.begin(attempt, limit, now);
+      gateways.put(id, result -> gateway.accept(stored.withSum(result)));
       perform();
     } else {
       // After an unknown attempt, only the log can exclude a commit.
       gateway.accept(
           attempt.resent()
-              ? new AttemptResult.Again()
+              ? new AttemptResult.Interrupted()
               : new AttemptResult.Refused(ErrorCode.TOO_MANY_REQUESTS));
     }
   }

@@ -27,7 +27,7 @@ record PartPlan(List<TransactionPart> parts, List<Origin> origins) {
         request.parts().stream()
             .sorted(Comparator.comparing(CommitRequest.Part::keyspace, order(map)))
             .toList()) {
-      divided.addAll(divided(part, map, routers));
+      divided.addAll(divided(part, request.isSingleAdd(), map, routers));
     }
     if (divided.size() > Transactions.MAX_SHARDS) {
       throw new ConcordException(
@@ -60,7 +60,7 @@ record PartPlan(List<TransactionPart> parts, List<Origin> origins) {
   }
 
   private static List<ShardPart> divided(
-      CommitRequest.Part part, ShardMap map, ShardRouters routers) {
+      CommitRequest.Part part, boolean singleAdd, ShardMap map, ShardRouters routers) {
     var keyspace = map.keyspace(part.keyspace());
     if (keyspace == null || keyspace.isHidden()) {
       throw new ConcordException(ErrorCode.KEYSPACE_NOT_FOUND);
@@ -68,7 +68,7 @@ record PartPlan(List<TransactionPart> parts, List<Origin> origins) {
     if (keyspace.closing()) {
       throw new ConcordException(ErrorCode.KEYSPACE_CLOSING);
     }
-    if (!keyspace.settings().transactions()) {
+    if (!singleAdd && !keyspace.settings().transactions()) {
       throw new ConcordException(ErrorCode.KEYSPACE_WITHOUT_TRANSACTIONS);
     }
     return keyspace.isSharded()

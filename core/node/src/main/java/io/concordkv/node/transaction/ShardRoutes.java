@@ -20,6 +20,7 @@ import io.concordkv.txn.TransactionMessage;
 import io.concordkv.txn.TransactionPart;
 import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -36,6 +37,7 @@ final class ShardRoutes
   private final LongFunction<@Nullable LocalShard> shards;
   private final Transport transport;
   private final long roundTripNanos;
+  private final BooleanSupplier format11;
   private final BiConsumer<Long, Envelope> receiver;
 
   /// The last known leaders of shards without a replica here.
@@ -43,6 +45,7 @@ final class ShardRoutes
 
   private int turn;
 
+  /// @param format11 whether all members can read the frames of this format
   /// @param receiver gets the messages to this node, with their shards
   ShardRoutes(
       Scheduler loop,
@@ -51,7 +54,9 @@ final class ShardRoutes
       LongFunction<@Nullable LocalShard> shards,
       Transport transport,
       long roundTripNanos,
+      BooleanSupplier format11,
       BiConsumer<Long, Envelope> receiver) {
+    this.format11 = format11;
     this.loop = loop;
     this.self = self;
     this.map = map;
@@ -156,7 +161,10 @@ final class ShardRoutes
 
   @Override
   public long send(long shard, long number, long limitMillis, CommitAttempt attempt) {
-    if (roundTripNanos > 0 || ShardTransactions.isShort(attempt, limitMillis)) {
+    // An older coordinator has other usual times with a round trip.
+    if (roundTripNanos > 0
+        || ShardTransactions.isShort(attempt, limitMillis)
+        || limitMillis > attempt.usualNanos(0) / 1_000_000) {
       var _ = sendToLeader(shard, new AttemptLimit(number, limitMillis));
     }
     return sendToLeader(shard, new Attempt(number, attempt));
@@ -191,12 +199,14 @@ final class ShardRoutes
     learned.remove(shard);
     long leader = leader(shard);
     if (!envelope.forwarded() && leader != 0 && leader != self) {
+      var content =
+          format11.getAsBoolean()
+              ? envelope.content()
+              : TransactionFrames.inFormat10(envelope.content());
       transport.send(
-          leader,
-          TransactionFrames.encode(
-              shard, new Envelope(envelope.sender(), true, envelope.content())));
+          leader, TransactionFrames.encode(shard, new Envelope(envelope.sender(), true, content)));
     } else if (envelope.content() instanceof Attempt(var number, _)) {
-      sendToNode(envelope.sender(), shard, new Result(number, new AttemptResult.Again()));
+      sendToNode(envelope.sender(), shard, new Result(number, new AttemptResult.Interrupted()));
     } else if (envelope.content() instanceof OfLocks(LockMessage.Request(var lock))) {
       var moved = new LockMessage.Answer(lock.number(), new LockAnswer.Moved());
       sendToNode(envelope.sender(), shard, new OfLocks(moved));
@@ -213,7 +223,9 @@ final class ShardRoutes
   }
 
   void sendToNode(long node, long shard, Content content) {
-    var envelope = new Envelope(self, false, content);
+    boolean readable = node == self || format11.getAsBoolean();
+    var envelope =
+        new Envelope(self, false, readable ? content : TransactionFrames.inFormat10(content));
     if (node == self) {
       loop.post(() -> receiver.accept(shard, envelope));
     } else {

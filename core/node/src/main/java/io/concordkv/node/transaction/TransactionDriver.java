@@ -1,5 +1,7 @@
 package io.concordkv.node.transaction;
 
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.Timer;
 import io.concordkv.node.api.LeaderRules;
@@ -8,6 +10,8 @@ import io.concordkv.node.api.RequestStep;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.intent.ReadBarriers;
+import io.concordkv.node.members.FeatureLevels;
+import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.node.transaction.ShardPolls.Findings;
 import io.concordkv.node.transaction.ShardPolls.Inquiry;
 import io.concordkv.node.transaction.TransactionFrames.Attempt;
@@ -64,6 +68,7 @@ public final class TransactionDriver implements Transactions {
   private final ShardPolls polls;
   private final BlockedKeys blocked;
   private final LeaderRules rules;
+  private final @Nullable FeatureLevels levels;
 
   /// The shards that this node leads and that have transactions.
   private final TreeMap<Long, LedShard> led = new TreeMap<>();
@@ -84,6 +89,19 @@ public final class TransactionDriver implements Transactions {
     this(env, self, map, shards, transport, new LeaderRules(0, 0, deadlocks));
   }
 
+  /// @deprecated use the constructor with [FeatureLevels]; without them, adds are rejected
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
+  public TransactionDriver(
+      Env env,
+      long self,
+      Supplier<ShardMap> map,
+      LongFunction<@Nullable LocalShard> shards,
+      Transport transport,
+      LeaderRules rules) {
+    this(env, self, map, shards, transport, rules, null);
+  }
+
   /// @param self the id of this node
   /// @param map returns the latest known shard map
   /// @param shards returns the replica of a shard on this node
@@ -94,7 +112,9 @@ public final class TransactionDriver implements Transactions {
       Supplier<ShardMap> map,
       LongFunction<@Nullable LocalShard> shards,
       Transport transport,
-      LeaderRules rules) {
+      LeaderRules rules,
+      @Nullable FeatureLevels levels) {
+    this.levels = levels;
     this.rules = rules;
     long roundTripNanos = rules.maxRoundTrip().toNanos();
     this.env = env;
@@ -102,7 +122,15 @@ public final class TransactionDriver implements Transactions {
     this.map = map;
     this.shards = shards;
     routes =
-        new ShardRoutes(env.loop(), self, map, shards, transport, roundTripNanos, this::receive);
+        new ShardRoutes(
+            env.loop(),
+            self,
+            map,
+            shards,
+            transport,
+            roundTripNanos,
+            () -> levels != null && levels.isFinalized(ClusterFeature.ADDS),
+            this::receive);
     gateway =
         new CommitGateway(
             env.clock(), self, env.random("transactions"), map, routes, roundTripNanos);
@@ -119,9 +147,22 @@ public final class TransactionDriver implements Transactions {
   public void commit(CommitRequest request, Reply<CommitOutcome> reply) {
     env.loop()
         .post(() -> {
-          admission.enter(request, RequestStep.of(reply, outcome -> committed(outcome, reply)));
-          startTimer();
+          // An earlier request may have committed.
+          Consumer<ConcordException> failed =
+              why -> reply.failed(request.resent() ? new ConcordException(ErrorCode.TIMEOUT) : why);
+          if (!request.hasAdd()) {
+            admit(request, reply);
+          } else if (levels == null) {
+            failed.accept(new ConcordException(ErrorCode.MEMBERS_TOO_OLD));
+          } else {
+            levels.await(ClusterFeature.ADDS, () -> admit(request, reply), failed);
+          }
         });
+  }
+
+  private void admit(CommitRequest request, Reply<CommitOutcome> reply) {
+    admission.enter(request, RequestStep.of(reply, outcome -> committed(outcome, reply)));
+    startTimer();
   }
 
   private void committed(CommitOutcome outcome, Reply<CommitOutcome> reply) {
@@ -321,6 +362,7 @@ public final class TransactionDriver implements Transactions {
   /// Finds the transactions that earlier leaders of the shard left behind. Call it several times a
   /// second for each shard with a replica here.
   public void sweep(LocalShard shard) {
+    shard.state().sampleOutcomes(env.clock().nanos());
     if (led.containsKey(shard.id()) || (shard.steps().leadership().here() && isUsed(shard))) {
       var leader = lead(shard.id());
       if (leader != null) {

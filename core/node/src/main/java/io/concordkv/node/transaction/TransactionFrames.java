@@ -66,6 +66,23 @@ final class TransactionFrames {
         && frame.kind() <= FrameKind.FINDINGS.number();
   }
 
+  /// Returns `content` without the additions of format 11, which an older member takes for damage.
+  static Content inFormat10(Content content) {
+    if (content instanceof Result(var number, AttemptResult.Interrupted _)) {
+      return new Result(number, new AttemptResult.Again());
+    }
+    return content instanceof Attempt(var number, var attempt)
+        ? new Attempt(
+            number,
+            new CommitAttempt(
+                attempt.rank(),
+                attempt.idempotencyKey(),
+                attempt.resent(),
+                attempt.waits(),
+                attempt.parts()))
+        : content;
+  }
+
   static Frame encode(long shard, Envelope envelope) {
     var out = new ByteWriter().u64(envelope.sender()).flag(envelope.forwarded());
     var kind =
@@ -216,6 +233,9 @@ final class TransactionFrames {
         .flag(attempt.resent())
         .flag(attempt.waits())
         .list(attempt.parts(), TransactionFrames::write);
+    if (attempt.resent() && attempt.ageMillis() != CommitAttempt.UNKNOWN_AGE_MILLIS) {
+      out.varint(attempt.ageMillis());
+    }
   }
 
   private static CommitAttempt readAttempt(ByteReader in) {
@@ -224,7 +244,8 @@ final class TransactionFrames {
         in.bytes(),
         in.flag(),
         in.flag(),
-        in.list(TransactionFrames::readPart));
+        in.list(TransactionFrames::readPart),
+        in.remaining() > 0 ? in.varint() : CommitAttempt.UNKNOWN_AGE_MILLIS);
   }
 
   private static void write(ByteWriter out, ReadBarrier barrier) {
@@ -273,6 +294,8 @@ final class TransactionFrames {
       case AttemptResult.Refused(var code) -> out.u8(2).text(code.name());
       case AttemptResult.Again _ -> out.u8(3);
       case AttemptResult.Unknown _ -> out.u8(4);
+      case AttemptResult.Added(var sum) -> out.u8(5).u64(sum);
+      case AttemptResult.Interrupted _ -> out.u8(6);
     }
   }
 
@@ -284,6 +307,8 @@ final class TransactionFrames {
       case 2 -> new AttemptResult.Refused(code(in.text()));
       case 3 -> new AttemptResult.Again();
       case 4 -> new AttemptResult.Unknown();
+      case 5 -> new AttemptResult.Added(in.u64());
+      case 6 -> new AttemptResult.Interrupted();
       default -> throw damaged("result", kind);
     };
   }

@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.backup.journal.HistoryIds;
+import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.backup.schedule.BackupSchedule;
 import io.concordkv.backup.schedule.TargetState;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
+import io.concordkv.mvcc.Addition;
 import io.concordkv.mvcc.Compare;
 import io.concordkv.mvcc.ImportedVersion;
 import io.concordkv.mvcc.KeyValue;
@@ -143,6 +145,23 @@ class EnvelopeCodecTest {
     assertThat(EnvelopeCodec.request(encoded)).isEqualTo(new RequestId(3, 4, 5));
     assertThat(EnvelopeCodec.aboutMembers(encoded))
         .isEqualTo(command instanceof Command.Membership || command instanceof FinalizeUpgrade);
+  }
+
+  @Test
+  void a_step_with_an_add_keeps_its_needs() {
+    var add = new Addition(Bytes.of("k"), 1, Long.MIN_VALUE, Long.MAX_VALUE);
+    var part = new Operation.GuardedCommit(List.of(add.condition()), List.of(add.put()), List.of());
+    var id = new TransactionId(1, 2, 3);
+    for (var step :
+        List.of(
+            new Command.Prepare(id, new TransactionRank(Priority.LOW, 4, 5, 6), part),
+            new Command.Decide(id, List.of(), Bytes.EMPTY, false, false, part))) {
+      var envelope =
+          new CommandEnvelope(
+              1, 0, new RequestId(1, 2, 3), "", 0, 0, 0, 0, 0, step, ShardPositions.NONE);
+
+      assertThat(EnvelopeCodec.decode(EnvelopeCodec.encode(envelope))).isEqualTo(envelope);
+    }
   }
 
   @Test

@@ -52,7 +52,8 @@ final class ShardRoutesTest {
             ShardMap.EMPTY.create("moved", KeyspaceSettings.DEFAULT, List.of(HOLDER)));
     long shard = List.copyOf(map.shards()).getLast().id();
     var loop = new Simulation(1).env("n").loop();
-    var routes = new ShardRoutes(loop, SELF, () -> map, _ -> null, transport, 0, (_, _) -> {});
+    var routes =
+        new ShardRoutes(loop, SELF, () -> map, _ -> null, transport, 0, () -> true, (_, _) -> {});
     routes.learn(shard, outdated);
     var query = new TransactionMessage.StatusQuery(new TransactionId(shard, 1, 1), 1);
 

@@ -3,6 +3,7 @@ package io.concordkv.mvcc.store;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.mvcc.Addition;
 import io.concordkv.mvcc.CommitObstacle;
 import io.concordkv.mvcc.DeletedEvents;
 import io.concordkv.mvcc.Event;
@@ -220,7 +221,12 @@ final class BatchEvaluation {
   /// As [MvccStore#obstacle].
   @Nullable CommitObstacle obstacle(Operation.GuardedCommit commit) {
     for (int i = 0; i < commit.compares().size(); i++) {
-      if (!reads.holds(commit.compares().get(i))) {
+      var condition = commit.compares().get(i);
+      var add = Addition.of(condition);
+      var obstacle = add == null ? null : new SumEvaluation(keyspace, reads).obstacle(add, i);
+      if (obstacle != null) {
+        return obstacle;
+      } else if (!reads.holds(condition)) {
         return new CommitObstacle.FalseCondition(i);
       }
     }

@@ -145,7 +145,7 @@ public final class BatchPreparation {
 
   private static boolean readsInside(Operation.GuardedCommit commit) {
     for (var compare : commit.compares()) {
-      if (compare.target() == Compare.Target.VALUE) {
+      if (compare.target() == Compare.Target.VALUE || compare.target() == Compare.Target.SUM) {
         return true;
       }
     }
@@ -197,6 +197,10 @@ public final class BatchPreparation {
   }
 
   private boolean holds(Compare compare, Function<LiveEntry, Bytes> stored) {
+    var summand = compare.target() == Compare.Target.SUM ? live.find(compare.span().key()) : null;
+    if (summand != null && SumEvaluation.mayBeInteger(summand)) {
+      need(summand);
+    }
     boolean holds = BranchSelector.holds(compare, live, stored);
     if (compare.target() == Compare.Target.VALUE || !compare.span().single()) {
       verdicts.put(compare, holds);

@@ -70,6 +70,7 @@ final class BranchSelector {
           case MOD -> Long.compare(entry.main(), compare.number());
           case LEASE -> Long.compare(entry.lease(), compare.number());
           case VALUE -> values.apply(entry).compareTo(compare.value());
+          case SUM -> 0;
           case COUNT -> throw new InvariantError("a single key is not counted");
         };
     return holds(compare, order);

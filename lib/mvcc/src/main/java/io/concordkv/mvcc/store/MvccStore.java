@@ -4,6 +4,7 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.mvcc.Addition;
 import io.concordkv.mvcc.CommitObstacle;
 import io.concordkv.mvcc.Event;
 import io.concordkv.mvcc.Mutation;
@@ -247,6 +248,14 @@ public final class MvccStore {
     var reads = new BatchReads(keyspace, loaded, false, false);
     return new BatchEvaluation(keyspace, format, reads, new WriteBatch(), options.longDeletion())
         .obstacle(commit);
+  }
+
+  /// Replaces each add of `commit` by the put of its sum. It requires that [#obstacle] finds none.
+  public Operation.GuardedCommit withSums(Operation.GuardedCommit commit, LoadedValues loaded) {
+    return Addition.isAmong(commit.compares())
+        ? new SumEvaluation(keyspace, new BatchReads(keyspace, loaded, false, false))
+            .withSums(commit)
+        : commit;
   }
 
   /// The size of all readable versions and leases in bytes. A compaction reduces it at once. It

@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import io.concordkv.mvcc.Operation;
 import io.concordkv.node.Node;
-import io.concordkv.node.command.Command;
 import io.concordkv.sim.model.ApiModel;
 import io.concordkv.sim.model.ModelReplay;
 import io.concordkv.sim.model.ReplayStep;
@@ -77,14 +76,6 @@ final class SourceHistory {
 
   /// The writes that a transaction has prepared in a shard.
   List<Operation> prepared(long shard, TransactionId id) {
-    var log = logs.apply(shard);
-    for (long index = log.size(); ; index--) {
-      var envelope = log.step(index).envelope();
-      if (envelope != null
-          && envelope.command() instanceof Command.Prepare prepare
-          && prepare.transaction().equals(id)) {
-        return prepare.part().success();
-      }
-    }
+    return logs.apply(shard).prepared(id);
   }
 }

@@ -281,6 +281,7 @@ public final class ApiModel {
           case MOD -> Long.compare(pair.modRevision(), compare.number());
           case LEASE -> Long.compare(pair.lease(), compare.number());
           case VALUE -> pair.value().compareTo(compare.value());
+          case SUM -> 0;
           case COUNT -> throw new IllegalArgumentException("a single key is not counted");
         };
     return holds(compare.result(), order);

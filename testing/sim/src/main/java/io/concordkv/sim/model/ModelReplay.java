@@ -13,6 +13,7 @@ import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.raft.Configuration;
 import io.concordkv.raft.ConfigurationEntry;
 import io.concordkv.raft.Entry;
+import io.concordkv.txn.TransactionId;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -130,6 +131,11 @@ public final class ModelReplay {
             transactions.records());
     steps.add(step);
     observers.forEach(observer -> observer.accept(step));
+  }
+
+  /// The writes that a transaction has prepared, with the sums of its adds.
+  public List<Operation> prepared(TransactionId transaction) {
+    return transactions.prepared(transaction);
   }
 
   /// The reason why `by` may not change the keyspace now, or null. Permissions count before alarms.

@@ -2,6 +2,7 @@ package io.concordkv.sim.model;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.mvcc.Addition;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Outcome;
@@ -15,6 +16,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +27,7 @@ final class TransactionModel {
   private final ApiModel keys;
   private final Map<TransactionId, Operation.GuardedCommit> intents = new LinkedHashMap<>();
   private final Map<TransactionId, List<Long>> records = new LinkedHashMap<>();
+  private final Map<TransactionId, List<Operation>> prepared = new HashMap<>();
   private final Map<Bytes, Decision> decisions = new HashMap<>();
 
   /// The outcome of an idempotency key.
@@ -69,7 +72,8 @@ final class TransactionModel {
         }
         var obstacle = obstacle(transaction, part, refusal);
         if (obstacle == null) {
-          intents.put(transaction, part);
+          intents.put(transaction, withSums(part));
+          prepared.put(transaction, withSums(part).success());
         }
         yield obstacle == null ? done() : obstacle;
       }
@@ -108,7 +112,7 @@ final class TransactionModel {
       if (!decide.participants().isEmpty()) {
         records.put(decide.transaction(), decide.participants());
       }
-      write(decide.part());
+      write(withSums(decide.part()));
       return done();
     }
     boolean isFinal = !(obstacle instanceof StepResult.Locked);
@@ -116,6 +120,30 @@ final class TransactionModel {
       remember(key, index, false);
     }
     return obstacle;
+  }
+
+  /// The writes that a transaction has prepared, with the sums of its adds.
+  List<Operation> prepared(TransactionId transaction) {
+    return Objects.requireNonNull(prepared.get(transaction));
+  }
+
+  /// The clients add only to small numbers without a lease.
+  private long sum(Addition add) {
+    var pair = keys.at(add.key(), keys.revision());
+    return add.delta() + (pair == null ? 0 : Long.parseLong(pair.value().toUtf8()));
+  }
+
+  private Operation.GuardedCommit withSums(Operation.GuardedCommit part) {
+    var writes = new ArrayList<>(part.success());
+    for (var condition : part.compares()) {
+      var add = Addition.of(condition);
+      if (add != null) {
+        var sum = Bytes.of(Long.toString(sum(add)));
+        writes.set(
+            writes.indexOf(add.put()), new Operation.Put(add.key(), sum, 0, false, false, false));
+      }
+    }
+    return new Operation.GuardedCommit(part.compares(), writes, List.of());
   }
 
   private void remember(Bytes key, long index, boolean committed) {
@@ -145,6 +173,10 @@ final class TransactionModel {
       return new StepResult.Locked(holder);
     }
     for (int i = 0; i < part.compares().size(); i++) {
+      var add = Addition.of(part.compares().get(i));
+      if (add != null && (sum(add) < add.min() || sum(add) > add.max())) {
+        return new StepResult.Failed(i);
+      }
       var condition = List.of(part.compares().get(i));
       var alone = new Operation.GuardedCommit(condition, List.of(), List.of());
       if (!keys.holds(alone, keys.revision())) {

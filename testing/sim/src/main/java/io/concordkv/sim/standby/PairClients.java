@@ -2,6 +2,7 @@ package io.concordkv.sim.standby;
 
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.mvcc.Addition;
 import io.concordkv.mvcc.Compare;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.RangeQuery;
@@ -187,7 +188,8 @@ final class PairClients {
     }
   }
 
-  /// Some commits are sent again although they have succeeded, as after a lost answer.
+  /// Some commits are sent again although they have succeeded, as after a lost answer. Commits with
+  /// three keys add to them.
   private void send(Write write, Bytes key, int attempt) {
     site()
         .any()
@@ -197,6 +199,7 @@ final class PairClients {
                   && random.nextInt(4) == 0
                   && SimSite.map(node).keyspace(TRANSIENT) != null;
           var operations = new TreeMap<Integer, List<Operation>>();
+          var conditions = new TreeMap<Integer, List<Compare>>();
           for (var place :
               once
                   ? Stream.concat(write.places.stream(), Stream.of(place(TRANSIENT))).toList()
@@ -205,15 +208,25 @@ final class PairClients {
             if (keyspace == null) {
               return;
             }
-            operations
-                .computeIfAbsent(keyspace.id(), _ -> new ArrayList<>())
-                .add(put(place.key(), 0));
+            var writes = operations.computeIfAbsent(keyspace.id(), _ -> new ArrayList<>());
+            var compares = conditions.computeIfAbsent(keyspace.id(), _ -> new ArrayList<>());
+            if (write.places.size() == 3) {
+              var add = new Addition(place.key(), 1, 0, Long.MAX_VALUE);
+              compares.add(add.condition());
+              writes.add(add.put());
+            } else {
+              writes.add(put(place.key(), 0));
+            }
           }
           var parts =
               operations.entrySet().stream()
                   .map(each ->
                       new CommitRequest.Part(
-                          each.getKey(), Principal.NOBODY, List.of(), List.of(), each.getValue()))
+                          each.getKey(),
+                          Principal.NOBODY,
+                          List.of(),
+                          conditions.get(each.getKey()),
+                          each.getValue()))
                   .toList();
           node.transactions()
               .commit(

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A client reads the accounts, and commits on the condition that they are unchanged. It sends a
 /// commit without an answer again, with the same idempotency key, to any node. Other transactions
-/// only read, or write without a condition.
+/// only read, or write without a condition. Some also add to a tally.
 ///
 /// With locks, half of the clients lock an account before they read it, with different priorities.
 /// Some of them never release their locks.
@@ -357,6 +357,7 @@ public final class BankClients {
       if (model != null) {
         sum += amounts(model);
         addWrites(shard, model, written);
+        checkTally(shard, model);
       }
     }
     open.values()
@@ -375,6 +376,26 @@ public final class BankClients {
         .filter(pair -> isOfTransaction(pair.key().toUtf8()))
         .mapToLong(pair -> AccountBalance.parse(pair.value()).amount())
         .sum();
+  }
+
+  /// The tally of a shard counts exactly the transactions that have added to it.
+  private static void checkTally(long shard, ApiModel model) {
+    long adds = 0;
+    for (long revision = 2; revision <= model.revision(); revision++) {
+      boolean added =
+          model.events(revision).stream()
+              .map(Event::pair)
+              .filter(pair -> isOfTransaction(pair.key().toUtf8()))
+              .anyMatch(
+                  pair -> PlannedTransaction.adds(AccountBalance.parse(pair.value()).writer()));
+      adds += added ? 1 : 0;
+    }
+    var tally = model.at(Bytes.of(PlannedTransaction.TALLY), model.revision());
+    var value = tally == null ? "0" : tally.value().toUtf8();
+    Violation.unless(
+        value.equals(Long.toString(adds)),
+        TransactionCheck.ATOMIC,
+        "shard %d has the tally %s after %d adds".formatted(shard, value, adds));
   }
 
   private static void addWrites(

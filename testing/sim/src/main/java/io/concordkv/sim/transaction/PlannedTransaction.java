@@ -2,6 +2,7 @@ package io.concordkv.sim.transaction;
 
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.mvcc.Addition;
 import io.concordkv.mvcc.Compare;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Span;
@@ -20,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 /// A transaction of a client, from its first read to its outcome.
 final class PlannedTransaction {
   private static final long TIMEOUT_MILLIS = 3000;
+
+  /// The key to which every third writing transaction adds 1, in each of its shards.
+  static final String TALLY = "tally";
 
   final long number;
   final long calledNanos;
@@ -87,6 +91,11 @@ final class PlannedTransaction {
     return locks != null && locks.reversed ? unread.getLast() : unread.getFirst();
   }
 
+  /// Whether the writes of the transaction with this number include [#TALLY].
+  static boolean adds(long number) {
+    return number % 3 == 0;
+  }
+
   /// Whether an earlier request may have committed.
   boolean wasSent() {
     return sent > 0;
@@ -131,6 +140,12 @@ final class PlannedTransaction {
         var value = new AccountBalance(amount, number).encode();
         writes.add(new Operation.Put(span.key(), value, 0, false, false, false));
       }
+    }
+    if (kind != Kind.AUDIT && adds(number)) {
+      // A few transactions fail at this bound.
+      var add = new Addition(Bytes.of(TALLY), 1, 0, number % 30 == 0 ? 1 : Long.MAX_VALUE);
+      compares.add(add.condition());
+      writes.add(add.put());
     }
     return new CommitRequest.Part(keyspace, Principal.NOBODY, versions, compares, writes);
   }

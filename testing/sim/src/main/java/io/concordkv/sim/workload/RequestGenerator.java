@@ -229,7 +229,7 @@ final class RequestGenerator {
         switch (target) {
           case VERSION, VALUE -> chance.nextInt(4);
           case LEASE -> lease.getAsLong();
-          case CREATE, MOD, COUNT -> chance.nextBoolean() ? 0 : revision - chance.nextInt(30);
+          case CREATE, MOD, COUNT, SUM -> chance.nextBoolean() ? 0 : revision - chance.nextInt(30);
         };
     var value = Bytes.of(Integer.toString(chance.nextInt(1000)));
     return new Compare(span(), target, some(Compare.Result.values()), number, value);

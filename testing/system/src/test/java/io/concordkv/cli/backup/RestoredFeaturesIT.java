@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Backups together with splits, permissions, indexes and time series.
+/// Backups together with splits, permissions, adds, indexes and time series.
 final class RestoredFeaturesIT {
   @TempDir Path directory;
 
@@ -64,6 +64,39 @@ final class RestoredFeaturesIT {
   void they_return_from_a_released_repository() throws IOException {
     ReleasedData.unpack("repository.zip.base64", directory);
     checkNewestState();
+  }
+
+  /// The adds follow the first backup, so only the journal has them.
+  @Test
+  void the_sums_of_adds_return_from_the_journal() {
+    var repository = directory.resolve("repository");
+    try (var old = new SingleMember(directory.resolve("old"), "--backup-target=t=" + repository)) {
+      old.ok("keyspace create parts --shards=4");
+      old.ok("keyspace create whole --transactions");
+      old.ok("backup schedule t --yes --upload-every=1s");
+      old.ok("backup status --wait=1m");
+      var parts = old.client(old.options(0).withKeyspace("parts"));
+      for (int round = 0; round < 2; round++) {
+        old.ok("add sum 5");
+        parts.kv().add("a", 100);
+        parts.transact(tx -> {
+          List.of("a", "b", "c", "d", "e", "f").forEach(key -> tx.add(key, -1));
+          tx.in("whole").add("sum", 6);
+          return true;
+        });
+      }
+      old.ok("backup status --wait=1m");
+      old.ok("backup unschedule t");
+      old.ok("backup verify --replay", repository);
+    }
+
+    try (var fresh = new SingleMember(directory.resolve("new"))) {
+      fresh.ok("backup restore", repository);
+      assertThat(fresh.ok("add sum 1")).isEqualTo("11");
+      assertThat(fresh.value("whole", "sum")).isEqualTo("12");
+      assertThat(fresh.ok("--keyspace=parts get a z --print-value-only").lines())
+          .containsExactly("198", "-2", "-2", "-2", "-2", "-2");
+    }
   }
 
   private void checkNewestState() {

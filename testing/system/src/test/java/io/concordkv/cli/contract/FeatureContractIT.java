@@ -10,6 +10,7 @@ import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.coordination.Locks;
+import io.concordkv.client.kv.IsolationLevel;
 import io.concordkv.client.kv.KvBatch;
 import io.concordkv.client.transaction.TransactionIsolation;
 import io.concordkv.proto.mvccpb.KeyValue;
@@ -176,6 +177,41 @@ final class FeatureContractIT {
   }
 
   @Test
+  void adds_work_alone_and_in_both_forms_of_transactions() {
+    assertThat(calls.asAnn("add sum/a 5").succeeded()).isEqualTo("5\n");
+    ann.transact(tx -> {
+      LETTERS.forEach(letter -> tx.add("sum/" + letter, 1));
+      return true;
+    });
+    ann.transact(
+        TransactionIsolation.SERIALIZABLE,
+        tx -> {
+          LETTERS.forEach(letter -> tx.add(place.keyspace, "sum/" + letter, -2, -1, 4));
+          return true;
+        });
+
+    assertThat(scan("sum/")).containsExactly("4", "-1", "-1", "-1", "-1", "-1");
+  }
+
+  /// The client computes such an add, so its commit must check the key.
+  @Test
+  void an_add_to_a_key_that_was_read_is_atomic_without_checked_reads() {
+    var seen = new ArrayList<String>();
+    ann.transact(
+        IsolationLevel.READ_COMMITTED,
+        tx -> {
+          seen.add(tx.get("unchecked").orElse("none"));
+          if (seen.size() == 1) {
+            ann.kv().add("unchecked", 10);
+          }
+          tx.add("unchecked", 1);
+          return true;
+        });
+
+    assertThat(scan("unchecked")).containsExactly("11");
+  }
+
+  @Test
   void a_watch_after_a_scan_gets_each_later_change() throws InterruptedException {
     ann.kv().put("watch/old", "");
     var pairs = ann.kv().scanPrefix("watch/");
@@ -262,6 +298,16 @@ final class FeatureContractIT {
       assertThatThrownBy(() -> ann.kv().put("valid/" + letter, "1.5"))
           .hasMessageContaining("validator v refuses the value");
     }
+    assertThatThrownBy(() -> ann.kv().add("valid/a", 1))
+        .isInstanceOfSatisfying(
+            ClientException.Rejected.class,
+            refused -> assertThat(refused.errorName()).isEqualTo("ADD_TO_VALIDATED_KEY"));
+    assertThat(ann.kv().add("validless", 1)).isOne();
+    ann.transact(tx -> {
+      tx.add("valid/a", 1);
+      return tx.get("valid/a");
+    });
+    assertThat(ann.kv().getText("valid/a")).hasValue("2");
     var checked = calls.asRoot("validator check v");
     assertThat(checked.exit()).isOne();
     assertThat(checked.out()).contains("valid/old").doesNotContain("valid/a");

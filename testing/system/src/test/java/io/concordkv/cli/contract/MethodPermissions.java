@@ -186,6 +186,7 @@ final class MethodPermissions implements AutoCloseable {
     check(StoreGrpc.getCommitMethod(), commit(put), "writer");
     check(StoreGrpc.getCommitMethod(), commit(condition), "reader");
     check(StoreGrpc.getCommitMethod(), commit(condition + put));
+    check(StoreGrpc.getCommitMethod(), commit("writes {add {key: 'rights/sum' delta: 1}}"));
     check(StoreGrpc.getLockMethod(), "ranges {key: 'rights/shared'}", "reader");
     check(
         StoreGrpc.getLockMethod(),

@@ -186,7 +186,16 @@ final class RollingUpgradeIT {
   private void useFinalizedCluster() {
     await(1, "upgrade finalize", "already finalized at format " + ClusterFeature.FORMAT_VERSION);
     limitRate();
+    addOnce();
     awaitBackup();
+  }
+
+  /// The bound makes a repeated command harmless.
+  private void addOnce() {
+    Eventually.until(
+        () -> cluster.runAt(1, "add --max=1 counter 1"),
+        ran -> ran.exit() == 0 || ran.err().contains("out of bounds"));
+    assertThat(cluster.ok("get counter --print-value-only").strip()).isEqualTo("1");
   }
 
   private void limitRate() {
@@ -195,7 +204,7 @@ final class RollingUpgradeIT {
         ran -> ran.exit() == 0);
   }
 
-  /// Uses features of formats 7 and 9, which are held back if the older release lacks them.
+  /// Uses features of formats 7, 9 and 11, which are held back if the older release lacks them.
   private void useHeldCluster() {
     var status = await(1, "upgrade status -w json", "\"state\":\"ready\"");
     assertThat(status).contains("\"rollback_possible\":true");
@@ -204,6 +213,11 @@ final class RollingUpgradeIT {
       await(1, "keyspace alter default --rate-limit=1000", "concord upgrade finalize");
     } else {
       limitRate();
+    }
+    if (olderFormat < 11) {
+      await(1, "add counter 1", "concord upgrade finalize");
+    } else {
+      addOnce();
     }
     await(1, "upgrade finalize --user=app:app", "permission denied");
     if (status.contains("\"format\":5,\"newest")) {
@@ -225,6 +239,7 @@ final class RollingUpgradeIT {
     cluster.server(2).awaitReady(PATIENCE);
     await(0, "upgrade finalize", "already finalized at format " + ClusterFeature.FORMAT_VERSION);
     await(0, "upgrade status", "No rollback is possible");
+    addOnce();
     assertThat(
             Ran.program(
                     Map.of(),

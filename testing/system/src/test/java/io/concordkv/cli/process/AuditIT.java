@@ -32,6 +32,14 @@ final class AuditIT {
           .contains("\"address\":\"127.0.0.1:")
           .doesNotContain("hidden")
           .doesNotContain("KV/Range");
+      client.kv().add("audited-sum", 1);
+      Eventually.holds(
+          "the add is written",
+          TestCluster.READY,
+          () ->
+              text(log)
+                  .lines()
+                  .anyMatch(line -> line.contains("Store/Commit") && line.contains("audited-sum")));
       cluster.kill(0);
       cluster.restart(0);
       cluster.server(0).awaitReady(TestCluster.READY);

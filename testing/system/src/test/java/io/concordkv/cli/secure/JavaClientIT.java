@@ -117,6 +117,15 @@ final class JavaClientIT {
   }
 
   @Test
+  void example_of_counters() {
+    var kv = client.kv();
+    long visits = kv.add("visits", 1);
+    kv.put("stock/figs", "5");
+    long left = kv.add("stock/figs", -1, 0, Long.MAX_VALUE);
+    assertThat(List.of(visits, left)).containsExactly(1L, 4L);
+  }
+
+  @Test
   void example_of_keys_and_batches() {
     var kv = client.kv();
     kv.put("app/a", "1");

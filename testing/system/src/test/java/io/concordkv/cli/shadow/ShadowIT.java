@@ -57,6 +57,7 @@ final class ShadowIT {
       writer.proceeds();
       Stores.awaitEqual(from, into);
       assertThat(target.refused("put a 1")).contains("is a shadow of etcd");
+      assertThat(target.refused("add a 1")).contains("is a shadow of etcd");
       assertThat(target.refused("get k1")).contains("--consistency=s");
       assertThat(target.ok("get k1 --consistency=s")).contains("k1");
       assertThat(target.run("endpoint health").exit()).isZero();

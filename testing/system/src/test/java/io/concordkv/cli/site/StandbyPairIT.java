@@ -113,6 +113,9 @@ final class StandbyPairIT {
                       Stream.of("lag_seconds ", "silence_seconds ", "has_problem 0")
                           .allMatch(name -> page.contains("\nconcordkv_standby_" + name))));
       checkRefusalsOfTheStandby();
+      assertThat(concord(WEST, "add sum 1 --command-timeout=600ms").err())
+          .contains("not the primary");
+      assertThat(client.kv().add("sum", 2)).isEqualTo(2);
       var first = client.kv().put("k", "1").getHeader();
       assertThat(first.getClusterId()).isEqualTo(east.cluster());
       long lease = client.lease().grant(600).getID();
@@ -128,6 +131,7 @@ final class StandbyPairIT {
                     .getModRevision())
             .isEqualTo(first.getRevision() + 1);
       }
+      assertThat(client.kv().add("sum", 3)).isEqualTo(5);
       assertThat(concord(EAST, "get k --max-staleness=1h --command-timeout=600ms").err())
           .contains("not the primary");
       assertThat(concord(EAST, "standby detach").err()).contains("nothing was changed");

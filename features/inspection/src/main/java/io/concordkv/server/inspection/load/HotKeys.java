@@ -3,6 +3,7 @@ package io.concordkv.server.inspection.load;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import io.concordkv.base.budget.MemoryBudget;
+import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.TxnResponse;
 import io.concordkv.proto.v1.CommitRequest;
 import io.concordkv.proto.v1.HotKeysRequest;
@@ -56,7 +57,11 @@ final class HotKeys {
     if (request instanceof CommitRequest commit) {
       for (var write : commit.getWritesList()) {
         var name = write.getKeyspace().isEmpty() ? keyspace : write.getKeyspace();
-        add(now, name, 0, write.hasPut() ? write.getPut() : write.getDeleteRange(), answer);
+        var put =
+            write.hasAdd()
+                ? PutRequest.newBuilder().setKey(write.getAdd().getKey()).build()
+                : write.getPut();
+        add(now, name, 0, write.hasDeleteRange() ? write.getDeleteRange() : put, answer);
       }
     } else {
       add(now, keyspace, shard, request, answer);

@@ -1,0 +1,53 @@
+package io.concordkv.cli.command;
+
+import io.concordkv.cli.text.ByteText;
+import io.concordkv.client.kv.AtomicAdds;
+import io.concordkv.proto.v1.Add;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// Arguments of an atomic add, used by the commands `add` and `transaction commit`.
+final class AddArguments {
+  @Parameters(
+      arity = "0..*",
+      paramLabel = "key delta",
+      hideParamSyntax = true,
+      description = "the delta is a decimal integer; a negative one subtracts")
+  List<String> arguments = List.of();
+
+  @Option(names = "--min", paramLabel = "N", description = "fail if the sum would be less than N")
+  @Nullable String min;
+
+  @Option(
+      names = "--max",
+      paramLabel = "N",
+      description = "fail if the sum would be greater than N")
+  @Nullable String max;
+
+  Add request() {
+    if (arguments.size() != 2) {
+      throw ClientCommand.badArguments("add command needs 2 arguments: a key and a delta");
+    }
+    long lowest = min == null ? Long.MIN_VALUE : integer("--min", min);
+    long highest = max == null ? Long.MAX_VALUE : integer("--max", max);
+    if (lowest > highest) {
+      throw ClientCommand.badArguments("--min=" + min + " is greater than --max=" + max);
+    }
+    return AtomicAdds.of(
+        ByteText.encode(arguments.getFirst()),
+        integer("the delta", arguments.getLast()),
+        lowest,
+        highest);
+  }
+
+  private static long integer(String name, String text) {
+    try {
+      return Long.parseLong(text);
+    } catch (NumberFormatException e) {
+      throw ClientCommand.badArguments(
+          name + " must be a decimal 64-bit integer, not \"" + text + "\"");
+    }
+  }
+}

@@ -1,0 +1,31 @@
+package io.concordkv.cli.command;
+
+import io.concordkv.cli.print.FieldsText;
+import io.concordkv.cli.print.JsonText;
+import io.concordkv.cli.print.OutputFormat;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+@Command(
+    name = "add",
+    description = {
+      "Add to the integer in a key atomically, and print the sum",
+      "A missing key counts as 0. The key keeps its lease."
+    })
+final class AddCommand extends ClientCommand {
+  @Mixin private AddArguments arguments = new AddArguments();
+
+  @Override
+  public void run() {
+    refuse(OutputFormat.TABLE, OutputFormat.PROTOBUF);
+    var add = arguments.request();
+    long min = add.hasMin() ? add.getMin() : Long.MIN_VALUE;
+    long max = add.hasMax() ? add.getMax() : Long.MAX_VALUE;
+    long sum = client().kv().add(add.getKey(), add.getDelta(), min, max);
+    switch (format()) {
+      case JSON -> out().line(new JsonText().open('{').name("sum").raw(sum).close('}').toString());
+      case FIELDS -> new FieldsText(out(), false).raw("Sum", sum);
+      case SIMPLE, TABLE, PROTOBUF -> out().line(Long.toString(sum));
+    }
+  }
+}

@@ -1,0 +1,169 @@
+"""An atomic add applies exactly once, alone or in a transaction, and its errors change nothing."""
+
+import pytest
+
+from driver import eventually
+from members import PassingMember, fields, reject
+from servers import only_concordkv
+
+LARGEST = 2**63 - 1
+
+
+@pytest.fixture(params=[0, pytest.param(2, marks=only_concordkv)])
+def shards(request):
+    return request.param
+
+
+@pytest.fixture
+def keyspace(server, name, shards):
+    """The ordinary one takes no part in transactions across keyspaces."""
+    return server.create_keyspace(name, shards) if shards else server
+
+
+@pytest.fixture
+def keys(server, keyspace, name, shards):
+    return [server.word_in_shard(name, place, f"{name}/") if shards else f"{name}/{place}" for place in (0, 1)]
+
+
+@pytest.fixture
+def client(do, keyspace):
+    return do.open(keyspace.endpoint, **selection(keyspace))
+
+
+def selection(keyspace):
+    return {"keyspace": keyspace.keyspace} if keyspace.keyspace else {}
+
+
+FAILURES = [
+    ("five", "1", "NOT_AN_INTEGER"),
+    ("+5", "1", "NOT_AN_INTEGER"),
+    ("5.0", "1", "NOT_AN_INTEGER"),
+    ("1_0", "1", "NOT_AN_INTEGER"),
+    (LARGEST + 1, "-1", "NOT_AN_INTEGER"),
+    (LARGEST, "1", "INTEGER_OVERFLOW"),
+    (-LARGEST - 1, "-1", "INTEGER_OVERFLOW"),
+    (5, "-6,0", "OUT_OF_BOUNDS"),
+    (5, "1,-,5", "OUT_OF_BOUNDS"),
+]
+
+
+@only_concordkv
+def test_an_add_returns_all_64_bits_and_keeps_the_lease(do, client, keyspace, keys):
+    key, lease = keys[0], do.new("lease", client, 60)
+    do("attach", client, lease, key, "-07")
+    watch = do.new("watch_key", client, key)
+    assert do("add", client, key, 7, 0, 0) == ["0"]
+    assert do("add", client, key, LARGEST) == [str(LARGEST)]
+    assert do.events(watch, 2) == [f"put:{key}=0", f"put:{key}={LARGEST}"]
+    do.close(lease)
+    eventually(lambda: keyspace.contents(key), [])
+
+
+@only_concordkv
+def test_a_failed_add_names_its_key_and_changes_nothing(do, client, keyspace, keys):
+    for value, words, code in FAILURES:
+        keyspace.put(keys[0], value)
+        error = do.failure("add", client, keys[0], *words.split(","))
+        assert (error.kind, error.code) == ("refused", code)
+        assert keys[0] in error.message
+        assert keyspace.contents(keys[0]) == [f"{keys[0]}={value}"]
+
+
+@pytest.mark.parametrize("read", [False, True])
+def test_a_failed_add_ends_its_transaction_without_a_write(do, client, keyspace, keys, name, read):
+    for bad, other in (keys, keys[::-1]):
+        keyspace.delete(other)
+        for value, words, code in FAILURES:
+            keyspace.put(bad, value)
+            error = do.failure("transact", client, *[f"get:{bad}"] * read, f"sum:{other}=1", f"sum:{bad}={words}")
+            assert (error.kind, error.code) == ("refused", code)
+            assert bad in error.message
+            assert keyspace.contents(f"{name}/") == [f"{bad}={value}"]
+
+
+def test_a_transaction_sees_its_adds(do, client, keyspace, keys, name):
+    one, other = keys
+    keyspace.put(one, 10)
+    assert do("transact", client, f"sum:{one}=1", f"sum:{other}=2", f"get:{one}") == [f"{one}=11"]
+    assert do("transact", client, f"sum:{one}=1", f"sum:{other}=2", f"scan:{name}/") == sorted(
+        [f"{one}=12", f"{other}=4"]
+    )
+    do("transact", client, f"sum:{one}=1", f"sum:{one}=2", f"put:{other}=20", f"sum:{other}=1")
+    assert keyspace.contents(f"{name}/") == sorted([f"{one}=15", f"{other}=21"])
+    do("transact", client, f"delete:{one}", f"sum:{one}=3", f"sum:{other}=1", f"put:{other}=0")
+    assert keyspace.contents(f"{name}/") == sorted([f"{one}=3", f"{other}=0"])
+    for later in (f"sum:{one}=10", f"put:{one}=1", f"delete:{one}"):
+        assert do.failure("transact", client, f"sum:{other}=1", f"sum:{one}=-4,0", later).code == "OUT_OF_BOUNDS"
+
+
+@pytest.mark.parametrize("read", [False, True])
+def test_an_add_in_a_transaction_keeps_the_lease(do, client, keyspace, keys, name, read):
+    lease = do.new("lease", client, 60)
+    do("attach", client, lease, keys[0], 1)
+    do("transact", client, *[f"get:{keys[0]}"] * read, *(f"sum:{key}=1" for key in keys))
+    do.close(lease)
+    eventually(lambda: keyspace.contents(f"{name}/"), [f"{keys[1]}=1"])
+
+
+@only_concordkv
+def test_a_transfer_across_shards_needs_no_read(do, server, stop_later, name):
+    keyspace, member, methods = server.create_keyspace(name, 2), stop_later(PassingMember(server.endpoint)), []
+    one, other = (server.word_in_shard(name, place) for place in (0, 1))
+    client = do.open(member.endpoint, keyspace=name)
+    do("put", client, one, 5)
+    member.on_request = lambda method, _: methods.append(method.rpartition("/")[2])
+    do("transact", client, f"sum:{one}=-2,0", f"sum:{other}=2")
+    assert [each for each in methods if each in ("Range", "Txn", "Read", "Lock", "Commit")] == ["Commit"]
+    assert keyspace.contents("w") == sorted([f"{one}=3", f"{other}=2"])
+
+
+@only_concordkv
+def test_an_add_without_a_response_is_resent_with_its_age_and_returns_its_own_sum(do, keyspace, keys, stop_later):
+    member, key = stop_later(PassingMember(keyspace.endpoint)), keys[0]
+
+    def lose_the_first_response(method, _, context):
+        if method.endswith("/Commit") and len(member.commits) == 1:
+            eventually(lambda: keyspace.contents(key), [f"{key}=5"])
+            keyspace.put(key, 100)
+            reject(context, "UNAVAILABLE", "TIMEOUT")
+
+    member.on_headers = lose_the_first_response
+    assert do("add", do.open(member.endpoint, **selection(keyspace)), key, 5) == ["5"]
+    assert keyspace.contents(key) == [f"{key}=100"]
+    first, second = map(fields, member.commits)
+    idempotency_key, resent, age_millis = 6, 7, 8
+    assert (second[idempotency_key], second[resent]) == (first[idempotency_key], 1)
+    assert 0 < second[age_millis] < 60_000
+
+
+@only_concordkv
+def test_a_failed_add_without_a_response_gets_its_error(do, keyspace, keys, stop_later):
+    member = stop_later(PassingMember(keyspace.endpoint))
+    member.on_headers = lambda method, _, context: (
+        method.endswith("/Commit") and len(member.commits) == 1 and reject(context, "UNAVAILABLE", "TIMEOUT")
+    )
+    client = do.open(member.endpoint, **selection(keyspace))
+    for value, words, code in (FAILURES[0], FAILURES[-1]):
+        member.commits.clear()
+        keyspace.put(keys[0], value)
+        error = do.failure("add", client, keys[0], *words.split(","))
+        assert (error.kind, error.code) == ("refused", code)
+        assert len(member.commits) > 1
+
+
+@only_concordkv
+def test_an_older_member_is_not_taken_for_a_missing_key(do, server, stop_later, name):
+    member = stop_later(PassingMember(server.endpoint))
+    member.on_request = lambda method, context: (
+        method.endswith("/Commit") and reject(context, "INVALID_ARGUMENT", "KEY_NOT_FOUND")
+    )
+    error = do.failure("add", do.open(member.endpoint), name, 1)
+    assert error.kind == "refused"
+    assert "upgrade" in error.message
+
+
+def test_callers_of_one_client_take_turns_at_hot_keys(do, client, keyspace, keys, name):
+    callers, rounds = 16, 10
+    (runs,) = do("race", client, callers, rounds, f"add:{keys[0]}=-1", f"add:{keys[1]}=1")
+    assert keyspace.contents(f"{name}/") == sorted([f"{keys[0]}={-callers * rounds}", f"{keys[1]}={callers * rounds}"])
+    assert int(runs) <= 2 * callers * rounds

@@ -1,0 +1,187 @@
+package io.concordkv.client.kv;
+
+import io.concordkv.proto.v1.KeyRange;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/// The queues in which the transactions of one client take turns at hot keys. Without them, all
+/// callers run at once, and all but one run again. Turns only save runs: a commit checks its reads
+/// in any case. Any thread may call it. This class is internal.
+///
+/// The keys that a run with a conflict has both read and written form a *group*, which has a FIFO
+/// queue. [TransactionTurn] decides when a transaction enters it.
+public final class HotKeyQueues {
+  static final int MAX_GROUP_KEYS = 16;
+  static final int MAX_KEYS = 1000;
+
+  /// The time after its last conflict for which a key is remembered.
+  static final long REMEMBERED_NANOS = 5_000_000_000L;
+
+  /// The time after which waiters stop waiting for one holder.
+  static final long MAX_HOLD_NANOS = 1_000_000_000L;
+
+  private final LongSupplier clockNanos;
+
+  /// Guards all state, also that of the groups.
+  private final ReentrantLock lock = new ReentrantLock();
+
+  /// In the order of their last conflicts.
+  private final LinkedHashMap<KeyRange, HotKey> keys = new LinkedHashMap<>();
+
+  /// Spares a client without conflicts the lock.
+  private volatile boolean empty = true;
+
+  static final class Group {
+    private final Set<KeyRange> keys = new HashSet<>();
+
+    /// The first one has the turn.
+    private final ArrayDeque<Condition> queue = new ArrayDeque<>();
+
+    private long heldSinceNanos;
+  }
+
+  /// @param awaited whether first runs wait before they read the key
+  private record HotKey(Group group, long conflictNanos, boolean awaited) {}
+
+  /// The result of a request for a turn.
+  enum Grant {
+    AT_ONCE,
+    AFTER_WAIT,
+    /// The holder has exceeded [#MAX_HOLD_NANOS].
+    NONE
+  }
+
+  public HotKeyQueues(LongSupplier clockNanos) {
+    this.clockNanos = clockNanos;
+  }
+
+  boolean isEmpty() {
+    return empty;
+  }
+
+  /// Remembers the keys of a conflict, and returns their group; null if there are no keys.
+  @Nullable Group noteConflict(Collection<KeyRange> contended) {
+    if (contended.isEmpty()) {
+      return null;
+    }
+    lock.lock();
+    try {
+      evict();
+      var group =
+          contended.stream()
+              .filter(keys::containsKey)
+              .findFirst()
+              .map(keys::get)
+              .map(HotKey::group)
+              .orElseGet(Group::new);
+      for (var key : contended) {
+        var known = keys.remove(key);
+        if (known != null || group.keys.size() < MAX_GROUP_KEYS) {
+          var own = known == null ? group : known.group;
+          own.keys.add(key);
+          keys.put(key, new HotKey(own, clockNanos.getAsLong(), true));
+        }
+      }
+      evict();
+      return group;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void evict() {
+    long now = clockNanos.getAsLong();
+    for (var oldest = keys.entrySet().iterator(); oldest.hasNext(); ) {
+      var entry = oldest.next();
+      if (keys.size() <= MAX_KEYS && now - entry.getValue().conflictNanos < REMEMBERED_NANOS) {
+        break;
+      }
+      entry.getValue().group.keys.remove(entry.getKey());
+      oldest.remove();
+    }
+    empty = keys.isEmpty();
+  }
+
+  /// The group for which a first run waits before it reads `key`; null: none.
+  @Nullable Group awaitedGroup(KeyRange key) {
+    lock.lock();
+    try {
+      evict();
+      var known = keys.get(key);
+      return known != null && known.awaited ? known.group : null;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /// Stops first runs from waiting for `key` until its next conflict, unless a transaction that has
+  /// waited for it has written a key of its group.
+  void checkGuess(KeyRange key, Collection<KeyRange> written) {
+    lock.lock();
+    try {
+      var known = keys.get(key);
+      if (known != null && written.stream().noneMatch(known.group.keys::contains)) {
+        keys.put(key, new HotKey(known.group, known.conflictNanos, false));
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /// Waits for the turn. Unless the result is [Grant#NONE], the caller must [#release] it.
+  ///
+  /// @throws CancellationException after an interrupt
+  Grant acquire(Group group) {
+    var waiter = lock.newCondition();
+    lock.lock();
+    try {
+      group.queue.add(waiter);
+      if (group.queue.size() == 1) {
+        group.heldSinceNanos = clockNanos.getAsLong();
+        return Grant.AT_ONCE;
+      }
+      while (!waiter.equals(group.queue.peek())) {
+        long leftNanos = group.heldSinceNanos + MAX_HOLD_NANOS - clockNanos.getAsLong();
+        if (leftNanos <= 0) {
+          group.queue.remove(waiter);
+          return Grant.NONE;
+        }
+        var unused = waiter.awaitNanos(leftNanos);
+      }
+      return Grant.AFTER_WAIT;
+    } catch (InterruptedException e) {
+      if (waiter.equals(group.queue.peek())) {
+        release(group);
+      } else {
+        group.queue.remove(waiter);
+      }
+      Thread.currentThread().interrupt();
+      throw new CancellationException("interrupted while a transaction waited for its turn");
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /// Passes the turn to the next waiter.
+  void release(Group group) {
+    lock.lock();
+    try {
+      group.queue.remove();
+      var next = group.queue.peek();
+      if (next != null) {
+        group.heldSinceNanos = clockNanos.getAsLong();
+        next.signal();
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+}

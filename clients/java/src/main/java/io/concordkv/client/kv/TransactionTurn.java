@@ -1,0 +1,96 @@
+package io.concordkv.client.kv;
+
+import com.google.protobuf.ByteString;
+import io.concordkv.client.kv.HotKeyQueues.Grant;
+import io.concordkv.client.kv.HotKeyQueues.Group;
+import io.concordkv.proto.v1.KeyRange;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// The place of one transaction in the [HotKeyQueues], over all its runs. It takes a turn before a
+/// rerun, or before its first run reads a hot key. It holds at most one, until it ends, so turns
+/// cannot deadlock. This class is internal.
+public final class TransactionTurn implements AutoCloseable {
+  private final HotKeyQueues queues;
+  private final BooleanSupplier mayWait;
+  private @Nullable Group held;
+
+  /// Whether a read may still wait: this is the first run, and it has not waited.
+  private boolean guessing = true;
+
+  /// The key for which the first run has taken the turn; null: none.
+  private @Nullable KeyRange guess;
+
+  /// The keys that the runs have written. Only kept with a guess.
+  private final Set<KeyRange> written = new HashSet<>();
+
+  /// @param mayWait whether the transaction may wait for a turn at this moment
+  public TransactionTurn(HotKeyQueues queues, BooleanSupplier mayWait) {
+    this.queues = queues;
+    this.mayWait = mayWait;
+  }
+
+  /// Takes the turn if `key` is hot. Returns whether it has waited, which outdates fetched values.
+  public boolean beforeRead(String keyspace, ByteString key) {
+    if (!guessing || queues.isEmpty() || !mayWait.getAsBoolean()) {
+      return false;
+    }
+    var range = KeyRange.newBuilder().setKeyspace(keyspace).setKey(key).build();
+    var group = queues.awaitedGroup(range);
+    if (group == null) {
+      return false;
+    }
+    guessing = false;
+    var grant = acquire(group);
+    guess = grant == Grant.NONE ? null : range;
+    return grant != Grant.AT_ONCE;
+  }
+
+  /// Notes the keys that a run has written, whatever its outcome.
+  public void afterRun(Supplier<List<KeyRange>> keys) {
+    if (guess != null) {
+      written.addAll(keys.get());
+    }
+  }
+
+  /// Takes the turn after a conflict, or else pauses. Returns whether it has waited, which outdates
+  /// fetched values.
+  ///
+  /// @param run the number of runs so far
+  /// @param contended the keys that the last run has both read and written
+  public boolean beforeRerun(int run, Collection<KeyRange> contended) {
+    var group = queues.noteConflict(contended);
+    guessing = false;
+    if (group == null || held != null || !mayWait.getAsBoolean()) {
+      return ConflictPause.after(run);
+    }
+    var grant = acquire(group);
+    if (grant == Grant.NONE) {
+      ConflictPause.after(run);
+    }
+    return grant != Grant.AT_ONCE;
+  }
+
+  private Grant acquire(Group group) {
+    var grant = queues.acquire(group);
+    held = grant == Grant.NONE ? null : group;
+    return grant;
+  }
+
+  /// Releases the turn at the end of the transaction.
+  @Override
+  public void close() {
+    if (guess != null) {
+      queues.checkGuess(guess, written);
+    }
+    if (held != null) {
+      queues.release(held);
+      held = null;
+    }
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.client.kv;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,46 @@
+package io.concordkv.node.transaction;
+
+import io.concordkv.base.ErrorCode;
+import io.concordkv.mvcc.Addition;
+import io.concordkv.node.intent.StoredTransactions;
+import io.concordkv.txn.AttemptResult;
+import io.concordkv.txn.CommitAttempt;
+import org.jspecify.annotations.Nullable;
+
+/// The results of an attempt that its coordinator takes from the stored idempotency keys.
+record StoredResults(StoredTransactions state, CommitAttempt attempt) {
+  /// The age of an attempt lacks its waits in queues, which end with the deadline of its call.
+  static final long AGE_MARGIN_MILLIS = 15_000;
+
+  /// Returns the result of a resent attempt that must not enter the log, because its key may be
+  /// dropped by the time it is applied. Null: the log decides.
+  ///
+  /// @param term the term of the leader
+  @Nullable AttemptResult early(long term, long nowNanos) {
+    if (!attempt.resent() || !state.dropsOutcomes()) {
+      return null;
+    }
+    var committed = state.outcome(attempt.idempotencyKey());
+    if (committed != null) {
+      return committed ? new AttemptResult.Committed() : new AttemptResult.Failed(0, -1);
+    } else if (state.appliedTerm() != term) {
+      // Any number of earlier entries may still come.
+      return new AttemptResult.Interrupted();
+    }
+    long windowMillis = state.outcomeWindowNanos(nowNanos) / 1_000_000;
+    return attempt.ageMillis() + AGE_MARGIN_MILLIS <= windowMillis
+        ? null
+        : new AttemptResult.Refused(ErrorCode.TIMEOUT);
+  }
+
+  /// Adds the new value to the result of a single add.
+  AttemptResult withSum(AttemptResult result) {
+    var part = attempt.last().content();
+    var sum =
+        result instanceof AttemptResult.Committed
+                && Addition.isAlone(part.compares(), part.success())
+            ? state.sum(attempt.idempotencyKey())
+            : null;
+    return sum == null ? result : new AttemptResult.Added(sum);
+  }
+}

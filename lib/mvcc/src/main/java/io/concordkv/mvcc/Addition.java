@@ -1,0 +1,69 @@
+package io.concordkv.mvcc;
+
+import io.concordkv.base.ByteReader;
+import io.concordkv.base.ByteWriter;
+import io.concordkv.base.Bytes;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// An atomic add to a key whose value is a decimal integer. This class is internal.
+///
+/// A commit carries it as a [#condition] and a [#put]. So locks, permissions, limits and routing
+/// treat it as a read and a write of the key. A shard checks the condition under its lock, and then
+/// gives the put its value. Intents, journals and watches see only that put.
+///
+/// @param min the lowest allowed sum
+/// @param max the highest allowed sum
+public record Addition(Bytes key, long delta, long min, long max) {
+  /// The length of the longest integer as text.
+  public static final int MAX_TEXT_BYTES = 20;
+
+  /// The length of the value in its condition.
+  public static final int BOUNDS_BYTES = 2 * Long.BYTES;
+
+  private static final Pattern INTEGER = Pattern.compile("-?[0-9]{1,19}");
+
+  public Compare condition() {
+    var bounds = new ByteWriter(BOUNDS_BYTES).u64(min).u64(max).finish();
+    return new Compare(Span.of(key), Compare.Target.SUM, Compare.Result.ANY, delta, bounds);
+  }
+
+  /// The put that stands for the sum until it is known.
+  public Operation.Put put() {
+    return new Operation.Put(key, Bytes.of("0"), 0, false, false, false);
+  }
+
+  /// Returns null if `condition` belongs to no add.
+  public static @Nullable Addition of(Compare condition) {
+    if (condition.target() != Compare.Target.SUM) {
+      return null;
+    }
+    var bounds = new ByteReader(condition.value());
+    return new Addition(condition.span().key(), condition.number(), bounds.u64(), bounds.u64());
+  }
+
+  public static boolean isAmong(List<Compare> conditions) {
+    for (var condition : conditions) {
+      if (condition.target() == Compare.Target.SUM) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /// Whether these conditions and writes are one add, and nothing else.
+  public static boolean isAlone(List<Compare> conditions, List<Operation> writes) {
+    return conditions.size() == 1 && writes.size() == 1 && isAmong(conditions);
+  }
+
+  /// Returns null unless `value` is a signed 64-bit integer in decimal digits.
+  public static @Nullable Long parse(Bytes value) {
+    var text = value.toUtf8();
+    try {
+      return INTEGER.matcher(text).matches() ? Long.valueOf(text) : null;
+    } catch (NumberFormatException tooLarge) {
+      return null;
+    }
+  }
+}

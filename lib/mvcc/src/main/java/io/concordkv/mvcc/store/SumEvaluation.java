@@ -1,0 +1,64 @@
+package io.concordkv.mvcc.store;
+
+import io.concordkv.base.Bytes;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.mvcc.Addition;
+import io.concordkv.mvcc.CommitObstacle;
+import io.concordkv.mvcc.Operation;
+import io.concordkv.mvcc.index.LiveEntry;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// Computes the [Addition]s of a commit from the current values of their keys.
+record SumEvaluation(ResidentKeyspace keyspace, BatchReads reads) {
+  /// Whether a value is short enough to be an integer. Longer ones are never loaded.
+  static boolean mayBeInteger(LiveEntry entry) {
+    return entry.valueBytes() <= Addition.MAX_TEXT_BYTES;
+  }
+
+  /// Returns null if the sum exists and is within its bounds.
+  ///
+  /// @param condition the index of the add among the conditions
+  @Nullable CommitObstacle obstacle(Addition add, int condition) {
+    var value = value(add.key());
+    if (value == null) {
+      return new CommitObstacle.Failure(ErrorCode.NOT_AN_INTEGER);
+    }
+    long sum = value + add.delta();
+    if ((sum < value) != (add.delta() < 0)) {
+      return new CommitObstacle.Failure(ErrorCode.INTEGER_OVERFLOW);
+    }
+    return sum < add.min() || sum > add.max() ? new CommitObstacle.FalseCondition(condition) : null;
+  }
+
+  /// Replaces each add of a commit without an obstacle by the put of its sum.
+  Operation.GuardedCommit withSums(Operation.GuardedCommit commit) {
+    var puts = new HashMap<Bytes, Operation>();
+    for (var condition : commit.compares()) {
+      var add = Addition.of(condition);
+      if (add != null) {
+        var sum = Bytes.of(Long.toString(Objects.requireNonNull(value(add.key())) + add.delta()));
+        boolean keepsLease = keyspace.live.find(add.key()) != null;
+        puts.put(add.key(), new Operation.Put(add.key(), sum, 0, false, false, keepsLease));
+      }
+    }
+    return new Operation.GuardedCommit(
+        commit.compares().stream().filter(each -> Addition.of(each) == null).toList(),
+        commit.success().stream()
+            .map(each ->
+                each instanceof Operation.Put put ? puts.getOrDefault(put.key(), put) : each)
+            .toList(),
+        List.of());
+  }
+
+  /// Returns 0 for a missing key, and null if its value is no integer.
+  private @Nullable Long value(Bytes key) {
+    var entry = keyspace.live.find(key);
+    if (entry == null) {
+      return 0L;
+    }
+    return mayBeInteger(entry) ? Addition.parse(reads.value(entry)) : null;
+  }
+}
