@@ -48,6 +48,10 @@ def parsed(steps: Iterable[str]) -> list[tuple[str, str, str]]:
     return [(verb, *rest.partition("=")[::2]) for verb, _, rest in (step.partition(":") for step in steps)]
 
 
+def addition(delta: str, low: str = "-", high: str = "-") -> tuple[int, int | None, int | None]:
+    return int(delta), None if low == "-" else int(low), None if high == "-" else int(high)
+
+
 class Commands:
     """One method for each command. It returns a list of results, one result, or `None`."""
 
@@ -108,6 +112,9 @@ class Commands:
     def get_many(self, client: str, *keys: str) -> list[str]:
         return [shown([pair])[0] if pair else "-" for pair in self.handles[client].get_many(keys)]
 
+    def add(self, client: str, key: str, *numbers: str) -> object:
+        return self.handles[client].add(key, *addition(*numbers))
+
     def delete(self, client: str, key: str) -> None:
         self.handles[client].delete(key)
 
@@ -142,6 +149,22 @@ class Commands:
     def transact_across(self, client: str, *steps: str) -> object:
         return self.handles[client].transact_across(lambda parts: self._run(parts.__getitem__, steps))
 
+    def race(self, client: str, callers: str, rounds: str, *steps: str) -> int:
+        def work(caller: int) -> int:
+            runs = 0
+
+            def block(tx: kv.Transaction) -> None:
+                nonlocal runs
+                runs += 1
+                self._run(lambda _: tx, steps[::-1] if caller % 2 else steps)
+
+            for _round in range(int(rounds)):
+                self.handles[client].transact(block)
+            return runs
+
+        with ThreadPoolExecutor(int(callers)) as pool:
+            return sum(pool.map(work, range(int(callers))))
+
     def _run(self, part: Callable[[str], kv.Transaction], steps: Iterable[str]) -> list[str]:
         found, keyspace = [], ""
         for verb, key, value in parsed(steps):
@@ -155,6 +178,8 @@ class Commands:
                 tx.put(key, value)
             elif verb == "add":
                 tx.put(key, str(int(tx.get(key) or 0) + int(value)))
+            elif verb == "sum":
+                tx.add(key, *addition(*value.split(",")))
             elif verb == "delete":
                 tx.delete(key)
             elif verb == "guard":

@@ -90,6 +90,22 @@ async def test_each_change_of_a_scanned_range_repeats_a_transaction(client: Asyn
         runs[1].put("late", "")
 
 
+async def test_a_run_that_waits_for_its_turn_reads_the_current_value(client: AsyncClient) -> None:
+    runs = 0
+
+    async def increment(tx: AsyncTransaction) -> None:
+        nonlocal runs
+        runs += 1
+        await tx.get("cold")
+        tx.add("hot", 1)
+
+    hot_keys = client._calls.hot_keys
+    hot_keys.clock = lambda: 0  # no key expires, and no holder is stuck
+    hot_keys.note_conflict([("", b"hot")])
+    await asyncio.gather(*(client.transact(increment) for _ in range(8)))
+    assert (runs, (await client.range("hot")).pairs[0].text) == (8, "8")
+
+
 def test_threads_lose_no_increment(endpoints: list[str]) -> None:
     def increment(tx: Transaction) -> int:
         tx.put("threads", str(number := int(tx.get("threads") or 0) + 1))

@@ -54,6 +54,28 @@ async def test_a_commit_without_an_answer_takes_effect_once(client: AsyncClient,
         assert (await reader.range("log")).pairs[0].version == 1
 
 
+async def test_high_priority_and_unread_adds_take_no_turn(client: AsyncClient) -> None:
+    await client.create_keyspace("urgent", transactions=True)
+    hot_keys, runs = client._calls.hot_keys, 0
+    hot_keys.clock = lambda: 0  # no key expires, and no holder is stuck
+
+    async def urgent(tx: ByKeyspace[AsyncTransaction]) -> None:
+        tx["urgent"].put("hot", (await tx["urgent"].get("hot") or b"") + b"!")
+
+    async def normal(tx: ByKeyspace[AsyncTransaction]) -> None:
+        nonlocal runs
+        runs += 1
+        tx["urgent"].add("unread", 1)
+        await urgent(tx)
+        if runs == 1:
+            await client.transact_across(urgent)
+        else:
+            await client.transact_across(lambda other: other["urgent"].get("hot"), priority="high")
+
+    await client.transact_across(normal)
+    assert [*hot_keys._keys] == [("urgent", b"hot")]
+
+
 async def test_scans_watches_and_transactions_span_shards(client: AsyncClient, endpoints: list[str]) -> None:
     await client.create_keyspace("wide", shards=3)
     keys = [b"key/%02d" % i for i in range(20)]

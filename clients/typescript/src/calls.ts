@@ -22,6 +22,7 @@ import { type CallKind, type Limits, Router } from "./router.js";
 import { ShardRoutes, type Target } from "./shards.js";
 import { SharedWatches } from "./shared-watches.js";
 import { keyspaceOf } from "./texts.js";
+import { HotKeys } from "./turns.js";
 import { positive, Scope, settles, sleep } from "./waiting.js";
 import { isRange, type WatchCall, type WatchMessage, type WatchRequest } from "./watch-streams.js";
 
@@ -41,6 +42,11 @@ interface Login extends User {
   pending?: { token: Promise<string>; deadline: number };
 }
 
+interface RequestOptions extends CallOptions {
+  /** Whether a request with a transaction rank goes to the member of this rank; true by default. */
+  pinned?: boolean;
+}
+
 interface Exchange<A> {
   answer: A;
   /** The header `concord-history`; empty if the member names none. */
@@ -54,9 +60,10 @@ export class Calls {
   /** It is aborted when the client is closed. */
   readonly life = new Scope();
   readonly renewals: Renewals;
+  readonly hotKeys = new HotKeys();
+  readonly timeoutMillis: number;
   readonly #shards: ShardRoutes;
   readonly #watches = new WeakMap<Member, SharedWatches>();
-  readonly #timeoutMillis: number;
   readonly #headers: Headers;
   readonly #own: Login[];
   readonly #others: Login[];
@@ -67,7 +74,7 @@ export class Calls {
     const selection = { "concord-keyspace": keyspace };
     const tls = loadTls(options.tls);
     this.keyspace = keyspace;
-    this.#timeoutMillis = positive("timeoutMillis", options.timeoutMillis ?? 5000);
+    this.timeoutMillis = positive("timeoutMillis", options.timeoutMillis ?? 5000);
     const generations = new Generations();
     const proxyOf = selectProxies(options.proxy);
     const { followMembersMillis } = options;
@@ -75,7 +82,7 @@ export class Calls {
     const connect = (endpoint: Endpoint) =>
       new Member(endpoint, tls, proxyOf(endpoint), selection, this.life.signal, generations);
     this.router = new Router(parseEndpoints(options.endpoints, Boolean(options.tls)).map(connect));
-    this.#shards = new ShardRoutes(this.router, () => this.describe({}), this.life.signal);
+    this.#shards = new ShardRoutes(this.router, keyspace, () => this.describe({}), this.life.signal);
     this.renewals = new Renewals(this.router, () =>
       this.#withTokens(Lease.method.leaseKeepAlive, this.#limits({}, this.life.signal), async (headers) => ({
         ...headers,
@@ -104,7 +111,7 @@ export class Calls {
     kind: CallKind,
     method: M,
     input: Input<M>,
-    options: CallOptions,
+    options: RequestOptions,
   ): Promise<Output<M>> {
     return (await this.exchange(kind, method, input, options, Boolean(this.keyspace))).answer;
   }
@@ -137,7 +144,7 @@ export class Calls {
     kind: CallKind,
     method: M,
     input: Input<M>,
-    options: CallOptions,
+    options: RequestOptions,
     routed = false,
     keyspace = this.keyspace,
   ): Promise<Exchange<Output<M>>> {
@@ -147,7 +154,7 @@ export class Calls {
     const request = encode(method, message as Input<M>); // at once, since the caller may reuse its buffers
     const routes = routed && this.#shards.awaitedBy(message);
     if (routes) await settles(routes, (limits.deadline - performance.now()) / 2, limits.signal);
-    const target = routed ? this.#shards.find(message, kind === "local read") : {};
+    const target = routed ? this.#shards.find(message, kind === "local read", options.pinned ?? true) : {};
     return await this.#withTokens(method, limits, (headers) =>
       this.#unary(
         kind,
@@ -192,7 +199,7 @@ export class Calls {
       const send = (member: Member, millis: number) => member.stream(request, millis, scope.signal);
       return this.router.send({ ...limits, name: method.name, kind: "read", send });
     });
-    while (await stream.ready(options.timeoutMillis ?? this.#timeoutMillis, scope.signal)) {
+    while (await stream.ready(options.timeoutMillis ?? this.timeoutMillis, scope.signal)) {
       const answer = await stream.take();
       if (!answer) return;
       yield answer;
@@ -215,7 +222,7 @@ export class Calls {
     return watches;
   }
 
-  #limits({ timeoutMillis = this.#timeoutMillis }: CallOptions, signal: AbortSignal): Limits {
+  #limits({ timeoutMillis = this.timeoutMillis }: CallOptions, signal: AbortSignal): Limits {
     return { deadline: performance.now() + positive("timeoutMillis", timeoutMillis), signal };
   }
 

@@ -1,4 +1,5 @@
 import type { DescMethod } from "@bufbuild/protobuf";
+import { type AddBounds, toAddition } from "./addition.js";
 import {
   type BatchOptions,
   type BatchResult,
@@ -13,6 +14,7 @@ import {
 } from "./batch.js";
 import { type PartitionBy, toPartitioning } from "./buckets.js";
 import { Calls, type Input, type Output } from "./calls.js";
+import { commitAdd } from "./commit.js";
 import { acquire, checkName, type Lock, observe, readQueue, tryAcquire } from "./coordination.js";
 import { LocalCopy, type LocalCopyOptions } from "./copy.js";
 import { ClosedError, RejectedError } from "./errors.js";
@@ -87,6 +89,17 @@ export class Client implements Disposable {
     });
   }
 
+  /**
+   * Adds to a decimal 64-bit integer exactly once, and returns the sum. It requires ConcordKV.
+   *
+   * A missing key counts as 0, and a key keeps its lease. The errors `NOT_AN_INTEGER`, `INTEGER_OVERFLOW` and
+   * `OUT_OF_BOUNDS` change nothing.
+   */
+  async add(key: Data, delta: bigint | number, options: AddBounds & CallOptions = {}): Promise<bigint> {
+    checkCall(options, "min", "max");
+    return commitAdd(this.#calls, toAddition(key, delta, options), options);
+  }
+
   /** Reads keys as of one point in time, also across shards. Returns one result for each, in their order. */
   async getMany(keys: Iterable<Data>, options: CallOptions = {}): Promise<(KeyValue | undefined)[]> {
     checkCall(options);
@@ -146,13 +159,13 @@ export class Client implements Disposable {
   async transact<T>(block: (tx: Transaction) => T | Promise<T>, options: CallOptions = {}): Promise<T> {
     checkCall(options);
     const Protocol = (await this.#calls.sharded(options)) ? StoreProtocol : RevisionProtocol;
-    return transact(this.#calls, new Protocol(this.#calls, options), (keyspace) => block(keyspace("")));
+    return transact(this.#calls, new Protocol(this.#calls, options), options, (keyspace) => block(keyspace("")));
   }
 
   /** As {@link transact}, over all keyspaces that permit transactions. */
   async transactAcross<T>(block: (keyspace: InKeyspace) => T | Promise<T>, options: TransactOptions = {}): Promise<T> {
     checkCall(options, "priority");
-    return transact(this.#calls, new StoreProtocol(this.#calls, options), block);
+    return transact(this.#calls, new StoreProtocol(this.#calls, options), options, block);
   }
 
   /** Resolves when a member has registered the watch. The signal ends the whole watch. */

@@ -83,6 +83,6 @@ export function isNetworkFailure(error: RejectedError): boolean {
 }
 
 /** For `catch` after a call whose failure is harmless. */
-export function ignoreFailure(error: unknown): void {
+export function ignoreFailure(error: unknown): undefined {
   if (!(error instanceof ConcordError)) throw error;
 }

@@ -2,6 +2,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 
 export { status as Code } from "@grpc/grpc-js";
+export type { AddBounds } from "./addition.js";
 export type { BatchOptions, BatchResult, Condition, Operation, Page, ReadOptions, ScanOptions } from "./batch.js";
 export { compare, exists, missing, unchanged, valueIs } from "./batch.js";
 export type { PartitionBy } from "./buckets.js";

@@ -7,7 +7,7 @@ import { RejectedError } from "./errors.js";
 import { type KeyRange, toBuffer, toRange } from "./keys.js";
 import type { Headers, Member } from "./member.js";
 import type { Keyspace, Partitioning } from "./proto/concord/keyspaces_pb.js";
-import type { TransactionRank } from "./proto/concord/store_pb.js";
+import { CommitRequestSchema, ReadRequestSchema, type TransactionRank } from "./proto/concord/store_pb.js";
 import * as pb from "./proto/etcd/rpc_pb.js";
 import type { Router } from "./router.js";
 import { settles } from "./waiting.js";
@@ -56,13 +56,15 @@ export class ShardRoutes {
 
   constructor(
     private readonly router: Router,
+    private readonly keyspace: string,
     private readonly describe: () => Promise<Keyspace | undefined>,
     private readonly closed: AbortSignal,
   ) {}
 
   /** Returns the first load of the routes if a call should wait for it. One member would forward most of a burst. */
   awaitedBy(request: Message): Promise<void> | undefined {
-    if (this.#loaded || this.router.members.length === 1 || rangesOf(request).length === 0) return undefined;
+    if (this.#loaded || this.router.members.length === 1) return undefined;
+    if (rangesOf(request).length === 0 && this.#storeRanges(request).length === 0) return undefined;
     if (++this.#unroutedCalls <= UNROUTED_CALLS) return undefined;
     this.#firstLoad ??= this.#loadFirst()
       .catch(() => {}) // each call reports it
@@ -72,22 +74,35 @@ export class ShardRoutes {
     return this.#firstLoad;
   }
 
-  find(request: Message & { rank?: TransactionRank }, local: boolean): Target {
+  find(request: Message & { rank?: TransactionRank }, local: boolean, pinned: boolean): Target {
     const { members } = this.router;
     if (members.length === 1 || !members[0]?.sharded || this.closed.aborted) return {};
+    const ranges = this.#storeRanges(request);
+    this.#stale ||= ranges.length > 0; // the responses of `Store` have no hints, so only periodic loads show changes
     this.#refresh();
+    const { rank } = request;
+    if (rank && (pinned || ranges.length === 0)) {
+      return { first: this.#usable().find((member) => member.id === rank.node) }; // it knows the transaction's locks
+    }
+    if (ranges.length > 0) {
+      const touched = new Set(ranges.map((keys) => this.#shardOf(keys) ?? this.#shards.at(-1)));
+      const last = this.#shards.findLast((shard) => touched.has(shard));
+      return { first: last && this.#memberFor(last, local) };
+    }
+    const [shard, ...others] = rangesOf(request).map((keys) => this.#shardOf(keys));
+    return shard && others.every((each) => each === shard) ? { first: this.#memberFor(shard, local), shard } : {};
+  }
+
+  #memberFor(shard: Shard, local: boolean): Member | undefined {
     const usable = this.#usable();
     const withId = (id: bigint) => usable.find((member) => member.id === id);
-    if (request.rank) return { first: withId(request.rank.node) }; // this member knows the locks of the transaction
-    const shard = this.#shardOf(request);
-    if (!shard) return {};
     const leader = withId(shard.leader);
-    if (leader && !local) return { first: leader, shard };
+    if (leader && !local) return leader;
     const replicas = shard.placement.flatMap((id) => withId(id) ?? []);
     if (replicas.length < shard.placement.length) this.#probe();
     this.#stale ||= replicas.length === 0;
     const choice = local ? this.#near(replicas) : replicas;
-    return { first: choice[(this.#seed + Number(shard.id)) % choice.length], shard };
+    return choice[(this.#seed + Number(shard.id)) % choice.length];
   }
 
   /** Makes one attempt at the member of a route, and corrects the route by its result. */
@@ -125,12 +140,26 @@ export class ShardRoutes {
     return members.filter((member) => member.datacenter === this.router.members[0]?.datacenter);
   }
 
-  #shardOf(request: Message): Shard | undefined {
-    const [first, ...others] = rangesOf(request).map((keys) => {
-      const bucket = this.#partitioning && bucketOf(this.#partitioning, keys);
-      return bucket === undefined ? undefined : this.#shards.findLast((shard) => shard.firstBucket <= bucket);
-    });
-    return others.every((shard) => shard === first) ? first : undefined;
+  /** Returns `undefined` if the range can span shards. */
+  #shardOf(keys: KeyRange): Shard | undefined {
+    const bucket = this.#partitioning && bucketOf(this.#partitioning, keys);
+    return bucket === undefined ? undefined : this.#shards.findLast((shard) => shard.firstBucket <= bucket);
+  }
+
+  /** Returns the ranges that route a read or a commit of `Store`; none if one is in another keyspace. */
+  #storeRanges(request: Message): KeyRange[] {
+    let found: { keyspace?: string; key?: Uint8Array; rangeEnd?: Uint8Array }[] = [];
+    if (isMessage(request, ReadRequestSchema)) {
+      found = request.ranges.slice(0, 1).map(({ keyspace, key }) => ({ keyspace, key }));
+    } else if (isMessage(request, CommitRequestSchema)) {
+      found = [
+        ...request.validate.map(({ range }) => ({ ...range })),
+        ...request.conditions.map(({ keyspace, compare }) => ({ keyspace, ...compare })),
+        ...request.writes.map(({ keyspace, change }) => ({ keyspace, ...change.value })),
+      ];
+    }
+    if (found.some(({ keyspace }) => keyspace && keyspace !== this.keyspace)) return [];
+    return found.map(({ key = "", rangeEnd = "" }) => ({ key: toBuffer(key), rangeEnd: toBuffer(rangeEnd) }));
   }
 
   async #loadFirst(): Promise<void> {

@@ -1,21 +1,17 @@
-import { randomBytes } from "node:crypto";
-import { setTimeout } from "node:timers/promises";
 import { create, type DescMethod } from "@bufbuild/protobuf";
 import { status } from "@grpc/grpc-js";
-import { backoff } from "./backoff.js";
 import { choose } from "./batch.js";
 import type { Calls, Input, Output } from "./calls.js";
-import { ClosedError, ignoreFailure, isNamed, OutcomeUnknownError, RejectedError } from "./errors.js";
+import { sendCommit } from "./commit.js";
+import { ignoreFailure, isNamed, RejectedError } from "./errors.js";
 import { identify, type KeyRange, KeyValue, toRange } from "./keys.js";
 import type { CallOptions } from "./options.js";
 import * as pb from "./proto/concord/store_pb.js";
 import type { CallKind } from "./router.js";
 import { type Found, MAX_SCANNED_KEYS, type Protocol, type Write } from "./transaction.js";
+import type { ScopedKey } from "./turns.js";
 
-/** Members remember the key of a commit for 15 minutes. */
-const RESEND_MILLIS = 120_000;
 const MAX_REPEATED_RANGES = 1000;
-const DROPPED = ["KEYSPACE_NOT_FOUND", "KEYSPACE_CLOSING"];
 const PRIORITIES = { low: pb.Priority.LOW, normal: pb.Priority.NORMAL, high: pb.Priority.HIGH };
 const { read, commit, lock, release } = pb.Store.method;
 
@@ -32,6 +28,8 @@ type Span = KeyRange & { keyspace: string };
  * the keys that earlier runs wrote, and reads their ranges in one request. So other writers cannot starve it.
  */
 export class StoreProtocol implements Protocol {
+  readonly sendsAdds = true;
+  readonly takesTurns: boolean;
   readonly #written = new Map<string, Span>();
   readonly #asked = new Map<string, Span>();
   readonly #early = new Map<string, pb.RangeResult | undefined>();
@@ -46,9 +44,10 @@ export class StoreProtocol implements Protocol {
     private readonly options: TransactOptions,
   ) {
     this.#place = { priority: choose(PRIORITIES, options.priority ?? "normal") };
+    this.takesTurns = options.priority !== "high";
   }
 
-  async prepare(written: Write[]): Promise<void> {
+  async prepare(written: ScopedKey[]): Promise<void> {
     for (const { keyspace, key } of written) {
       this.#written.set(identify(toRange(key), keyspace), { keyspace, ...toRange(key) });
     }
@@ -75,10 +74,10 @@ export class StoreProtocol implements Protocol {
     // A key can appear and vanish between the checks of two stores. Only the locks of a commit exclude this.
     const doubtful = this.#stores.size > 1 && this.#versions.some((each) => !each.count || each.range?.rangeEnd.length);
     if (writes.length === 0 && (this.#exact || !doubtful)) return true;
-    const fields = { validate: this.#versions, writes: writes.map(toWrite), idempotencyKey: randomBytes(16) };
-    const answer = await this.#send(create(pb.CommitRequestSchema, { ...this.#place, ...fields })).catch(
-      ignoreConflict,
-    );
+    const fields = { ...this.#place, validate: this.#versions, writes: writes.map(toWrite) };
+    const send = (request: pb.CommitRequest) => this.#request("write", commit, request, this.#locked);
+    const request = create(pb.CommitRequestSchema, fields);
+    const answer = await sendCommit(request, send, this.options.signal).catch(ignoreConflict);
     this.#place.rank = answer?.rank ?? this.#place.rank;
     this.#locked &&= !answer?.committed;
     return Boolean(answer?.committed);
@@ -88,8 +87,10 @@ export class StoreProtocol implements Protocol {
     if (this.#locked) await this.calls.send("write", release, { rank: this.#place.rank }, {}).catch(ignoreFailure);
   }
 
-  #request<M extends DescMethod>(kind: CallKind, method: M, input: Input<M>): Promise<Output<M>> {
-    return this.calls.outlastOverload(this.options, (options) => this.calls.send(kind, method, input, options));
+  #request<M extends DescMethod>(kind: CallKind, method: M, input: Input<M>, pinned = true): Promise<Output<M>> {
+    return this.calls.outlastOverload(this.options, (options) =>
+      this.calls.send(kind, method, input, { ...options, pinned }),
+    );
   }
 
   /** Both steps only save runs. */
@@ -114,32 +115,15 @@ export class StoreProtocol implements Protocol {
     const answer = await this.#request("read", read, request).catch(ignoreConflict);
     return this.#versions.length === 0 || answer?.unchanged ? answer?.results[0] : undefined;
   }
-
-  /** Sends a commit until its outcome is known. Requests with one key take effect once. */
-  async #send(request: pb.CommitRequest): Promise<pb.CommitResponse> {
-    try {
-      return await this.#request("write", commit, request);
-    } catch (unknown) {
-      if (!(unknown instanceof OutcomeUnknownError) || unknown.errorName === "NO_SPACE") throw unknown;
-      const deadline = performance.now() + RESEND_MILLIS;
-      for (let retries = 0; performance.now() < deadline; retries++) {
-        try {
-          return await this.#request("write", commit, { ...request, resent: true });
-        } catch (error) {
-          // The first request may still take effect.
-          if (error instanceof ClosedError || this.options.signal?.aborted || isNamed(error, ...DROPPED)) break;
-        }
-        await setTimeout(backoff(retries));
-      }
-      throw unknown;
-    }
-  }
 }
 
-function toWrite({ keyspace, key, value, lease }: Write): pb.Write {
+function toWrite({ keyspace, key, value, lease, ignoreLease, add }: Write): pb.Write {
+  if (add) return create(pb.WriteSchema, { keyspace, change: { case: "add", value: add } });
   return create(pb.WriteSchema, {
     keyspace,
-    change: value ? { case: "put", value: { key, value, lease } } : { case: "deleteRange", value: { key } },
+    change: value
+      ? { case: "put", value: { key, value, lease, ignoreLease } }
+      : { case: "deleteRange", value: { key } },
   });
 }
 

@@ -1,6 +1,9 @@
 // All tests run in one process, so they share their servers.
 import "./buckets.js";
+import "./routes.js";
+import "./turns.js";
 import "./keys.js";
+import "./adds.js";
 import "./coordination.js";
 import "./copies.js";
 import "./options.js";

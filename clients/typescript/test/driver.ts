@@ -36,6 +36,9 @@ function handle<T = Client>(name: string): T {
 const optional = (word?: string) => (word === undefined ? undefined : Number(word));
 const limits = (ttl: string, limit?: string) => ({ ttlSeconds: Number(ttl), timeoutMillis: optional(limit) });
 
+const bound = (word = "-") => (word === "-" ? undefined : BigInt(word));
+const addition = ([delta = "", min, max]: string[]) => [BigInt(delta), { min: bound(min), max: bound(max) }] as const;
+
 const kindOf = (error: unknown) => KINDS.find(([type]) => error instanceof type)?.[1] ?? "other";
 const show = (pair: concord.Entry) => `${pair.key}=${pair.text}`;
 const before = (first?: string) => ({ after: first ? BigInt(first) - 1n : undefined });
@@ -60,6 +63,7 @@ async function run(part: concord.InKeyspace, steps: string[]): Promise<string[]>
     if (verb === "scan") found.push(...(await tx.scan(prefix(key))));
     if (verb === "put") tx.put(key, value);
     if (verb === "add") tx.put(key, String(Number((await tx.get(key))?.text ?? 0) + Number(value)));
+    if (verb === "sum") tx.add(key, ...addition(value.split(",")));
     if (verb === "delete") tx.delete(key);
     if (verb === "guard") await tx.guard(handle<Lock>(key));
   }
@@ -118,6 +122,7 @@ const commands: Record<string, (...words: string[]) => unknown> = {
   },
   get: async (client, key, revision = "0") => (await handle(client).get(key, { revision: BigInt(revision) }))?.text,
   get_many: async (client, ...keys) => (await handle(client).getMany(keys)).map((pair) => (pair ? show(pair) : "-")),
+  add: (client, key, ...numbers) => handle(client).add(key, ...addition(numbers)),
   async delete(client, key) {
     await handle(client).delete(key);
   },
@@ -141,6 +146,19 @@ const commands: Record<string, (...words: string[]) => unknown> = {
   },
   transact: (client, ...steps) => handle(client).transact((tx) => run(() => tx, steps)),
   transact_across: (client, ...steps) => handle(client).transactAcross((part) => run(part, steps)),
+  async race(client, callers, rounds, ...steps) {
+    let runs = 0;
+    const work = async (_: unknown, caller: number) => {
+      for (let round = 0; round < Number(rounds); round++) {
+        await handle(client).transact((tx) => {
+          runs++;
+          return run(() => tx, caller % 2 ? steps.toReversed() : steps);
+        });
+      }
+    };
+    await Promise.all(Array.from({ length: Number(callers) }, work));
+    return runs;
+  },
   async lease(client, name, ttl) {
     handles.set(name, await handle(client).lease(limits(ttl)));
   },

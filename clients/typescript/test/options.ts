@@ -31,6 +31,8 @@ test("each call names its options after an unknown one", async () => {
   for (const call of [
     () => client.get("key", bad),
     () => client.put("key", "", bad),
+    () => client.add("key", 1, bad),
+    () => client.transact((tx) => tx.add("key", 1, bad)),
     () => client.delete("key", bad),
     () => client.count("key", bad),
     () => client.range("key", bad),

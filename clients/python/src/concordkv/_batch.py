@@ -17,6 +17,10 @@ class Put:
     lease: int = 0
 
 
+class PutKeepingLease(Put):
+    """The put of a sum, for a key that exists. This class is internal."""
+
+
 @dataclass(frozen=True)
 class Delete:
     keys: Keys
@@ -88,6 +92,7 @@ def unchanged(pair: KeyValue) -> Condition:
 def to_request(operation: Operation) -> RequestOp:
     if isinstance(operation, Put):
         put = PutRequest(key=to_bytes(operation.key), value=to_bytes(operation.value), lease=operation.lease)
+        put.ignore_lease = isinstance(operation, PutKeepingLease)
         return RequestOp(request_put=put)
     span = to_range(operation.keys)
     if isinstance(operation, Delete):

@@ -43,6 +43,10 @@ class Transaction(Blocking[AsyncTransaction]):
     def delete(self, key: Data) -> None:
         self._inner.delete(key)
 
+    def add(self, key: Data, delta: int, min: int | None = None, max: int | None = None) -> None:
+        """Adds to a decimal integer, as `Client.add` does. A failed add ends the transaction without a write."""
+        self._inner.add(key, delta, min, max)
+
 
 class Lease(BlockingResource[AsyncLease]):
     """A lease that is renewed until it is closed or lost."""
@@ -174,6 +178,7 @@ class Client(BlockingResource[AsyncClient]):
 
     get = blocking(AsyncClient.get)
     put = blocking(AsyncClient.put)
+    add = blocking(AsyncClient.add)
     delete = blocking(AsyncClient.delete)
     count = blocking(AsyncClient.count)
     range = blocking(AsyncClient.range)

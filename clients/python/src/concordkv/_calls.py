@@ -23,6 +23,7 @@ from ._renewals import Renewals
 from ._router import Route, Router
 from ._shards import ShardRoutes
 from ._shared_watches import SharedWatches
+from ._turns import HotKeys
 from ._watch_streams import Request, Response, WatchCall
 from .proto.concord.keyspaces import Keyspaces
 from .proto.concord.keyspaces_pb2 import Keyspace, ListKeyspacesRequest
@@ -72,6 +73,7 @@ class Calls:
         self._shards: dict[Router, ShardRoutes] = {}
         self._watches: dict[Router, SharedWatches] = {}
         self._renewals: dict[Router, Renewals] = {}
+        self._hot_keys: defaultdict[Router, HotKeys] = defaultdict(HotKeys)
         self._background_timeout = self.timeout
         self._outlasts_overload = False
         self._headers = [*selection, ("token", options["token"].strip())] if options.get("token") else selection
@@ -103,6 +105,10 @@ class Calls:
     def renewals(self) -> Renewals:
         return self._renewals[self._begin()]
 
+    @property
+    def hot_keys(self) -> HotKeys:
+        return self._hot_keys[self.router]
+
     async def read(self, method: Method[Q, A], request: Q, *, local: bool = False) -> A:
         """Sends a request that several members may execute. A `local` one needs no leader."""
         return (await self._with_tokens(method, lambda h, end: self._unary(method, request, h, end, True, local)))[0]
@@ -111,8 +117,11 @@ class Calls:
         """Selects no shard, so the headers are those of the whole keyspace."""
         return await self._with_tokens(method, lambda h, end: self._unary(method, request, h, end, True, routed=False))
 
-    async def write(self, method: Method[Q, A], request: Q) -> A:
-        return (await self._with_tokens(method, lambda h, end: self._unary(method, request, h, end, False)))[0]
+    async def write(self, method: Method[Q, A], request: Q, *, pinned: bool = True) -> A:
+        """A `pinned` request goes to the member of its transaction rank, if it has one."""
+        return (
+            await self._with_tokens(method, lambda h, end: self._unary(method, request, h, end, False, pinned=pinned))
+        )[0]
 
     async def describe(self) -> Keyspace:
         """Reads the partitioning and the shards of the keyspace, as one member knows them."""
@@ -175,7 +184,7 @@ class Calls:
             calls = self.with_timeout(self._background_timeout)
             calls._outlasts_overload = False
             calls._routers = [router]  # background work keeps no forgotten client open
-            self._shards[router] = ShardRoutes(router, calls.describe)
+            self._shards[router] = ShardRoutes(router, self.keyspace, calls.describe)
             self._watches[router] = SharedWatches(router)
             self._renewals[router] = Renewals(router, calls._renewal_headers)
             if self._follow_seconds:
@@ -200,13 +209,14 @@ class Calls:
         repeatable: bool,
         local: bool = False,
         routed: bool = True,
+        pinned: bool = True,
     ) -> tuple[A, dict[str, str]]:
         sent = headers if local else [*headers, NEEDS_LEADER]
         shards = self._shards[self.router]
         first, shard = None, None
         if routed and self.keyspace:
             await shards.await_routes(request, deadline)
-            first, shard = shards.find(request, local)
+            first, shard = shards.find(request, local, pinned)
 
         def send(to: Member, left: float) -> Awaitable[tuple[A, dict[str, str]]]:
             if not shard or to is not first:

@@ -5,9 +5,11 @@ from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable
 from datetime import timedelta
 from typing import Generic, Literal, Self, Unpack
 
+from ._addition import Addition
 from ._batch import BatchResult, Condition, Delete, Operation, Put, execute, to_request
 from ._buckets import to_partitioning
 from ._calls import Calls
+from ._commit import commit_add
 from ._coordination import AsyncLock, acquire, check_name, observe, read_queue
 from ._copy import MAX_COPY_BYTES, AsyncLocalCopy, open_copy
 from ._errors import ConcordError
@@ -71,6 +73,14 @@ class AsyncClient(Resource):
         if ttl is not None:
             return (await put_expiring(self._calls, request, ttl)).header.revision
         return (await self._calls.write(KV.Put, request)).header.revision
+
+    async def add(self, key: Data, delta: int, min: int | None = None, max: int | None = None) -> int:
+        """Adds to a decimal 64-bit integer exactly once, and returns the sum. It requires ConcordKV.
+
+        A missing key counts as 0, and a key keeps its lease. `min` and `max` are inclusive bounds of the sum. The
+        errors `NOT_AN_INTEGER`, `INTEGER_OVERFLOW` and `OUT_OF_BOUNDS` change nothing.
+        """
+        return await commit_add(self._calls, Addition(to_bytes(key), delta, min, max))
 
     async def get_many(self, keys: Iterable[Data]) -> list[KeyValue | None]:
         """Reads keys as of one point in time, also across shards. Returns one result for each, in their order."""

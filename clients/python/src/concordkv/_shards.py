@@ -24,7 +24,7 @@ from ._member import Member
 from ._method import A
 from ._router import Router
 from .proto.concord.keyspaces_pb2 import Keyspace, Partitioning
-from .proto.concord.store_pb2 import CommitRequest, LockRequest, ReleaseRequest
+from .proto.concord.store_pb2 import CommitRequest, LockRequest, ReadRequest, ReleaseRequest
 from .proto.etcd.rpc_pb2 import DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest
 
 _MIN_PAUSE_SECONDS = 1
@@ -32,6 +32,8 @@ _MAX_PAUSE_SECONDS = 10
 # The calls of a new client that do not wait for its routes, as those of a short script.
 _UNROUTED_CALLS = 3
 _FIRST_LOAD_SECONDS = 1
+
+_Ranked = CommitRequest | LockRequest | ReleaseRequest
 
 
 @dataclass
@@ -44,8 +46,9 @@ class Shard:
 
 
 class ShardRoutes:
-    def __init__(self, router: Router, describe: Callable[[], Awaitable[Keyspace]]) -> None:
+    def __init__(self, router: Router, keyspace: str, describe: Callable[[], Awaitable[Keyspace]]) -> None:
         self._router = router
+        self._keyspace = keyspace
         self._describe = describe
         self._partitioning = Partitioning()
         self._shards: list[Shard] = []
@@ -64,7 +67,7 @@ class ShardRoutes:
         """Delays a burst of a new client. It would otherwise go to one member, which would forward most of it."""
         if (self._first_load and self._first_load.done()) or len(self._router.members) == 1:
             return
-        if any(_ranges(request)):
+        if any(_ranges(request)) or self._store_ranges(request):
             self._unrouted_calls += 1
             if self._unrouted_calls > _UNROUTED_CALLS:
                 self._first_load = self._first_load or self._router.spawn(self._load_first())
@@ -87,25 +90,34 @@ class ShardRoutes:
             self._loading = self._router.spawn(self._load())
             self._probe()
 
-    def find(self, request: Message, local: bool) -> tuple[Member | None, Shard | None]:
+    def find(self, request: Message, local: bool, pinned: bool) -> tuple[Member | None, Shard | None]:
         """Returns the member at which a request should start, and the shard to select there."""
         members = self._router.members
         if len(members) == 1 or not members[0].sharded:
             return None, None
+        ranges = self._store_ranges(request)
+        self._stale |= bool(ranges)  # the responses of `Store` have no hints, so only periodic loads show changes
         self._refresh()
+        if isinstance(request, _Ranked) and request.HasField("rank") and (pinned or not ranges):
+            return self._usable().get(request.rank.node), None  # this member knows the locks of the transaction
+        if ranges and self._shards:
+            places = (self._place_of(*each) for each in ranges)
+            last = max(len(self._shards) - 1 if place is None else place for place in places)
+            return self._member_for(self._shards[last], local), None
+        if (shard := self._shard_of(request)) and (member := self._member_for(shard, local)):
+            return member, shard
+        return None, None
+
+    def _member_for(self, shard: Shard, local: bool) -> Member | None:
         usable = self._usable()
-        if isinstance(request, CommitRequest | LockRequest | ReleaseRequest):
-            return usable.get(request.rank.node), None  # this member knows the locks of the transaction
-        if not (shard := self._shard_of(request)):
-            return None, None
         if not local and shard.leader in usable:
-            return usable[shard.leader], shard
+            return usable[shard.leader]
         replicas = [usable[each] for each in shard.placement if each in usable]
         if len(replicas) < len(shard.placement):
             self._probe()
         self._stale |= not replicas
-        replicas = [each for each in replicas if each.datacenter == members[0].datacenter or not local]
-        return (replicas[(self._seed + shard.id) % len(replicas)], shard) if replicas else (None, None)
+        replicas = [each for each in replicas if each.datacenter == self._router.members[0].datacenter or not local]
+        return replicas[(self._seed + shard.id) % len(replicas)] if replicas else None
 
     async def send(
         self, member: Member, shard: Shard, call: Callable[[Headers], Awaitable[tuple[A, dict[str, str]]]]
@@ -135,12 +147,30 @@ class ShardRoutes:
         return {each.id: each for each in members if each.id and each.generation == members[0].generation}
 
     def _shard_of(self, request: Message) -> Shard | None:
-        places = set()
-        for key, end in _ranges(request):
-            if (bucket := bucket_of(self._partitioning, key, end)) is None:
-                return None
-            places.add(bisect.bisect(self._shards, bucket, key=lambda shard: shard.first_bucket))
-        return self._shards[places.pop() - 1] if self._shards and len(places) == 1 else None
+        places = {self._place_of(*each) for each in _ranges(request)}
+        return self._shards[place] if len(places) == 1 and (place := places.pop()) is not None else None
+
+    def _place_of(self, key: bytes, end: bytes) -> int | None:
+        """Returns the index of the shard of a range; `None` if it can span shards."""
+        if not self._shards or (bucket := bucket_of(self._partitioning, key, end)) is None:
+            return None
+        return bisect.bisect(self._shards, bucket, key=lambda shard: shard.first_bucket) - 1
+
+    def _store_ranges(self, request: Message) -> list[tuple[bytes, bytes]]:
+        """Returns the ranges that route a read or a commit of `Store`; none if one is in another keyspace."""
+        if isinstance(request, ReadRequest):
+            found = [(each.keyspace, each.key, b"") for each in request.ranges[:1]]
+        elif isinstance(request, CommitRequest):
+            found = [(each.range.keyspace, each.range.key, each.range.range_end) for each in request.validate]
+            found += [(each.keyspace, each.compare.key, each.compare.range_end) for each in request.conditions]
+            found += [
+                (each.keyspace, each.put.key or each.add.key or each.delete_range.key, each.delete_range.range_end)
+                for each in request.writes
+            ]
+        else:
+            return []
+        own = all(keyspace in ("", self._keyspace) for keyspace, _, _ in found)
+        return [(key, end) for _, key, end in found] if own else []
 
     async def _load(self) -> None:
         """Reads the shards. The pause before the next read doubles while they stay the same."""

@@ -4,18 +4,16 @@ Each read has the cluster check the earlier ones, so all are true at one point i
 keys that earlier runs wrote, and reads their ranges in one request. So other writers cannot starve it.
 """
 
-import asyncio
-import secrets
-import time
 from contextlib import suppress
 from typing import Literal, TypeAlias
 
 from grpc import StatusCode
 
-from ._backoff import backoff
+from ._addition import Addition
 from ._batch import Put, to_request
 from ._calls import Calls
-from ._errors import ClosedError, ConcordError, OutcomeUnknownError, RejectedError
+from ._commit import send_commit, to_add
+from ._errors import ConcordError, RejectedError
 from ._keys import KeyRange, KeyValue, to_pair
 from ._transaction import MAX_SCANNED_KEYS, Runs
 from .proto.concord import store_pb2 as pb
@@ -23,15 +21,14 @@ from .proto.concord.store import Store
 
 Priority: TypeAlias = Literal["low", "normal", "high"]
 
-# Members remember the key of a commit for 15 minutes.
-_RESEND_SECONDS = 120
 _MAX_REPEATED_RANGES = 1000
-_DROPPED = ("KEYSPACE_NOT_FOUND", "KEYSPACE_CLOSING")
 
 
 class StoreRuns(Runs):
+    sends_adds = True
+
     def __init__(self, calls: Calls, priority: Priority) -> None:
-        super().__init__(calls)
+        super().__init__(calls, takes_turns=priority.upper() != "HIGH")
         if priority.upper() not in ("LOW", "NORMAL", "HIGH"):
             raise ValueError(f"the priority is {priority!r}: use low, normal or high")
         self._plain_calls = calls
@@ -42,7 +39,7 @@ class StoreRuns(Runs):
         self._asked: set[tuple[str, KeyRange]] = set()
 
     async def prepare(self) -> None:
-        self._written |= {(name, KeyRange(key)) for name, key, _ in self.writes()}
+        self._written |= {(name, KeyRange(key)) for name, key in self.written()}
         self._versions: list[pb.ReadVersion] = []
         self._stores: set[tuple[str, int]] = set()
         self._early: dict[tuple[str, KeyRange], pb.RangeResult] = {}
@@ -85,19 +82,20 @@ class StoreRuns(Runs):
             raise self.conflict()
         return answer.results[0]
 
-    async def commit(self) -> bool:
+    async def commit(self, adds: list[tuple[str, Addition]]) -> bool:
         request = pb.CommitRequest(validate=self._versions, priority=self._priority, rank=self._rank)
         for name, _, write in self.writes():
             if isinstance(write, Put):
                 request.writes.add(keyspace=name, put=to_request(write).request_put)
             else:
                 request.writes.add(keyspace=name, delete_range=to_request(write).request_delete_range)
+        request.writes.extend(pb.Write(keyspace=name, add=to_add(add)) for name, add in adds)
         # A key can appear and vanish between the checks of two stores. Only the locks of a commit exclude this.
         doubtful = len(self._stores) > 1 and any(each.range.range_end or not each.count for each in self._versions)
         if not request.writes and (self._exact or not doubtful):
             return True
         try:
-            answer = await self._send(request)
+            answer = await send_commit(self.calls, request, locked=self._locked)
         except RejectedError as error:
             if _is_conflict(error):
                 return False
@@ -105,24 +103,6 @@ class StoreRuns(Runs):
         self._rank = answer.rank if answer.HasField("rank") else self._rank
         self._locked &= not answer.committed
         return answer.committed
-
-    async def _send(self, request: pb.CommitRequest) -> pb.CommitResponse:
-        """Sends a commit until its outcome is known. Requests with one key take effect once."""
-        request.idempotency_key = secrets.token_bytes(16)
-        try:
-            return await self.calls.write(Store.Commit, request)
-        except OutcomeUnknownError:
-            request.resent = True
-            deadline, retries = time.monotonic() + _RESEND_SECONDS, 0
-            while time.monotonic() < deadline:
-                try:
-                    return await self.calls.write(Store.Commit, request)
-                except ConcordError as error:  # the first request may still take effect
-                    if isinstance(error, ClosedError) or error.name in _DROPPED:
-                        break
-                await asyncio.sleep(backoff(retries))
-                retries += 1
-            raise
 
     async def close(self) -> None:
         await super().close()

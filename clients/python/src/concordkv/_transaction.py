@@ -4,16 +4,21 @@ import asyncio
 import random
 from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
+from dataclasses import replace
+from functools import cached_property
 
 from grpc import StatusCode
 
-from ._batch import Condition, Delete, Put, compare, execute, missing, unchanged
+from ._addition import Addition
+from ._batch import Condition, Delete, Get, Put, PutKeepingLease, compare, execute, missing, unchanged
 from ._calls import Calls
 from ._coordination import AsyncLock
 from ._errors import CompactedError, ConflictError, LeaseLostError, RejectedError
 from ._keys import Data, KeyRange, KeyValue, scanned_range, to_bytes, to_page
 from ._process import T
 from ._resource import Resource
+from ._turns import ScopedKey, Turn
 from .proto.etcd.rpc import KV
 from .proto.etcd.rpc_pb2 import RangeRequest
 
@@ -29,9 +34,12 @@ class AsyncTransaction:
         self._keyspace = keyspace
         self._reads: dict[KeyRange, list[KeyValue]] = {}
         self._writes: dict[bytes, Put | Delete] = {}
+        self._deferred: dict[bytes, list[Addition | Put | Delete]] = {}
+        """The changes of each key from its first add on, until its value is needed."""
 
     async def get(self, key: Data) -> bytes | None:
         name = to_bytes(key)
+        await self._resolve(name)
         if write := self._writes.get(name):
             return to_bytes(write.value) if isinstance(write, Put) else None
         pairs = await self._read(KeyRange(name))
@@ -40,7 +48,10 @@ class AsyncTransaction:
     async def scan(self, keys: KeyRange) -> dict[bytes, bytes]:
         """Returns the values of a small range, in the order of their keys."""
         keys = scanned_range(keys)
-        values = {pair.key: pair.value for pair in await self._read(keys) if pair.key not in self._writes}
+        stored = await self._read(keys)
+        for key in [key for key in self._deferred if key in keys]:
+            await self._resolve(key)
+        values = {pair.key: pair.value for pair in stored if pair.key not in self._writes}
         values |= {k: to_bytes(w.value) for k, w in self._writes.items() if isinstance(w, Put) and k in keys}
         return dict(sorted(values.items()))
 
@@ -54,17 +65,63 @@ class AsyncTransaction:
             raise
 
     def put(self, key: Data, value: Data, *, lease: int = 0) -> None:
-        self._require_running()
-        self._writes[to_bytes(key)] = Put(key, to_bytes(value), lease)
+        self._write(to_bytes(key), Put(key, to_bytes(value), lease))
 
     def delete(self, key: Data) -> None:
+        self._write(to_bytes(key), Delete(key))
+
+    def add(self, key: Data, delta: int, min: int | None = None, max: int | None = None) -> None:
+        """Adds to a decimal integer, as `AsyncClient.add` does. A failed add ends the transaction without a write."""
         self._require_running()
-        self._writes[to_bytes(key)] = Delete(key)
+        add = Addition(to_bytes(key), delta, min, max)
+        self._deferred.setdefault(add.key, []).append(add)
+
+    def _write(self, key: bytes, write: Put | Delete) -> None:
+        self._require_running()
+        if key in self._deferred:
+            self._deferred[key].append(write)
+        else:
+            self._writes[key] = write
+
+    async def _resolve(self, key: bytes) -> None:
+        """Turns the deferred changes of a key into one write. After an error they stay, so the commit fails, too."""
+        if key not in self._deferred:
+            return
+        write = self._writes.get(key)
+        if not write:
+            pair = next(
+                (each for each in await self._read(self._range_with(key) or KeyRange(key)) if each.key == key), None
+            )
+            write = (PutKeepingLease if pair.lease else Put)(key, pair.value) if pair else Delete(key)
+            write = self._writes.get(key, write)  # a concurrent read may have resolved the key
+        for change in self._deferred.get(key, ()):
+            if not isinstance(change, Addition):
+                write = change
+            elif isinstance(write, Put):
+                write = replace(write, value=change.apply(to_bytes(write.value)))
+            else:
+                write = Put(key, change.apply(b"0"))
+        self._writes[key] = write
+        self._deferred.pop(key, None)
+
+    def _range_with(self, key: bytes) -> KeyRange | None:
+        """Returns a range that this run has read, and that contains the key."""
+        single = KeyRange(key)
+        return single if single in self._reads else next((each for each in self._reads if key in each), None)
+
+    def _unread_add(self, key: bytes) -> Addition | None:
+        """Returns the add that is the only use of a key in this run."""
+        match self._deferred.get(key):
+            case [Addition() as add] if key not in self._writes and not self._range_with(key):
+                return add
+        return None
 
     async def _read(self, keys: KeyRange) -> list[KeyValue]:
-        async with self._runs.turn:  # each read builds on the earlier ones
+        async with self._runs.reading:  # each read builds on the earlier ones
             self._require_running()
             if keys not in self._reads:
+                await self._runs.await_turn(self._keyspace, keys)
+                self._require_running()
                 pairs, count = await self._runs.read(self._keyspace, keys)
                 if count > MAX_SCANNED_KEYS:
                     raise ValueError(f"a transaction scans at most {MAX_SCANNED_KEYS} keys at once, not {count}")
@@ -79,15 +136,19 @@ class AsyncTransaction:
 class Runs(Resource, ABC):
     """The runs of one transaction."""
 
-    def __init__(self, calls: Calls) -> None:
+    sends_adds = False
+    """Whether the commit can carry adds."""
+
+    def __init__(self, calls: Calls, takes_turns: bool = True) -> None:
         self.calls = calls.outlasting_overload()
         self.views: dict[str, AsyncTransaction] = {}
-        self.turn = asyncio.Lock()
+        self.reading = asyncio.Lock()
         self.outdated = False
         """Whether this run cannot succeed, even if its block has caught the error."""
         self.failed_guard: BaseException | None = None
         """It prevents the commit, even if the block has caught it."""
         self._count = 0
+        self._patience = calls.timeout if takes_turns else 0
 
     @abstractmethod
     async def prepare(self) -> None:
@@ -98,8 +159,17 @@ class Runs(Resource, ABC):
         """Returns the first pairs of a range, and the number of all."""
 
     @abstractmethod
-    async def commit(self) -> bool:
+    async def commit(self, adds: list[tuple[str, Addition]]) -> bool:
         """Returns false after a conflict."""
+
+    @cached_property
+    def _turn(self) -> Turn:
+        """It is created on the event loop, unlike the runs of a blocking client."""
+        return Turn(self.calls.hot_keys, self._patience)
+
+    async def await_turn(self, keyspace: str, keys: KeyRange) -> bool:
+        """Precedes each read. Returns whether other transactions may have changed the keys during a wait."""
+        return await self._turn.before_read(keyspace, keys)
 
     def view(self, keyspace: str) -> AsyncTransaction:
         name = keyspace or self.calls.keyspace
@@ -108,6 +178,15 @@ class Runs(Resource, ABC):
     def writes(self) -> list[tuple[str, bytes, Put | Delete]]:
         return [(name, key, write) for name, view in self.views.items() for key, write in view._writes.items()]
 
+    def written(self) -> list[ScopedKey]:
+        """Returns the changed keys, except those of unread adds."""
+        return [
+            (name, key)
+            for name, view in self.views.items()
+            for key in {**view._writes, **view._deferred}
+            if not view._unread_add(key)
+        ]
+
     def conflict(self) -> ConflictError:
         self.outdated = True
         return ConflictError("another client has changed the keys of this run")
@@ -115,9 +194,11 @@ class Runs(Resource, ABC):
     async def begin(self) -> None:
         if self._count == MAX_RUNS:
             raise ConflictError(f"other clients changed the keys in each of {MAX_RUNS} runs: use fewer common keys")
-        if self._count > 2:
-            await asyncio.sleep(random.uniform(0, min(128, 2**self._count)) / 1000)
-        async with self.turn:
+        async with self.reading:
+            if self._count:
+                contended = [(name, key) for name, key in self.written() if self.views[name]._range_with(key)]
+                if not await self._turn.after_conflict(contended) and self._count > 2:
+                    await asyncio.sleep(random.uniform(0, min(128, 2**self._count)) / 1000)
             await self.prepare()
             self._count += 1
             self.views, self.outdated, self.failed_guard = {}, False, None
@@ -128,7 +209,17 @@ class Runs(Resource, ABC):
             return False
         if self.failed_guard:
             raise self.failed_guard
-        return await self.commit()
+        adds = []
+        try:
+            for name, view in [*self.views.items()]:
+                for key in [*view._deferred]:
+                    if self.sends_adds and (add := view._unread_add(key)):
+                        adds.append((name, add))
+                    else:
+                        await view._resolve(key)
+        except ConflictError:
+            return False
+        return await self.commit(adds)
 
     async def run(self, block: Callable[[], Awaitable[T]]) -> T:
         async with self:
@@ -144,6 +235,7 @@ class Runs(Resource, ABC):
                         return result
 
     async def close(self) -> None:
+        self._turn.end(self.written())
         self.views = {}
 
 
@@ -153,6 +245,15 @@ class RevisionRuns(Runs):
     async def prepare(self) -> None:
         self._revision = 0
         self._conditions: list[Condition] = []
+
+    async def await_turn(self, keyspace: str, keys: KeyRange) -> bool:
+        """Moves to the current revision if the earlier reads are still valid. The old one would cause a conflict."""
+        if (waited := await super().await_turn(keyspace, keys)) and self._revision:
+            with suppress(RejectedError):  # the old revision stays correct
+                # Without a read, etcd would check the conditions in a stale state.
+                if current := await execute(self.calls, [Get(keys.start)], self._conditions):
+                    self._revision = current.revision
+        return waited
 
     async def read(self, keyspace: str, keys: KeyRange) -> tuple[list[KeyValue], int]:
         request = RangeRequest(key=keys.start, range_end=keys.end, revision=self._revision, limit=MAX_SCANNED_KEYS)
@@ -171,6 +272,6 @@ class RevisionRuns(Runs):
             self._conditions.append(compare(keys, "mod_revision", "<", self._revision + 1))
         return page.pairs, page.count
 
-    async def commit(self) -> bool:
+    async def commit(self, adds: list[tuple[str, Addition]]) -> bool:
         writes = [write for _, _, write in self.writes()]
         return not writes or (await execute(self.calls, writes, self._conditions)).succeeded

@@ -1,0 +1,76 @@
+import asyncio
+from types import SimpleNamespace
+from typing import Any, cast
+
+import pytest
+from servers import OTHER_SERVER, only_concordkv
+
+from concordkv import AsyncClient, AsyncTransaction, ConflictError, OutcomeUnknownError, RejectedError
+from concordkv._addition import Addition
+from concordkv._commit import commit_add
+from concordkv.proto.concord.store_pb2 import CommitRequest, CommitResponse
+
+
+@pytest.mark.parametrize("numbers", [(2**63,), (1, -(2**63) - 1), (1, None, 2**63), (1.0,), (True,), (None,)])
+async def test_an_add_takes_only_64_bit_integers(client: AsyncClient, numbers: tuple[Any, ...]) -> None:
+    with pytest.raises((TypeError, ValueError), match="give a"):
+        await client.add("key", *numbers)
+
+
+@pytest.mark.skipif(not OTHER_SERVER, reason="it needs etcd")
+async def test_etcd_refuses_a_single_add(client: AsyncClient) -> None:
+    with pytest.raises(RejectedError, match="in a transaction"):
+        await client.add("key", 1)
+
+
+@only_concordkv
+@pytest.mark.parametrize("key", [b"sum", b"sum\xff", b"sum\n", b"sum" * 40])
+@pytest.mark.parametrize("value", ["5\n", "5", str(2**63 - 1)])
+async def test_a_caught_error_equals_that_of_a_member_and_prevents_the_commit(
+    client: AsyncClient, key: bytes, value: str
+) -> None:
+    async def block(tx: AsyncTransaction) -> None:
+        tx.add(key, 1, 0, 5)
+        with pytest.raises(RejectedError):
+            await tx.get(key)
+        tx.put(key, "0")
+
+    await client.put(key, value)
+    with pytest.raises(RejectedError) as remote:
+        await client.add(key, 1, 0, 5)
+    with pytest.raises(RejectedError) as local:
+        await client.transact(block)
+    assert len({(each.name, each.code, each.reason) for each in (local.value, remote.value)}) == 1
+
+
+async def test_concurrent_reads_apply_an_add_once(client: AsyncClient) -> None:
+    async def block(tx: AsyncTransaction) -> list[bytes | None]:
+        tx.add("added-once", 1)
+        return [*await asyncio.gather(tx.get("added-once"), tx.get("added-once"))]
+
+    assert await client.transact(block) == [b"1", b"1"]
+
+
+async def test_an_add_handles_the_rare_outcomes_of_a_resent_commit() -> None:
+    keys: set[bytes] = set()
+
+    async def add(*outcomes: CommitResponse | Exception) -> int:
+        keys.clear()
+        rest = iter(outcomes)
+
+        async def write(_: object, request: CommitRequest, pinned: bool) -> CommitResponse:
+            keys.add(request.idempotency_key)
+            if isinstance(outcome := next(rest, CommitResponse()), Exception):
+                raise outcome
+            return outcome
+
+        return await commit_add(cast(Any, SimpleNamespace(write=write)), Addition(b"key", 1, None, None))
+
+    lost = OutcomeUnknownError()
+    assert (await add(lost, CommitResponse(), CommitResponse(committed=True, sum=0)), len(keys)) == (0, 2)
+    with pytest.raises(OutcomeUnknownError, match="was applied"):
+        await add(lost, CommitResponse(committed=True))
+    with pytest.raises(RejectedError, match="bounds"):
+        await add(lost, RejectedError("bounds", name="OUT_OF_BOUNDS"))
+    with pytest.raises(ConflictError):
+        await add()

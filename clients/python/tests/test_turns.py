@@ -1,0 +1,99 @@
+import asyncio
+import math
+
+import pytest
+
+from concordkv import KeyRange, prefix
+from concordkv._turns import HotKeys, ScopedKey, Turn
+
+A, B, C = (("", key) for key in (b"a", b"b", b"c"))
+
+
+class Scene:
+    def __init__(self) -> None:
+        self.now = 0.0
+        self.hot = HotKeys(lambda: self.now)
+
+    async def rerun(self, *keys: ScopedKey, patience: float = math.inf) -> tuple[Turn, "asyncio.Task[bool]"]:
+        """Returns when the transaction has entered the queue."""
+        turn = Turn(self.hot, patience)
+        taken = asyncio.create_task(turn.after_conflict([*keys]))
+        await asyncio.sleep(0)
+        return turn, taken
+
+    def delays(self, key: ScopedKey) -> bool:
+        return self.hot.find(key[0], KeyRange(key[1])) is not None
+
+
+@pytest.fixture
+def scene() -> Scene:
+    return Scene()
+
+
+async def test_turns_are_granted_first_in_first_out(scene: Scene) -> None:
+    queue = [await scene.rerun(*keys) for keys in ([A, B], [B], [C, A], [C])]
+    while queue:
+        turn, taken = queue.pop(0)
+        assert await taken
+        assert not await turn.after_conflict([A]), "a later conflict pauses"
+        assert not any(later.done() for _, later in queue)
+        turn.end([A])
+
+
+def test_a_key_stays_in_its_group(scene: Scene) -> None:
+    first, second = scene.hot.note_conflict([A]), scene.hot.note_conflict([B])
+    assert scene.hot.note_conflict([C, B, A]) is second
+    assert (first and first.keys, second and second.keys) == ({A}, {B, C})
+
+
+def test_the_memory_has_limits(scene: Scene) -> None:
+    keys = [("", b"%d" % i) for i in range(1001)]
+    scene.hot.note_conflict(keys)
+    assert [*filter(scene.delays, keys)] == keys[:16]
+    for key in keys:
+        scene.hot.note_conflict([key])
+    assert [*filter(scene.delays, keys)] == keys[1:]
+    scene.now = 4.9
+    scene.hot.note_conflict([keys[1]])
+    scene.now = 5
+    assert [*filter(scene.delays, keys)] == [keys[1]]
+    assert (bool(scene.hot.find("", prefix("1"))), scene.hot.find("other", prefix("1"))) == (True, None)
+
+
+async def test_a_waiter_passes_a_stuck_holder_but_stays_in_a_queue_that_moves(scene: Scene) -> None:
+    first, _ = await scene.rerun(A)
+    scene.now = 0.99
+    (second, _), (_, third), (_, fourth) = [await scene.rerun(A) for _ in range(3)]
+    first.end([A])
+    scene.now = 1.98
+    _, fifth = await scene.rerun(A)
+    assert not fifth.done()
+    second.end([A])
+    assert await third
+    scene.now = 3
+    assert (await fourth, await fifth) == (False, False)
+
+
+async def test_a_waiter_leaves_at_its_cancellation_its_deadline_or_its_end(scene: Scene) -> None:
+    holder, _ = await scene.rerun(A)
+    (_, cancelled), (ended, unused) = await scene.rerun(A), await scene.rerun(A)
+    (_, late), (_, last) = await scene.rerun(A, patience=0.001), await scene.rerun(A)
+    cancelled.cancel()
+    ended.end([])
+    scene.now = 0.001
+    assert (await unused, await late, cancelled.cancelled()) == (False, False, True)
+    holder.end([A])
+    assert await last
+
+
+@pytest.mark.parametrize(("written", "delays"), [([], False), ([C], False), ([B], True)])
+async def test_a_wrong_guess_stops_the_waits_until_the_next_conflict(
+    scene: Scene, written: list[ScopedKey], delays: bool
+) -> None:
+    scene.hot.note_conflict([A, B])
+    turn = Turn(scene.hot, math.inf)
+    await turn.before_read("", KeyRange(b"a"))
+    turn.end(written)
+    assert (scene.delays(A), scene.delays(B)) == (delays, True)
+    scene.hot.note_conflict([A])
+    assert scene.delays(A)

@@ -1,0 +1,100 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Code, OutcomeUnknownError, prefix, RejectedError } from "@concordkv/client";
+import { Calls } from "../dist/cjs/calls.js";
+import { commitAdd } from "../dist/cjs/commit.js";
+import { StoreProtocol } from "../dist/cjs/store.js";
+import { RevisionProtocol, transact } from "../dist/cjs/transaction.js";
+import { client, endpoints, onlyConcordKv, otherServer } from "./servers.js";
+
+test("an add takes only 64-bit integers", async () => {
+  for (const wrong of [2n ** 63n, -(2n ** 63n) - 1n, 2 ** 53, 0.5, "1" as never]) {
+    await assert.rejects(client.add("key", wrong), /delta is/);
+    await assert.rejects(client.add("key", 1, { min: wrong }), /min is/);
+    await assert.rejects(client.add("key", 1, { max: wrong }), /max is/);
+  }
+});
+
+test("etcd refuses a single add", { skip: !otherServer }, async () => {
+  await assert.rejects(client.add("key", 1), { name: "RejectedError", message: /in a transaction/ });
+});
+
+test("a caught error of an add equals that of a member, and prevents the commit", onlyConcordKv, async () => {
+  const describe = (error: RejectedError) => [error.errorName, error.code, error.reason];
+  for (const key of ["sum", Buffer.of(115, 255), "sum\n", "sum".repeat(40)]) {
+    for (const value of ["5\n", "5", String(2n ** 63n - 1n)]) {
+      await client.put(key, value);
+      const local = client.transact(async (tx) => {
+        tx.add(key, 1, { min: 0, max: 5 });
+        await assert.rejects(tx.get(key));
+        tx.put(key, "0");
+      });
+      assert.deepEqual(await local.catch(describe), await client.add(key, 1, { min: 0, max: 5 }).catch(describe));
+    }
+  }
+});
+
+test("concurrent reads apply an add once", async () => {
+  const seen = await client.transact((tx) => {
+    tx.add("added-once", 1);
+    return Promise.all([tx.get("added-once"), tx.get("added-once")]);
+  });
+  assert.deepEqual([seen[0]?.text, seen[1]?.text], ["1", "1"]);
+});
+
+/** Returns the calls of a client in which no hot key expires, and no holder of a turn is stuck. */
+function withoutTime() {
+  const calls = new Calls({ endpoints, timeoutMillis: 60_000 });
+  Object.assign(calls.hotKeys, { clock: () => 0 });
+  return Object.assign(calls, { [Symbol.dispose]: () => calls.life.abort("closed") });
+}
+
+test("a run that waits for its turn reads the current value", async () => {
+  using calls = withoutTime();
+  calls.hotKeys.noteConflict([{ keyspace: "", key: Buffer.from("hot") }]);
+  let runs = 0;
+  const increment = () =>
+    transact(calls, new RevisionProtocol(calls, {}), {}, async (keyspace) => {
+      runs++;
+      await keyspace("").get("cold");
+      keyspace("").add("hot", 1);
+    });
+  await Promise.all(Array.from({ length: 8 }, increment));
+  assert.deepEqual([runs, (await client.get("hot"))?.text], [8, "8"]);
+});
+
+test("high priority and unread adds take no turn", onlyConcordKv, async () => {
+  await client.createKeyspace("urgent", { transactions: true });
+  using calls = withoutTime();
+  let runs = 0;
+  await transact(calls, new StoreProtocol(calls, {}), {}, async (keyspace) => {
+    keyspace("urgent").add("unread", 1);
+    keyspace("urgent").add("hot", 1);
+    await keyspace("urgent").get("hot");
+    if (++runs === 1) await client.transactAcross((other) => other("urgent").add("hot", 1));
+    else
+      await transact(calls, new StoreProtocol(calls, { priority: "high" }), {}, (other) => other("urgent").get("hot"));
+  });
+  const isHot = (key: string) => Boolean(calls.hotKeys.find("urgent", prefix(key)));
+  assert.deepEqual([isHot("hot"), isHot("unread")], [true, false]);
+});
+
+test("an add handles the rare outcomes of a resent commit", async () => {
+  const keys = new Set<unknown>();
+  const add = (...outcomes: object[]) => {
+    keys.clear();
+    const send = async (_kind: unknown, _method: unknown, request: { idempotencyKey: Buffer }) => {
+      keys.add(request.idempotencyKey.toString("hex"));
+      const outcome = outcomes.shift() ?? { committed: false };
+      if (outcome instanceof Error) throw outcome;
+      return outcome;
+    };
+    return commitAdd({ send } as never, { key: Buffer.of(1), delta: 1n }, {});
+  };
+  const lost = new OutcomeUnknownError();
+  assert.deepEqual([await add(lost, { committed: false }, { committed: true, sum: 0n }), keys.size], [0n, 2]);
+  await assert.rejects(add(lost, { committed: true }), { name: "OutcomeUnknownError", message: /was applied/ });
+  const failed = new RejectedError("", Code.FAILED_PRECONDITION, "", "", "OUT_OF_BOUNDS");
+  await assert.rejects(add(lost, failed), failed);
+  await assert.rejects(add(), { name: "ConflictError" });
+});
