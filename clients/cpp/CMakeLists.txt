@@ -37,6 +37,7 @@ endforeach()
 set_source_files_properties(${proto_sources} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 add_library(concordkv
+  src/addition.cpp
   src/buckets.cpp
   src/call_route.cpp
   src/candidacy.cpp
@@ -49,6 +50,7 @@ add_library(concordkv
   src/endpoint.cpp
   src/error_name.cpp
   src/failure.cpp
+  src/hot_keys.cpp
   src/key_value.cpp
   src/lease_state.cpp
   src/login.cpp

@@ -92,6 +92,9 @@ void CallRoute::send(Member& member) {
     target_.member->avoid();  // it is silent
   }
   headers_.shard = routed ? target_.shard : 0;
+  if (method_.prepare != nullptr) {
+    (*method_.prepare)();
+  }
   copies_.push_back(
       {&member, member.connections().call(method_.path, request_, answer_, headers_, deadline_, signal_)});
   hedged_ = hedged_ || copies_.size() > 1;
@@ -163,7 +166,7 @@ std::optional<Result<std::unique_ptr<MessageLite>>> CallRoute::finish(Copy& copy
       core_.note_answer(status.member.has_value());
     }
     auto answer = copy.call->take_answer();
-    if (target.member) {
+    if (target.shard != 0) {
       core_.routes().learn(target, status, *answer);
     }
     return answer;
@@ -171,7 +174,7 @@ std::optional<Result<std::unique_ptr<MessageLite>>> CallRoute::finish(Copy& copy
   if (status.name == "KEYSPACE_IS_SHARDED" && !method_.across && headers_.keyspace == core_.options().keyspace) {
     core_.note_answer(true);
   }
-  if (target.member && (status.code == Code::failed_precondition || status.code == Code::unavailable)) {
+  if (target.shard != 0 && (status.code == Code::failed_precondition || status.code == Code::unavailable)) {
     core_.routes().invalidate();
     if (status.code == Code::failed_precondition) {  // the shard has not executed the call
       send(*copy.member);

@@ -4,6 +4,7 @@
 #include "core.hpp"
 #include "lease_state.hpp"
 #include "messages.hpp"
+#include "store_run.hpp"
 #include "tls_files.hpp"
 #include "watch_state.hpp"
 
@@ -129,6 +130,10 @@ Result<std::optional<KeyValue>> Client::get(std::string_view key, const RangeOpt
   return range(key, options).transform([](RangeResult&& result) {
     return result.kvs.empty() ? std::optional<KeyValue>() : std::move(result.kvs.front());
   });
+}
+
+Result<std::int64_t> Client::add(std::string_view key, std::int64_t delta, const Bounds& bounds) const {
+  return detail::StoreRun(*core_, after(Clock::now(), timeout_)).commit_alone({std::string(key), delta, bounds});
 }
 
 Result<RemoveResult> Client::remove(const KeyRange& range, const RemoveOptions& options) const {

@@ -143,7 +143,8 @@ Result<std::unique_ptr<MessageLite>> Core::exchange(const Method& method, const 
       return unexpected(std::move(headers).error());
     }
     const bool routable = !options_.keyspace.empty() && !method.in_default && history == nullptr;
-    if (routable && std::string_view(method.path).starts_with("/etcdserverpb.KV/")) {
+    if (routable &&
+        (std::string_view(method.path).starts_with("/etcdserverpb.KV/") || routes_->is_own_store_call(request))) {
       routes_->await_first_load(limit);
     }
     auto target = routable && sharded_ ? routes_->find(request, !method.kind.needs_leader) : ShardTarget();

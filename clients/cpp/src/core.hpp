@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -11,6 +12,7 @@
 
 #include "concordkv/error.hpp"
 #include "concordkv/options.hpp"
+#include "hot_keys.hpp"
 #include "login.hpp"
 #include "overload.hpp"
 #include "revocations.hpp"
@@ -40,6 +42,8 @@ struct Method {
   bool across = false;
   /// Whether the call selects the keyspace `default` instead of the client's.
   bool in_default = false;
+  /// If set, it updates the request just before each attempt.
+  const std::function<void()>* prepare = nullptr;
 
   /// The last part of the path.
   [[nodiscard]] std::string name() const;
@@ -124,6 +128,7 @@ class Core {
   [[nodiscard]] ShardRoutes& routes() noexcept { return *routes_; }
   [[nodiscard]] Revocations& revocations() noexcept { return revocations_; }
   [[nodiscard]] HedgeBudget& hedges() noexcept { return hedges_; }
+  [[nodiscard]] HotKeys& hot_keys() noexcept { return hot_keys_; }
   /// Returns the stream that the leases share. It ends with its last owner, which must not outlive this object.
   [[nodiscard]] std::shared_ptr<RenewalStream> renewals();
 
@@ -171,6 +176,7 @@ class Core {
   Members members_;
   std::weak_ptr<RenewalStream> renewals_;
   HedgeBudget hedges_;
+  HotKeys hot_keys_;
   std::atomic<std::int64_t> newest_generation_ = 0;
   std::atomic<bool> sharded_ = false;
   std::atomic<bool> answered_ = false;

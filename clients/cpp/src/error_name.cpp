@@ -20,6 +20,7 @@ constexpr std::array named_texts{
     NamedText{"etcdserver: request is too large", "REQUEST_TOO_LARGE"},
     NamedText{"etcdserver: duplicate key", "DUPLICATE_KEY"},
     NamedText{"etcdserver: key is not provided", "KEY_EMPTY"},
+    NamedText{"etcdserver: key not found", "KEY_NOT_FOUND"},
     NamedText{"etcdserver: mvcc: database space exceeded", "NO_SPACE"},
     NamedText{"etcdserver: mvcc: required revision has been compacted", "COMPACTED"},
     NamedText{"etcdserver: mvcc: required revision is a future revision", "FUTURE_REVISION"},

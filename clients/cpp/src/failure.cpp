@@ -65,6 +65,9 @@ constexpr std::array remedies{
     Remedy{"KEYSPACE_IS_SHARDED",
            "across shards, use `snapshot` to scan and watch, `get_many` to read keys, and `transact` to change them"},
     Remedy{"FUTURE_REVISION", "read a revision that exists"},
+    Remedy{"NOT_AN_INTEGER", "put a number there, or use another key"},
+    Remedy{"INTEGER_OVERFLOW", "add a smaller number, or reset the key"},
+    Remedy{"OUT_OF_BOUNDS", ""},
     Remedy{"KEY_EMPTY", "use a key with at least one byte"},
 };
 

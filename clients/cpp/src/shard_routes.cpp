@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "buckets.hpp"
+#include "concord/store.pb.h"
 #include "etcd/rpc.pb.h"
 #include "member_search.hpp"
 
@@ -30,6 +31,33 @@ const MessageLite& request_of(const etcdserverpb::RequestOp& operation) {
     default:
       return operation.request_txn();
   }
+}
+
+struct RoutedRange {
+  const std::string& keyspace;
+  const std::string& key;
+  const std::string& end;
+};
+
+/// Returns the first range of a `Store/Read`, or all ranges of a `Store/Commit`; none for other requests.
+std::vector<RoutedRange> store_ranges(const MessageLite& request) {
+  static const std::string no_end;
+  std::vector<RoutedRange> ranges;
+  if (const auto* read = dynamic_cast<const v1::ReadRequest*>(&request)) {
+    ranges.push_back({read->ranges(0).keyspace(), read->ranges(0).key(), read->ranges(0).range_end()});
+  } else if (const auto* commit = dynamic_cast<const v1::CommitRequest*>(&request)) {
+    for (const auto& each : commit->validate()) {
+      ranges.push_back({each.range().keyspace(), each.range().key(), each.range().range_end()});
+    }
+    for (const auto& each : commit->writes()) {
+      if (each.has_delete_range()) {
+        ranges.push_back({each.keyspace(), each.delete_range().key(), each.delete_range().range_end()});
+      } else {
+        ranges.push_back({each.keyspace(), each.has_add() ? each.add().key() : each.put().key(), no_end});
+      }
+    }
+  }
+  return ranges;
 }
 
 template <class Answer, class... Others>
@@ -98,21 +126,29 @@ void ShardRoutes::end_first_load() {
   first_load_.notify_all();
 }
 
+bool ShardRoutes::is_own_store_call(const MessageLite& request) const {
+  const auto ranges = store_ranges(request);
+  return !ranges.empty() && std::all_of(ranges.begin(), ranges.end(), [this](const RoutedRange& each) {
+    return each.keyspace.empty() || each.keyspace == core_.options().keyspace;
+  });
+}
+
 ShardTarget ShardRoutes::find(const MessageLite& request, bool local) {
   const auto members = core_.members();
   if (members.size() == 1) {
     return {};
   }
+  const bool store = is_own_store_call(request);
   const std::lock_guard lock(mutex_);
+  stale_ = stale_ || store;  // its response has no hints, so only periodic loads show new leaders and splits
   if (stale_ && Clock::now() >= load_at_) {
     request_update();
   }
-  std::set<std::uint64_t> touched;
-  collect(request, touched);
-  if (touched.size() != 1 || touched.contains(0)) {
+  const auto id = store ? store_shard(request) : only_shard(request);
+  if (id == 0) {
     return {};
   }
-  const auto id = *touched.begin();
+  const auto selected = store ? 0 : id;
   const auto& shard = shards_.at(id);
   const auto preferred = members.front()->identity();
   std::map<std::uint64_t, std::shared_ptr<Member>> replicas;
@@ -122,7 +158,7 @@ ShardTarget ShardRoutes::find(const MessageLite& request, bool local) {
       continue;
     }
     if (identity.id == shard.leader && !local) {
-      return {member, id};
+      return {member, selected};
     }
     if (shard.placement.contains(identity.id)) {
       replicas.emplace(identity.id, member);
@@ -137,7 +173,7 @@ ShardTarget ShardRoutes::find(const MessageLite& request, bool local) {
   if (replicas.empty()) {
     return {};
   }
-  return {std::next(replicas.begin(), static_cast<std::ptrdiff_t>((seed_ + id) % replicas.size()))->second, id};
+  return {std::next(replicas.begin(), static_cast<std::ptrdiff_t>((seed_ + id) % replicas.size()))->second, selected};
 }
 
 void ShardRoutes::learn(const ShardTarget& target, const Status& status, const MessageLite& answer) {
@@ -161,6 +197,23 @@ void ShardRoutes::learn(const ShardTarget& target, const Status& status, const M
 void ShardRoutes::invalidate() {
   const std::lock_guard lock(mutex_);
   stale_ = true;
+}
+
+std::uint64_t ShardRoutes::only_shard(const MessageLite& request) const {
+  std::set<std::uint64_t> touched;
+  collect(request, touched);
+  return touched.size() == 1 ? *touched.begin() : 0;
+}
+
+std::uint64_t ShardRoutes::store_shard(const MessageLite& request) const {
+  std::set<std::uint64_t> touched;
+  for (const auto& range : store_ranges(request)) {
+    touched.insert(shard_of(range.key, range.end));
+  }
+  const bool all = touched.contains(0) && dynamic_cast<const v1::CommitRequest*>(&request) != nullptr;
+  const auto last = std::find_if(bounds_.rbegin(), bounds_.rend(),
+                                 [&](const auto& bound) { return all || touched.contains(bound.second); });
+  return last == bounds_.rend() ? 0 : last->second;
 }
 
 void ShardRoutes::collect(const MessageLite& request, std::set<std::uint64_t>& touched) const {

@@ -20,7 +20,7 @@ namespace concordkv::detail {
 /// Reads the partitioning and the shards of the keyspace, as one member knows them.
 Result<v1::Keyspace> describe_keyspace(Core& core, const Limit& limit);
 
-/// The member at which a request should start, or null, and the shard to select there.
+/// The member at which a request should start, or null, and the shard to select there, or 0.
 struct ShardTarget {
   std::shared_ptr<Member> member = {};
   std::uint64_t shard = 0;
@@ -37,6 +37,8 @@ class ShardRoutes {
   /// Waits for the first routes, unless the call is one of the first few. A burst would otherwise go to one member,
   /// which would forward most of it.
   void await_first_load(const Limit& limit);
+  /// Whether a request is a read or a commit of `Store` whose route depends only on keys of the client's keyspace.
+  [[nodiscard]] bool is_own_store_call(const MessageLite& request) const;
   /// @param local whether any replica can serve the request
   ShardTarget find(const MessageLite& request, bool local);
   /// Corrects a route after a response of its member.
@@ -59,6 +61,10 @@ class ShardRoutes {
     bool operator==(const Shard&) const = default;
   };
 
+  /// Returns the shard that has all keys of a request of `KV`; 0: none.
+  [[nodiscard]] std::uint64_t only_shard(const MessageLite& request) const;
+  /// Returns the shard of the first key of a read, or the last shard of a commit, which coordinates it; 0: none.
+  [[nodiscard]] std::uint64_t store_shard(const MessageLite& request) const;
   /// Adds the shard of each range in a request; 0 for a range without a single known one.
   void collect(const MessageLite& request, std::set<std::uint64_t>& touched) const;
   [[nodiscard]] std::uint64_t shard_of(const std::string& key, const std::string& end) const;

@@ -14,10 +14,11 @@ namespace concordkv::detail {
 namespace {
 
 constexpr Method store_read{"/concordkv.v1.Store/Read", repeatable_call, true};
-constexpr Method store_commit{"/concordkv.v1.Store/Commit", change, true};
 constexpr std::int64_t max_scanned_keys = 10'000;
 /// Members remember the key of a commit for 15 minutes.
 constexpr std::chrono::minutes resend_limit{2};
+/// Limits the commits of an add, each of which follows a failed one whose response was lost.
+constexpr int max_add_commits = 5;
 
 std::string new_commit_key() {
   std::random_device random;
@@ -27,6 +28,23 @@ std::string new_commit_key() {
 }
 
 bool says_dropped(const Error& error) { return error.name == "KEYSPACE_NOT_FOUND" || error.name == "KEYSPACE_CLOSING"; }
+
+/// Rewrites the refusal of a commit by a server that knows no adds.
+Error explain_unsupported_add(const v1::CommitRequest& commit, Error error) {
+  const auto& writes = commit.writes();
+  if (std::none_of(writes.begin(), writes.end(), [](const auto& each) { return each.has_add(); })) {
+    return error;
+  }
+  if (error.code == Code::unimplemented) {
+    error.cause = "an atomic add needs ConcordKV: " + error.cause;
+    error.next_step = "with etcd, use `add` in `transact`";
+  } else if (error.name == "KEY_NOT_FOUND") {
+    error.name.clear();
+    error.cause = "a member of release 1.0.0 cannot add";
+    error.next_step = "upgrade the members";
+  }
+  return error;
+}
 
 }  // namespace
 
@@ -88,14 +106,55 @@ void StoreRun::note(const v1::KeyRange& range, const v1::RangeResult& result) {
 }
 
 void StoreRun::write(const std::string& keyspace, const std::string& key, const std::optional<std::string>& value,
-                     std::int64_t lease) {
+                     const PutOptions& options) {
   auto& next = *commit_.add_writes();
   next.set_keyspace(keyspace);
   if (value) {
-    *next.mutable_put() = to_message(key, *value, {.lease = lease});
+    *next.mutable_put() = to_message(key, *value, options);
   } else {
     next.mutable_delete_range()->set_key(key);
   }
+}
+
+void StoreRun::add(const std::string& keyspace, const Addition& addition) {
+  auto& next = *commit_.add_writes();
+  next.set_keyspace(keyspace);
+  auto& message = *next.mutable_add();
+  message.set_key(addition.key);
+  message.set_delta(addition.delta);
+  if (addition.bounds.min) {
+    message.set_min(*addition.bounds.min);
+  }
+  if (addition.bounds.max) {
+    message.set_max(*addition.bounds.max);
+  }
+}
+
+Result<std::int64_t> StoreRun::commit_alone(const Addition& addition) {
+  add("", addition);
+  for (int failures = 0, conflicts = 0; failures < max_add_commits;) {
+    const auto answer = send();
+    if (!answer) {
+      const auto next = Clock::now() + backoff(conflicts++, deadline_);
+      if (!is_conflict(answer.error()) || next + last_attempt > deadline_) {
+        return unexpected(caused_by(answer.error(), shard_down_));
+      }
+      std::this_thread::sleep_until(next);
+    } else if (!answer->committed()) {
+      failures++;
+    } else if (answer->has_sum()) {
+      return answer->sum();
+    } else {
+      return unexpected(Error{.kind = ErrorKind::outcome_unknown,
+                              .call = "add",
+                              .cause = "the add was applied, but its result is no longer known",
+                              .next_step = "read the key, and do not repeat the add"});
+    }
+  }
+  return unexpected(Error{.kind = ErrorKind::unreachable,
+                          .call = "add",
+                          .cause = std::to_string(max_add_commits) + " commits have failed",
+                          .next_step = "repeat the call later"});
 }
 
 Result<bool> StoreRun::commit() {
@@ -117,7 +176,13 @@ Result<bool> StoreRun::commit() {
 }
 
 Result<v1::CommitResponse> StoreRun::send() {
-  const auto limit = std::min(deadline_, after(Clock::now(), resend_limit));
+  const auto first_sent = Clock::now();
+  const auto limit = std::min(deadline_, after(first_sent, resend_limit));
+  const std::function<void()> set_age = [&] {
+    const auto age = std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - first_sent);
+    commit_.set_age_millis(commit_.resent() ? std::max(1U, static_cast<std::uint32_t>(age.count())) : 0);
+  };
+  const Method store_commit{.path = "/concordkv.v1.Store/Commit", .kind = change, .across = true, .prepare = &set_age};
   const auto attempt = [&](bool resent) {
     commit_.set_resent(resent);
     const auto patience = after(Clock::now(), core_.options().call_timeout);  // the member may be frozen
@@ -125,8 +190,11 @@ Result<v1::CommitResponse> StoreRun::send() {
   };
   commit_.set_idempotency_key(new_commit_key());
   auto first = retry_on_overload(limit, [&] { return attempt(false); });
+  if (!first && !first.error().may_be_applied()) {
+    return unexpected(explain_unsupported_add(commit_, std::move(first).error()));
+  }
   // Whatever happens to a copy, the first request may still take effect.
-  for (int retries = 1; !first && first.error().may_be_applied(); retries++) {
+  for (int retries = 1; !first; retries++) {
     const auto next = Clock::now() + backoff(retries, limit);
     if (next >= limit) {
       break;

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "addition.hpp"
 #include "concord/store.pb.h"
 #include "concordkv/key_value.hpp"
 #include "core.hpp"
@@ -23,9 +24,12 @@ class StoreRun {
   Result<RangeResult> read(const std::string& keyspace, const KeyRange& range);
   /// Without a value, it deletes the key.
   void write(const std::string& keyspace, const std::string& key, const std::optional<std::string>& value,
-             std::int64_t lease);
+             const PutOptions& options);
+  void add(const std::string& keyspace, const Addition& addition);
   /// Returns false after a conflict.
   Result<bool> commit();
+  /// Commits nothing but one add in the client's keyspace, and returns the sum.
+  Result<std::int64_t> commit_alone(const Addition& addition);
   /// The last conflict, if a member has named an unavailable shard as its cause.
   [[nodiscard]] const std::optional<Error>& shard_down() const noexcept { return shard_down_; }
 

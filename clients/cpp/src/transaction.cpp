@@ -26,12 +26,13 @@ Operation Operation::get(KeyRange range, RangeOptions options) {
 struct Transaction::State {
   struct Write {
     std::optional<std::string> value;
-    std::int64_t lease = 0;
+    PutOptions options = {};
   };
 
   std::shared_ptr<detail::Core> core;
   detail::TimePoint deadline;
   std::shared_ptr<detail::StoreRun> store;
+  std::shared_ptr<detail::Turn> turn;
   std::string keyspace;
   /// Revision of all reads; 0 before the first one.
   std::int64_t revision = 0;
@@ -39,11 +40,39 @@ struct Transaction::State {
   std::map<std::string, KeyValue, std::less<>> reads;
   std::vector<KeyRange> ranges;
   std::map<std::string, Write, std::less<>> writes;
+  /// The adds to keys that are neither read nor written. The members compute their sums.
+  std::map<std::string, detail::Addition, std::less<>> adds;
   bool outdated = false;
-  /// The first failure of `guard`. It prevents the commit.
+  /// The first failures of `guard` and `add`. They prevent the commit.
   std::optional<Error> unguarded;
+  std::optional<Error> failed_add;
+
+  /// Waits for the other transactions of the client if a range has a contended key.
+  Result<void> await_turn(const KeyRange& range) {
+    if (detail::Clock::now() >= deadline) {
+      return {};  // the read fails, and no other transaction is the cause
+    }
+    if (turn->before_read(keyspace, range) && !store && revision != 0) {
+      // The revision is older than the commits of the earlier holders. It can advance if the reads so far are still
+      // true. The get makes that check linearizable. After a failure, the old revision stays valid.
+      const Txn check{.when = conditions(), .then = {Operation::get(range, {.count_only = true})}};
+      if (const auto result = detail::execute(*core, check, deadline); result && result->succeeded) {
+        revision = result->revision;
+      }
+    }
+    if (detail::Clock::now() >= deadline) {
+      return unexpected(Error{.kind = ErrorKind::conflict,
+                              .call = "transact",
+                              .cause = "other transactions of this client used the same keys until the time was over",
+                              .next_step = "allow more time"});
+    }
+    return {};
+  }
 
   Result<RangeResult> read(const KeyRange& range) {
+    if (auto waited = await_turn(range); !waited) {
+      return unexpected(std::move(waited).error());
+    }
     auto result = detail::retry_on_overload(deadline, [&] {
       return store ? store->read(keyspace, range) : detail::read(*core, range, {.revision = revision}, deadline);
     });
@@ -87,29 +116,71 @@ struct Transaction::State {
     return unexpected(error);
   }
 
+  [[nodiscard]] bool has_read(std::string_view key) const {
+    return reads.contains(key) ||
+           std::any_of(ranges.begin(), ranges.end(), [key](const KeyRange& range) { return range.contains(key); });
+  }
+
+  /// Keeps a write for the commit. An add that the write replaces must still be valid.
+  void buffer(std::string_view key, Write write) {
+    resolve_add(key);
+    writes.insert_or_assign(std::string(key), std::move(write));
+    turn->wrote(keyspace, key);
+  }
+
+  /// Replaces the unread add to a key, if there is one, by a read and a put.
+  void resolve_add(std::string_view key) {
+    if (const auto found = adds.find(key); found != adds.end()) {
+      put_sum(adds.extract(found).mapped());
+    }
+  }
+
+  void put_sum(const detail::Addition& addition) {
+    if (failed_add) {
+      return;
+    }
+    Write old;
+    if (const auto written = writes.find(addition.key); written != writes.end()) {
+      old = written->second;
+    } else if (const auto pair = stored(addition.key); !pair) {
+      failed_add = pair.error();
+      return;
+    } else if ((*pair)->mod_revision != 0) {
+      old = {(*pair)->value, {.keep_lease = (*pair)->lease != 0}};
+    }
+    if (const auto sum = addition.sum(old.value.value_or("0"))) {
+      buffer(addition.key, {std::to_string(*sum), old.options});
+    } else {
+      failed_add = sum.error();
+    }
+  }
+
   /// Whether the changes make one of the conditions false, so that a second execution has no effect.
   [[nodiscard]] bool guarded() const {
     return std::any_of(writes.begin(), writes.end(), [this](const auto& write) {
       const auto known = reads.find(write.first);
       const bool existed = known != reads.end() && known->second.mod_revision != 0;
-      const bool read = known != reads.end() || std::any_of(ranges.begin(), ranges.end(), [&](const KeyRange& range) {
-                          return range.contains(write.first);
-                        });
-      return existed || (read && write.second.value);
+      return existed || (has_read(write.first) && write.second.value);
     });
   }
 
-  [[nodiscard]] Txn txn() const {
-    Txn txn;
+  /// They hold while all reads are still true.
+  [[nodiscard]] std::vector<Compare> conditions() const {
+    std::vector<Compare> all;
+    all.reserve(reads.size() + ranges.size());
     for (const auto& [key, kv] : reads) {
-      txn.when.push_back(mod_revision_of(key) == kv.mod_revision);
+      all.push_back(mod_revision_of(key) == kv.mod_revision);
     }
     for (const auto& range : ranges) {
-      txn.when.push_back(mod_revision_of(range) < revision + 1);
+      all.push_back(mod_revision_of(range) < revision + 1);
     }
+    return all;
+  }
+
+  [[nodiscard]] Txn txn() const {
+    Txn txn{.when = conditions()};
     for (const auto& [key, write] : writes) {
-      txn.then.push_back(write.value ? Operation::put(key, *write.value, {.lease = write.lease})
-                                     : Operation::remove(key));
+      txn.then.push_back(write.value ? Operation::put(key, *write.value, write.options) : Operation::remove(key));
     }
     return txn;
   }
@@ -121,6 +192,10 @@ Transaction& Transaction::operator=(Transaction&&) noexcept = default;
 Transaction::~Transaction() = default;
 
 Result<std::optional<std::string>> Transaction::get(std::string_view key) {
+  state_->resolve_add(key);
+  if (const auto& failure = state_->failed_add) {
+    return unexpected(*failure);
+  }
   if (const auto write = state_->writes.find(key); write != state_->writes.end()) {
     return write->second.value;
   }
@@ -140,6 +215,12 @@ Result<std::map<std::string, std::string>> Transaction::range(const KeyRange& ra
     state_->reads.insert_or_assign(std::move(key), std::move(kv));
   }
   state_->ranges.push_back(range);
+  for (auto next = state_->adds.lower_bound(range.key()); next != state_->adds.end() && range.contains(next->first);) {
+    state_->resolve_add((next++)->first);
+  }
+  if (const auto& failure = state_->failed_add) {
+    return unexpected(*failure);
+  }
   for (const auto& [key, write] : state_->writes) {
     if (range.contains(key)) {
       found.erase(key);
@@ -152,10 +233,20 @@ Result<std::map<std::string, std::string>> Transaction::range(const KeyRange& ra
 }
 
 void Transaction::put(std::string_view key, std::string_view value, std::int64_t lease) {
-  state_->writes.insert_or_assign(std::string(key), State::Write{std::string(value), lease});
+  state_->buffer(key, {std::string(value), {.lease = lease}});
 }
 
-void Transaction::remove(std::string_view key) { state_->writes.insert_or_assign(std::string(key), State::Write{}); }
+void Transaction::remove(std::string_view key) { state_->buffer(key, {}); }
+
+void Transaction::add(std::string_view key, std::int64_t delta, const Bounds& bounds) {
+  state_->resolve_add(key);
+  detail::Addition addition{std::string(key), delta, bounds};
+  if (!state_->store || state_->writes.contains(key) || state_->has_read(key)) {
+    state_->put_sum(addition);
+  } else {
+    state_->adds.emplace(key, std::move(addition));
+  }
+}
 
 Result<void> Transaction::guard(const Lock& lock) { return state_->guard(lock.key(), lock.fencing_revision()); }
 
@@ -168,7 +259,10 @@ Transaction& Keyspaces::in(std::string_view keyspace) { return loop_->part(keysp
 namespace detail {
 
 TransactLoop::TransactLoop(std::shared_ptr<Core> core, std::chrono::milliseconds timeout, bool across)
-    : core_(std::move(core)), deadline_(after(Clock::now(), timeout)), across_(across) {}
+    : core_(std::move(core)),
+      deadline_(after(Clock::now(), timeout)),
+      turn_(std::make_shared<Turn>(core_->hot_keys(), deadline_)),
+      across_(across) {}
 
 std::optional<Error> TransactLoop::begin() {
   attempts_++;
@@ -194,6 +288,7 @@ Transaction& TransactLoop::part(std::string_view keyspace) {
     state->core = core_;
     state->deadline = deadline_;
     state->store = store_;
+    state->turn = turn_;
     state->keyspace = name;
     parts_.emplace(name, Transaction(std::move(state)));
   }
@@ -207,7 +302,10 @@ bool TransactLoop::outdated() const {
 Result<bool> TransactLoop::commit_across() {
   for (const auto& [keyspace, transaction] : parts_) {
     for (const auto& [key, write] : transaction.state_->writes) {
-      store_->write(keyspace, key, write.value, write.lease);
+      store_->write(keyspace, key, write.value, write.options);
+    }
+    for (const auto& [key, addition] : transaction.state_->adds) {
+      store_->add(keyspace, addition);
     }
   }
   const auto committed = store_->commit();
@@ -219,7 +317,8 @@ Result<bool> TransactLoop::commit() {
     return pause();
   }
   for (const auto& [keyspace, transaction] : parts_) {
-    if (const auto& failure = transaction.state_->unguarded) {
+    const auto& state = *transaction.state_;
+    if (const auto& failure = state.unguarded ? state.unguarded : state.failed_add) {
       return unexpected(*failure);
     }
   }
@@ -250,7 +349,17 @@ Result<bool> TransactLoop::pause() {
   constexpr int max_pause_millis = 64;
   thread_local std::minstd_rand random(std::random_device{}());
   const int limit = std::min(max_pause_millis, 1 << std::min(attempts_, 6));
-  const std::chrono::milliseconds pause(std::uniform_int_distribution<int>(0, limit)(random));
+  std::vector<HotKeys::Key> contended;
+  for (const auto& [keyspace, transaction] : parts_) {
+    for (const auto& [key, write] : transaction.state_->writes) {
+      if (transaction.state_->has_read(key)) {
+        contended.emplace_back(keyspace, key);
+      }
+    }
+  }
+  const bool outage = store_ && store_->shard_down();
+  const bool acquired = !outage && turn_->after_conflict(contended, !outdated());
+  const std::chrono::milliseconds pause(acquired ? 0 : std::uniform_int_distribution<int>(0, limit)(random));
   if (Clock::now() + pause >= deadline_) {
     if (const auto down = store_ ? store_->shard_down() : std::nullopt) {
       return unexpected(*down);

@@ -3,7 +3,7 @@ include(GoogleTest)
 
 include(../cmake/readme.cmake)
 set(number 1)
-foreach(name ttl transaction options lock_and_watch guard guarded_transaction copy keyspaces sharded cursor)
+foreach(name ttl transaction add options lock_and_watch guard guarded_transaction copy keyspaces sharded cursor)
   math(EXPR number "${number} + 1")
   write_readme_example(${number} "${CMAKE_CURRENT_BINARY_DIR}/readme_${name}.inc")
 endforeach()
@@ -13,6 +13,7 @@ add_executable(concordkv_tests
   cluster.cpp
   coordination_test.cpp
   failure_test.cpp
+  hot_keys_test.cpp
   keyspace_test.cpp
   kv_test.cpp
   local_copy_test.cpp

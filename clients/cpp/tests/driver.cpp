@@ -72,6 +72,14 @@ std::int64_t number_at(const Words& words, std::size_t index) {
 /// The words after the command and its client.
 Words arguments(const Words& words) { return {words.begin() + 2, words.end()}; }
 
+/// The bounds from this word on.
+concordkv::Bounds bounds_at(const Words& words, std::size_t index) {
+  const auto bound = [&](std::size_t at) {
+    return at < words.size() && words[at] != "-" ? std::optional(number_at(words, at)) : std::nullopt;
+  };
+  return {bound(index), bound(index + 1)};
+}
+
 /// Splits a text at the first separator. Without one, the second part is empty.
 std::pair<std::string, std::string> cut(const std::string& text, char separator) {
   const auto at = text.find(separator);
@@ -164,6 +172,9 @@ std::optional<Words> use_keys(const Client& client, const Words& words) {
   const auto prefix = KeyRange::prefix(key);
   if (command == "get") {
     return value_if_any(client.get(key, {.revision = number_at(words, 3)}).value());
+  }
+  if (command == "add") {
+    return Words{std::to_string(client.add(key, number_at(words, 3), bounds_at(words, 4)).value())};
   }
   if (command == "delete") {
     (void)client.remove(key).value();
@@ -362,6 +373,9 @@ class Driver {
           .transact_across([&](concordkv::Keyspaces& all) { return run_steps(arguments(words), &all.in(""), &all); })
           .value();
     }
+    if (command == "race") {
+      return race(client, words);
+    }
     if (command == "leader") {
       return value_if_any(client.leader(subject).value());
     }
@@ -395,6 +409,29 @@ class Driver {
     return {};
   }
 
+  Words race(const Client& client, const Words& words) {
+    std::atomic<int> runs = 0;
+    const auto work = [&](const Words& steps) {
+      for (auto round = number_at(words, 3); round > 0; round--) {
+        const auto block = [&](concordkv::Transaction& only) {
+          runs++;
+          return run_steps(steps, &only, nullptr);
+        };
+        (void)client.transact(block).value();
+      }
+    };
+    Words steps(words.begin() + 4, words.end());
+    std::vector<std::future<void>> callers(std::stoul(words.at(2)));
+    for (auto& caller : callers) {
+      caller = std::async(std::launch::async, work, steps);
+      std::reverse(steps.begin(), steps.end());
+    }
+    for (auto& caller : callers) {
+      caller.get();
+    }
+    return {std::to_string(runs)};
+  }
+
   Result<Words> run_steps(const Words& steps, concordkv::Transaction* part, concordkv::Keyspaces* all) {
     Words results;
     for (const auto& step : steps) {
@@ -413,7 +450,10 @@ class Driver {
     if (verb == "guard") {
       return locks_.contains(key) ? transaction.guard(locks_.at(key)) : transaction.guard(leaders_.at(key));
     }
-    if (verb == "put") {
+    if (verb == "sum") {
+      const auto numbers = split(value, ',');
+      transaction.add(key, number_at(numbers, 0), bounds_at(numbers, 1));
+    } else if (verb == "put") {
       transaction.put(key, value);
     } else if (verb == "delete") {
       transaction.remove(key);

@@ -56,6 +56,13 @@ TEST_F(Keyspace, a_transaction_spans_keyspaces_with_their_users) {
   EXPECT_FALSE(Client::open({.endpoints = Cluster::shared().endpoints(), .keyspace = "Team A"}));
 }
 
+TEST_F(Keyspace, the_add_of_the_readme_counts_down) {
+  const auto client = Cluster::shared().client();
+  ASSERT_TRUE(succeeded(client.put("tickets", "1")));
+#include "readme_add.inc"
+  EXPECT_EQ(tickets.value(), 0);
+}
+
 TEST_F(Keyspace, pages_watches_and_transactions_span_shards) {
   manage("keyspace create wide --shards=3");
   const auto client = Cluster::shared().client({.keyspace = "wide"});

@@ -143,6 +143,39 @@ TEST(Transact, concurrent_blocks_lose_no_change) {
   EXPECT_EQ(client.get("transact/sum").value().value().value, std::to_string(threads * rounds));
 }
 
+TEST(Transact, a_failed_add_prevents_the_commit) {
+  const auto client = Cluster::shared().client();
+  ASSERT_TRUE(succeeded(client.put("ignored/long", "00000000000000000001")));
+  const auto result = client.transact([](Transaction& transaction) -> Result<void> {
+    transaction.add("ignored/long", 1);
+    transaction.put("ignored/other", "1");
+    return {};
+  });
+  ASSERT_FALSE(result);
+  EXPECT_EQ(result.error().name, "NOT_AN_INTEGER");
+  EXPECT_FALSE(client.get("ignored/other").value());
+}
+
+TEST(Transact, a_turn_advances_the_revision_only_while_the_earlier_reads_are_true) {
+  const auto client = Cluster::shared().client();
+  const auto read_after_a_change = [&client](const std::string& changed) {
+    int runs = 0;
+    EXPECT_TRUE(succeeded(client.transact([&](Transaction& transaction) {  // its conflict makes the key hot
+      auto sum = add(transaction, "turn/hot", 1);
+      EXPECT_TRUE(runs++ > 0 || client.put("turn/hot", "1"));
+      return sum;
+    })));
+    return client.transact([&](Transaction& transaction) {
+      EXPECT_TRUE(succeeded(transaction.get("turn/read")));
+      EXPECT_TRUE(succeeded(client.batch({Operation::put(changed, "1"), Operation::put("turn/hot", "7")})));
+      return transaction.get("turn/hot");
+    });
+  };
+  EXPECT_EQ(read_after_a_change("turn/read").value(), "2");
+  // On a busy machine, the key can expire before the read.
+  EXPECT_TRUE(patiently(1, [&](int) { return read_after_a_change("turn/unread").value() == "7"; }));
+}
+
 TEST(Transact, a_block_sees_its_own_changes_and_can_refuse) {
   const auto client = Cluster::shared().client();
   ASSERT_TRUE(succeeded(client.put("own/a", "1")));

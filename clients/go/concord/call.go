@@ -93,6 +93,9 @@ type request struct {
 
 	// first, if it is set, replaces the preferred member until it fails the call.
 	first *member
+
+	// prepare, if it is set, updates the message just before each attempt of a call of Store.
+	prepare func()
 }
 
 // trace records how far a request got.
@@ -193,6 +196,9 @@ func failFast(
 	begun := time.Now()
 	err := invoke(ctx, method, request, answer, connection, append(slices.Clip(options), grpc.WaitForReady(false))...)
 	switch {
+	case lacksStatus(err):
+		t.answered.Store(false) // as after a lost connection
+		err = errNoStatus
 	case err == nil || t.answered.Load():
 	case unprocessed.MatchString(plain(err)):
 		t.sent.Store(false)

@@ -5,10 +5,12 @@ import (
 	"math/rand/v2"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"concordkv.invalid/concordkv.git/clients/go/internal/backoff"
+	"concordkv.invalid/concordkv.git/clients/go/internal/hotkeys"
 )
 
 // Client calls one cluster. It is safe for concurrent use. Open one for a cluster, and close it at the end.
@@ -28,6 +30,7 @@ type Client struct {
 
 	routes   shardRoutes
 	renewals renewals
+	hotKeys  *hotkeys.Table
 
 	// budget limits the hedges, and the retries after rejections for overload.
 	budget backoff.Budget
@@ -58,6 +61,7 @@ func Open(ctx context.Context, cfg Config) (*Client, error) {
 		c.others = append(c.others, newLogin(keyspace, user))
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
+	c.hotKeys = hotkeys.NewTable(time.Now)
 	c.routes = shardRoutes{client: c, seed: rand.Uint64(), stale: true, loaded: make(chan struct{})}
 	var members []*member
 	c.memberList.Store(&members)

@@ -3,10 +3,13 @@ package concord
 import (
 	"context"
 	"slices"
+	"time"
 
 	"google.golang.org/grpc"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"concordkv.invalid/concordkv.git/clients/go/internal/hotkeys"
 )
 
 // Prefer lets the next request start at an endpoint.
@@ -34,6 +37,14 @@ func (l *Lease) RenewNow(ctx context.Context) (int64, error) { return l.renewal(
 
 // ForgetToken lets the next request log in.
 func (c *Client) ForgetToken() { c.login.session.Store(nil) }
+
+// MarkHot lets transactions take turns at a key, which never expires. It returns the first turn.
+func (c *Client) MarkHot(key string) *hotkeys.Turn {
+	c.hotKeys = hotkeys.NewTable(func() time.Time { return time.Time{} })
+	turn := c.hotKeys.NewTurn()
+	turn.AfterConflict(context.Background(), []hotkeys.Key{{Name: key}}, true)
+	return turn
+}
 
 // MemberCount returns the number of endpoints.
 func (c *Client) MemberCount() int { return len(c.members()) }

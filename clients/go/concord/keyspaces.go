@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"time"
@@ -18,6 +19,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"concordkv.invalid/concordkv.git/clients/go/internal/backoff"
+	"concordkv.invalid/concordkv.git/clients/go/internal/hotkeys"
 	"concordkv.invalid/concordkv.git/clients/go/internal/storepb"
 )
 
@@ -32,6 +34,7 @@ const (
 type Keyspaces struct {
 	ctx    context.Context
 	client *Client
+	turn   *hotkeys.Turn
 	parts  map[string]*Tx
 
 	// versions has the reads so far. Each further read has the cluster check them.
@@ -51,11 +54,15 @@ type shardID struct {
 // A commit without an answer is sent again until the time is over, and takes effect once.
 func (c *Client) TransactAcross(ctx context.Context, f func(tx *Keyspaces) error) error {
 	var rank []byte // keeps the place of the transaction in the queues for locks
-	return c.untilCommitted(ctx, "transaction", func(ctx context.Context) (bool, error) {
-		k := &Keyspaces{ctx: ctx, client: c, parts: map[string]*Tx{}, shards: map[shardID]bool{}}
+	var k *Keyspaces
+	turn := c.hotKeys.NewTurn()
+	defer turn.Release()
+	awaitTurn := func(ctx context.Context) bool { return turn.AfterConflict(ctx, k.contended(), k.outdated == nil) }
+	return c.untilCommitted(ctx, "transaction", awaitTurn, func(ctx context.Context) (bool, error) {
+		k = &Keyspaces{ctx: ctx, client: c, turn: turn, parts: map[string]*Tx{}, shards: map[shardID]bool{}}
 		err := f(k)
 		for _, tx := range k.parts {
-			err = cmp.Or(err, tx.unguarded)
+			err = cmp.Or(err, tx.failure)
 		}
 		if k.outdated != nil {
 			return false, rerun{k.outdated}
@@ -66,7 +73,7 @@ func (c *Client) TransactAcross(ctx context.Context, f func(tx *Keyspaces) error
 		if len(commit.Writes) == 0 && !k.doubtful() {
 			return true, nil
 		}
-		answer, err := k.commit(commit)
+		answer, err := c.commitOnce(ctx, "transaction", commit)
 		if err != nil {
 			return false, rerunAfterConflict(err)
 		}
@@ -79,8 +86,8 @@ func (c *Client) TransactAcross(ctx context.Context, f func(tx *Keyspaces) error
 func (k *Keyspaces) In(keyspace string) *Tx {
 	keyspace = cmp.Or(keyspace, k.client.cfg.Keyspace)
 	if k.parts[keyspace] == nil {
-		tx := k.client.newTx(k.ctx)
-		tx.across, tx.keyspace = k, keyspace
+		tx := k.client.newTx(k.ctx, keyspace, k.turn)
+		tx.across = k
 		k.parts[keyspace] = tx
 	}
 	return k.parts[keyspace]
@@ -128,6 +135,13 @@ func (k *Keyspaces) doubtful() bool {
 	})
 }
 
+func (k *Keyspaces) contended() (keys []hotkeys.Key) {
+	for _, keyspace := range slices.Sorted(maps.Keys(k.parts)) {
+		keys = append(keys, k.parts[keyspace].contended()...)
+	}
+	return keys
+}
+
 func (k *Keyspaces) writes() []*storepb.Write {
 	var all []*storepb.Write
 	for keyspace, tx := range k.parts {
@@ -141,25 +155,33 @@ func (k *Keyspaces) writes() []*storepb.Write {
 			}
 			all = append(all, change)
 		}
+		for _, a := range tx.adds {
+			all = append(all, a.toWire(keyspace))
+		}
 	}
 	return all
 }
 
-// commit sends a commit until its outcome is known. Requests with one key take effect once.
-func (k *Keyspaces) commit(commit *storepb.CommitRequest) (*storepb.CommitResponse, error) {
-	ctx, cancel := context.WithTimeout(k.ctx, resendLimit)
+// commitOnce sends a commit until its outcome is known. Requests with one key take effect once.
+func (c *Client) commitOnce(ctx context.Context, op string, commit *storepb.CommitRequest) (*storepb.CommitResponse, error) {
+	ctx, cancel := context.WithTimeout(ctx, resendLimit)
 	defer cancel()
+	firstSent := time.Now()
+	r := request{op: op, change: true, transactional: true, prepare: func() {
+		if commit.Resent {
+			commit.AgeMillis = uint64(max(1, time.Since(firstSent).Milliseconds()))
+		}
+	}}
 	send := func() (*storepb.CommitResponse, error) {
-		ctx, cancel := context.WithTimeout(ctx, k.client.cfg.RequestTimeout) // the member may be frozen
+		ctx, cancel := context.WithTimeout(ctx, c.cfg.RequestTimeout) // the member may be frozen
 		defer cancel()
-		r := request{op: "transaction", change: true, transactional: true}
-		return callStore[storepb.CommitResponse](ctx, k.client, r, "Commit", commit)
+		return callStore[storepb.CommitResponse](ctx, c, r, "Commit", commit)
 	}
 	commit.IdempotencyKey = make([]byte, 16)
 	_, _ = rand.Read(commit.IdempotencyKey)
 	answer, first := send()
 	if !errors.Is(first, ErrOutcomeUnknown) || isNamed(first, "NO_SPACE") {
-		return answer, first
+		return answer, explainUnsupportedAdd(commit, first)
 	}
 	commit.Resent = true
 	for retries := 0; ctx.Err() == nil; retries++ {
@@ -179,6 +201,7 @@ func (k *Keyspaces) commit(commit *storepb.CommitRequest) (*storepb.CommitRespon
 
 // callStore calls a method of Store with the tokens of all keyspaces, and renews a refused one.
 func callStore[A any](ctx context.Context, c *Client, r request, method string, message any) (*A, error) {
+	r.first = c.routes.findForStore(ctx, message)
 	for logins := 0; ; logins++ {
 		var headers []string
 		for _, l := range c.others {
@@ -192,6 +215,9 @@ func callStore[A any](ctx context.Context, c *Client, r request, method string, 
 			}
 		}
 		answer, err := call(ctx, c, r, func(ctx context.Context, etcd *clientv3.Client) (*A, error) {
+			if r.prepare != nil {
+				r.prepare()
+			}
 			answer := new(A)
 			return answer, etcd.ActiveConnection().Invoke(metadata.AppendToOutgoingContext(ctx, headers...),
 				"/concordkv.v1.Store/"+method, message, answer, grpc.MaxCallRecvMsgSize(math.MaxInt32))

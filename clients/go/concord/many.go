@@ -62,7 +62,7 @@ func (c *Client) readKeys(ctx context.Context, op string, keys []string) (found 
 	for _, key := range keys {
 		read.Ranges = append(read.Ranges, &storepb.KeyRange{Key: []byte(key)})
 	}
-	err := c.untilCommitted(ctx, op, func(ctx context.Context) (bool, error) {
+	err := c.untilCommitted(ctx, op, nil, func(ctx context.Context) (bool, error) {
 		answer, err := callStore[storepb.ReadResponse](ctx, c, r, "Read", read)
 		if err != nil {
 			return false, rerunAfterConflict(err)

@@ -53,7 +53,7 @@ func TestExamplesOfTheReadme(t *testing.T) {
 	must(t, err)
 	words := func(code string) string { return strings.Join(strings.Fields(code), " ") }
 	examples := strings.Split(string(readme), "```go\n")[2:]
-	equal(t, "number of examples", len(examples), 10)
+	equal(t, "number of examples", len(examples), 11)
 	for _, example := range examples {
 		code, _, _ := strings.Cut(example, "```")
 		code = strings.ReplaceAll(code, `[]string{"https://10.0.0.1:2379"}`, "endpoints")
@@ -107,6 +107,15 @@ func TestTimeToLiveOfTheReadme(t *testing.T) {
 	kv, err := client.Get(ctx, "sessions/ann")
 	must(t, err)
 	equal(t, "a lease", kv.Lease != 0, true)
+}
+
+func TestAddOfTheReadme(t *testing.T) {
+	needKeyspaces(t)
+	client, ctx := open(t), limited(t)
+	must(t, second(client.Put(ctx, "tickets", []byte("1"))))
+	left, err := client.Add(ctx, "tickets", -1, concord.Min(0))
+	must(t, err)
+	equal(t, "left", left, 0)
 }
 
 func TestFollowingOfTheReadme(t *testing.T) {

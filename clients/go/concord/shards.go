@@ -114,6 +114,55 @@ func (r *shardRoutes) find(op clientv3.Op, local bool) (*member, *shard) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.loadIfDue()
+	touched := slices.Compact(r.shardsOf(op))
+	if len(touched) != 1 || touched[0] == nil {
+		return nil, nil
+	}
+	return r.memberOf(touched[0], local), touched[0]
+}
+
+// findForStore returns the member at which a request of Store should start, or nil. A read starts at the leader of
+// its first key, and a commit at that of its last shard, which coordinates it.
+func (r *shardRoutes) findForStore(ctx context.Context, message any) *member {
+	if !r.needed() {
+		return nil
+	}
+	var ranges []*storepb.KeyRange
+	commit, isCommit := message.(*storepb.CommitRequest)
+	if isCommit {
+		ranges = commit.Ranges()
+	} else if read, isRead := message.(*storepb.ReadRequest); isRead {
+		ranges = read.Ranges[:1]
+	}
+	foreign := func(keys *storepb.KeyRange) bool {
+		return keys.Keyspace != "" && keys.Keyspace != r.client.cfg.Keyspace
+	}
+	if len(ranges) == 0 || slices.ContainsFunc(ranges, foreign) {
+		return nil
+	}
+	r.awaitFirstLoad(ctx)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.stale = true // the responses have no hints, so only periodic loads show new leaders and splits
+	r.loadIfDue()
+	var last *shard
+	for _, keys := range ranges {
+		s := r.shardOf(keys.Key, keys.RangeEnd)
+		if s == nil && isCommit && r.partitioning != nil && len(r.shards) > 0 {
+			s = r.shards[len(r.shards)-1] // the range spans all shards
+		}
+		if s == nil {
+			return nil
+		}
+		if last == nil || bytes.Compare(s.From, last.From) > 0 {
+			last = s
+		}
+	}
+	return r.memberOf(last, false)
+}
+
+func (r *shardRoutes) loadIfDue() {
 	if r.stale && !r.loading && time.Now().After(r.loadAt) {
 		r.loading = true
 		if r.loadAt.IsZero() {
@@ -123,13 +172,12 @@ func (r *shardRoutes) find(op clientv3.Op, local bool) (*member, *shard) {
 			r.probe()
 		}
 	}
-	touched := slices.Compact(r.shardsOf(op))
-	if len(touched) != 1 || touched[0] == nil {
-		return nil, nil
-	}
-	s := touched[0]
+}
+
+// memberOf returns the leader of a shard, or else a replica, or nil.
+func (r *shardRoutes) memberOf(s *shard, local bool) *member {
 	if leader := r.usable(s.Leader); leader != nil && !local {
-		return leader, s
+		return leader
 	}
 	var replicas []*member
 	for _, id := range s.Placement {
@@ -141,9 +189,9 @@ func (r *shardRoutes) find(op clientv3.Op, local bool) (*member, *shard) {
 	}
 	if len(replicas) == 0 {
 		r.stale = true
-		return nil, nil
+		return nil
 	}
-	return replicas[(r.seed+s.ID)%uint64(len(replicas))], s
+	return replicas[(r.seed+s.ID)%uint64(len(replicas))]
 }
 
 // send makes one attempt at the member of a route, and corrects the route by its result.

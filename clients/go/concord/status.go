@@ -66,6 +66,8 @@ var (
 	errNoStream = status.Error(codes.Unavailable, "the connection has no free stream: send fewer calls at once, "+
 		"or raise Config.Connections, --max-concurrent-streams or the proxy's limit")
 
+	errNoStatus = status.Error(codes.Unavailable, "the call has ended without a status")
+
 	errProxyLimit = status.Error(codes.InvalidArgument, "a proxy has rejected the request as too large (HTTP status 413): "+
 		"raise its limit, such as client_max_body_size of nginx")
 
@@ -201,6 +203,11 @@ func refusedWatch(reason string) error {
 	// An error of etcd is known by its text. Any other reason would stay the same at each member.
 	text := statusFrame.ReplaceAllString(reason, "")
 	return responded(status.Error(codeOf(rpctypes.Error(status.Error(codes.InvalidArgument, text))), text), "")
+}
+
+// lacksStatus tells whether a call has ended without trailers, which a proxy can lose.
+func lacksStatus(err error) bool {
+	return status.Code(err) == codes.Internal && plain(err) == "server closed the stream without sending trailers"
 }
 
 // asksForLogin tells whether a member refused a request because of its token.

@@ -5,12 +5,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"concordkv.invalid/concordkv.git/clients/go/internal/hotkeys"
 )
 
 const (
@@ -45,6 +48,7 @@ type Holder interface {
 type Tx struct {
 	ctx    context.Context
 	client *Client
+	turn   *hotkeys.Turn
 
 	// across is set if this is the part of a transaction in one of its keyspaces.
 	across   *Keyspaces
@@ -56,8 +60,11 @@ type Tx struct {
 	scans    []KeyRange
 	writes   map[string]write
 
-	// unguarded is the first failure of Guard. It prevents the commit.
-	unguarded error
+	// adds has the adds to keys that are neither read nor written. The members compute their sums.
+	adds map[string]addition
+
+	// failure is the first failure of a guard or an add. It prevents the commit.
+	failure error
 }
 
 type write struct {
@@ -74,6 +81,8 @@ type write struct {
 // visible to others when Transact returns nil. If f returns an error, Transact returns it and changes
 // nothing. f must have no side effects, since it may run several times.
 //
+// After a conflict, the transactions of this client take turns at the contended keys.
+//
 // If the answer to the changes gets lost, the client sends them again if f has read a key that it changes:
 // they cannot be applied twice then. If it stays unclear whether they were applied, the error is
 // [ErrOutcomeUnknown], and f does not run again.
@@ -89,19 +98,29 @@ func (c *Client) Transact(ctx context.Context, f func(tx *Tx) error) error {
 	ctx, cancel := c.withDeadline(ctx)
 	defer cancel()
 	if !c.sharded.Load() {
-		err := c.untilCommitted(ctx, "transaction", func(ctx context.Context) (bool, error) { return c.newTx(ctx).run(f) })
-		if err != errSharded {
+		if err := c.transactUnsharded(ctx, f); err != errSharded {
 			return err
 		}
 	}
 	return c.TransactAcross(ctx, func(all *Keyspaces) error { return f(all.In("")) })
 }
 
+func (c *Client) transactUnsharded(ctx context.Context, f func(tx *Tx) error) error {
+	var tx *Tx
+	turn := c.hotKeys.NewTurn()
+	defer turn.Release()
+	awaitTurn := func(ctx context.Context) bool { return turn.AfterConflict(ctx, tx.contended(), true) }
+	return c.untilCommitted(ctx, "transaction", awaitTurn, func(ctx context.Context) (bool, error) {
+		tx = c.newTx(ctx, c.cfg.Keyspace, turn)
+		return tx.run(f)
+	})
+}
+
 // run is one attempt in an unsharded keyspace. It returns false without an error after a conflict.
 func (tx *Tx) run(f func(tx *Tx) error) (bool, error) {
 	err := f(tx)
 	if err == nil {
-		err = tx.unguarded
+		err = tx.failure
 	}
 	switch {
 	case tx.client.sharded.Load():
@@ -118,12 +137,18 @@ func (tx *Tx) run(f func(tx *Tx) error) (bool, error) {
 	return done, err
 }
 
-func (c *Client) newTx(ctx context.Context) *Tx {
-	return &Tx{ctx: ctx, client: c, reads: map[string]KeyValue{}, writes: map[string]write{}}
+func (c *Client) newTx(ctx context.Context, keyspace string, turn *hotkeys.Turn) *Tx {
+	return &Tx{
+		ctx: ctx, client: c, turn: turn, keyspace: keyspace,
+		reads: map[string]KeyValue{}, writes: map[string]write{}, adds: map[string]addition{},
+	}
 }
 
-// untilCommitted repeats the run of a transaction while it returns false, and nil or a rerun.
-func (c *Client) untilCommitted(ctx context.Context, op string, once func(context.Context) (bool, error)) error {
+// untilCommitted repeats the run of a transaction while it returns false, and nil or a rerun. It pauses after a
+// conflict, unless awaitTurn is set and returns true.
+func (c *Client) untilCommitted(
+	ctx context.Context, op string, awaitTurn func(context.Context) bool, once func(context.Context) (bool, error),
+) error {
 	ctx, cancel := c.withDeadline(ctx)
 	defer cancel()
 	var down error // the last error, if it names an unavailable shard
@@ -142,19 +167,47 @@ func (c *Client) untilCommitted(ctx context.Context, op string, once func(contex
 		default:
 			return err
 		}
-		if sleep(ctx, rand.N(pause)); c.ctx.Err() != nil {
-			return &Error{Op: op, Err: ErrClosed, Next: nextStep(ErrClosed)}
+		if down != nil || awaitTurn == nil || !awaitTurn(ctx) {
+			sleep(ctx, rand.N(pause))
 		}
-		if ctx.Err() != nil && down != nil {
+		if ctx.Err() != nil && c.ctx.Err() == nil && down != nil {
 			return down
-		} else if ctx.Err() != nil {
-			return &Error{Op: op, Err: fmt.Errorf("%w: %w", ErrConflict, ctx.Err()), Next: nextStep(ErrConflict)}
+		} else if err := c.endOfWait(ctx, op); err != nil {
+			return err
 		}
 	}
 }
 
+// endOfWait returns the error of a transaction that has waited for others, or nil if it can continue.
+func (c *Client) endOfWait(ctx context.Context, op string) error {
+	if c.ctx.Err() != nil {
+		return &Error{Op: op, Err: ErrClosed, Next: nextStep(ErrClosed)}
+	} else if ctx.Err() != nil {
+		return &Error{Op: op, Err: fmt.Errorf("%w: %w", ErrConflict, ctx.Err()), Next: nextStep(ErrConflict)}
+	}
+	return nil
+}
+
+// contended returns the keys that the run has both read and written, in order.
+func (tx *Tx) contended() (keys []hotkeys.Key) {
+	for _, key := range slices.Sorted(maps.Keys(tx.writes)) {
+		if tx.hasRead(key) {
+			keys = append(keys, hotkeys.Key{Keyspace: tx.keyspace, Name: key})
+		}
+	}
+	return keys
+}
+
+func (tx *Tx) hasRead(key string) bool {
+	_, read := tx.reads[key]
+	return read || slices.ContainsFunc(tx.scans, func(keys KeyRange) bool { return keys.Contains(key) })
+}
+
 // Get returns a key, or [ErrKeyNotFound].
 func (tx *Tx) Get(key string) (KeyValue, error) {
+	if err := tx.resolveAdd(key); err != nil {
+		return KeyValue{}, err
+	}
 	if w, written := tx.writes[key]; written {
 		if w.deleted {
 			return KeyValue{}, &Error{Op: describe("get", key), Err: ErrKeyNotFound}
@@ -196,7 +249,7 @@ func (tx *Tx) Guard(holder Holder) error {
 		cause := fmt.Errorf("%w: the key of the holder is gone", ErrLeaseLost)
 		err = &Error{Op: op, Err: cause, Next: "stop the work that needs the lock, then acquire it again"}
 	}
-	tx.unguarded = cmp.Or(tx.unguarded, err)
+	tx.failure = cmp.Or(tx.failure, err)
 	return err
 }
 
@@ -208,9 +261,18 @@ func (tx *Tx) Scan(keys KeyRange) ([]KeyValue, error) {
 		return nil, err
 	}
 	tx.scans = append(tx.scans, keys)
-	var result []KeyValue
 	for _, kv := range found {
 		tx.reads[kv.Key] = kv
+	}
+	for key := range tx.adds {
+		if keys.Contains(key) {
+			if err := tx.resolveAdd(key); err != nil {
+				return nil, err
+			}
+		}
+	}
+	var result []KeyValue
+	for _, kv := range found {
 		if _, written := tx.writes[kv.Key]; !written {
 			result = append(result, kv)
 		}
@@ -234,8 +296,7 @@ func (tx *Tx) Put(key string, value []byte, options ...PutOption) error {
 	if settingsOf(options).ttl != nil {
 		return &Error{Op: describe("put", key), Err: errTTLInTxn, Next: nextStep(errTTLInTxn)}
 	}
-	tx.writes[key] = write{value: value, options: options}
-	return nil
+	return tx.buffer(key, write{value: value, options: options})
 }
 
 // Delete removes a key when the transaction is applied.
@@ -243,12 +304,46 @@ func (tx *Tx) Delete(key string) error {
 	if key == "" {
 		return &Error{Op: "delete", Err: rpctypes.ErrEmptyKey}
 	}
-	tx.writes[key] = write{deleted: true}
+	return tx.buffer(key, write{deleted: true})
+}
+
+// buffer keeps a write for the commit. An add that the write replaces must still be valid.
+func (tx *Tx) buffer(key string, w write) error {
+	if err := tx.resolveAdd(key); err != nil {
+		return err
+	}
+	tx.writes[key] = w
+	tx.turn.Wrote(hotkeys.Key{Keyspace: tx.keyspace, Name: key})
 	return nil
+}
+
+// awaitTurn waits for the other transactions of the client if a range has a contended key.
+func (tx *Tx) awaitTurn(op string, keys KeyRange) error {
+	if tx.ctx.Err() != nil {
+		return nil // the read fails, and no other transaction is the cause
+	}
+	var acquired bool
+	if keys.to == "" {
+		acquired = tx.turn.BeforeRead(tx.ctx, hotkeys.Key{Keyspace: tx.keyspace, Name: keys.from})
+	} else {
+		acquired = tx.turn.BeforeScan(tx.ctx, tx.keyspace, keys.Contains)
+	}
+	if acquired && tx.revision != 0 {
+		// The revision is older than the commits of the earlier holders. It can advance if the reads so far are still
+		// true. The get makes that check linearizable. After a failure, the old revision stays valid.
+		check := Txn{If: tx.conditions(), Then: []Op{OpGet(keys.from)}}
+		if result, err := tx.client.commit(tx.ctx, request{op: op, repeatable: true}, check); err == nil && result.Succeeded {
+			tx.revision = result.Revision
+		}
+	}
+	return tx.client.endOfWait(tx.ctx, op)
 }
 
 // read returns the keys of a range from the state that this transaction sees.
 func (tx *Tx) read(op string, keys KeyRange) ([]KeyValue, error) {
+	if err := tx.awaitTurn(op, keys); err != nil {
+		return nil, err
+	}
 	if tx.across != nil {
 		return tx.across.read(op, tx.keyspace, keys)
 	}
@@ -266,22 +361,24 @@ func (tx *Tx) read(op string, keys KeyRange) ([]KeyValue, error) {
 	return allFromWire(answer.Get().Kvs), nil
 }
 
+// conditions hold while all reads are still true.
+func (tx *Tx) conditions() (all []Condition) {
+	for key, kv := range tx.reads {
+		all = append(all, ModRevisionIs(key, kv.ModRevision))
+	}
+	for _, keys := range tx.scans {
+		all = append(all, NoneChangedAfter(keys, tx.revision))
+	}
+	return all
+}
+
 // commit applies the changes. It returns false if a key that was read has changed.
 func (tx *Tx) commit() (bool, error) {
 	if len(tx.writes) == 0 {
 		return true, nil // all reads saw one state
 	}
-	var (
-		txn     Txn
-		guarded bool
-		doubt   bool
-	)
-	for key, kv := range tx.reads {
-		txn.If = append(txn.If, ModRevisionIs(key, kv.ModRevision))
-	}
-	for _, keys := range tx.scans {
-		txn.If = append(txn.If, NoneChangedAfter(keys, tx.revision))
-	}
+	txn := Txn{If: tx.conditions()}
+	var guarded, doubt bool
 	for key, w := range tx.writes {
 		if kv, read := tx.reads[key]; read && (kv.ModRevision != 0 || !w.deleted) {
 			guarded = true

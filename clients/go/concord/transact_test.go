@@ -96,6 +96,34 @@ func TestTransactSeesOneStateAndItsOwnChanges(t *testing.T) {
 	equal(t, "runs", runs, 2)
 }
 
+func TestTurnAdvancesTheRevisionOnlyWhileTheEarlierReadsAreTrue(t *testing.T) {
+	client, ctx := open(t), limited(t)
+	for changed, want := range map[string]string{"turn/unread": "new", "turn/read": "old"} {
+		client.MarkHot("turn/hot").Release()
+		must(t, second(client.Batch(ctx, concord.OpPut("turn/hot", []byte("old")), concord.OpPut("turn/read", nil))))
+		must(t, client.Transact(ctx, func(tx *concord.Tx) error {
+			must(t, second(tx.Get("turn/read")))
+			must(t, second(client.Batch(ctx, concord.OpPut("turn/hot", []byte("new")), concord.OpPut(changed, nil))))
+			kv, err := tx.Get("turn/hot")
+			equal(t, "value after a change of "+changed, string(kv.Value), want)
+			return err
+		}))
+	}
+}
+
+func TestWaitForATurnEndsWithItsDeadline(t *testing.T) {
+	client := open(t)
+	defer client.MarkHot("turn/held").Release()
+	testcluster.Patiently(t, 50*time.Millisecond, func(limit time.Duration) error {
+		short, cancel := context.WithTimeout(limited(t), limit)
+		defer cancel()
+		if err := client.Transact(short, increment("turn/held")); !errors.Is(err, concord.ErrConflict) {
+			return fmt.Errorf("the wait gave %w", err)
+		}
+		return nil
+	})
+}
+
 func TestTransactEnds(t *testing.T) {
 	t.Parallel()
 	client, ctx := open(t), limited(t)

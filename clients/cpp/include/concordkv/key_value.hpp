@@ -64,6 +64,12 @@ struct PutOptions {
   std::optional<std::chrono::milliseconds> ttl = {};
 };
 
+/// The inclusive limits of the sum of an add.
+struct Bounds {
+  std::optional<std::int64_t> min = {};
+  std::optional<std::int64_t> max = {};
+};
+
 struct RemoveOptions {
   /// Return the deleted keys and values.
   bool previous = false;

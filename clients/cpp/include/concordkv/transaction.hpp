@@ -113,6 +113,7 @@ namespace detail {
 class Core;
 class StoreRun;
 class TransactLoop;
+class Turn;
 }  // namespace detail
 
 class Leadership;
@@ -133,6 +134,12 @@ class Transaction {
   [[nodiscard]] Result<std::map<std::string, std::string>> range(const KeyRange& range);
   void put(std::string_view key, std::string_view value, std::int64_t lease = 0);
   void remove(std::string_view key);
+  /// As `Client::add`. In a sharded keyspace and in `transact_across`, an add to a key that the block does not
+  /// otherwise use needs no read, and causes no rerun. Otherwise the client reads the key and puts the sum.
+  ///
+  /// A failed add ends the transaction without a change and without another run. Its error comes from a later read, or
+  /// from the commit.
+  void add(std::string_view key, std::int64_t delta, const Bounds& bounds = {});
   /// Lets the transaction commit only while a lock or a leadership of this keyspace is held. The other keys can be in
   /// any shard. If the hold has ended, the error is `ErrorKind::lease_lost`. The transaction then fails without a
   /// change and without another run, even if its block ignores the error.
@@ -198,10 +205,12 @@ class TransactLoop {
   /// Returns false if the block must run again.
   Result<bool> commit();
   Result<bool> commit_across();
+  /// Waits before a rerun: for the turn at the contended keys, or else for a random time.
   Result<bool> pause();
 
   std::shared_ptr<Core> core_;
   std::chrono::steady_clock::time_point deadline_;
+  std::shared_ptr<Turn> turn_;
   bool across_;
   /// Only for several keyspaces or shards.
   std::shared_ptr<StoreRun> store_;

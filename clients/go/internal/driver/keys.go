@@ -1,10 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 	"strings"
+	"sync/atomic"
 
 	"concordkv.invalid/concordkv.git/clients/go/concord"
 )
@@ -28,6 +31,10 @@ func useKeys(client *concord.Client, command string, words []string) (_ []string
 			return nil, nil
 		}
 		return one(string(kv.Value)), err
+	case "add":
+		return single(client.Add(ctx, words[0], number(words[1]), bounds(words[2:])...))
+	case "race":
+		return single(race(client, number(words[0]), number(words[1]), words[2:]))
 	case "get_many":
 		return getMany(client, words)
 	case "delete":
@@ -151,6 +158,48 @@ func transact(client *concord.Client, across bool, steps []string) (results []st
 	return results, err
 }
 
+// race returns the number of runs of all transactions.
+func race(client *concord.Client, callers, rounds int64, steps []string) (_ int64, err error) {
+	var runs atomic.Int64
+	results := make(chan error)
+	for caller := range callers {
+		own := slices.Clone(steps)
+		if caller%2 == 1 {
+			slices.Reverse(own)
+		}
+		run := func(tx *concord.Tx) error {
+			runs.Add(1)
+			for _, step := range own {
+				verb, key, value := parseStep(step)
+				if _, err := runStep(tx, verb, key, value); err != nil {
+					return err
+				}
+			}
+			return nil
+		}
+		go func() {
+			var err error
+			for round := int64(0); round < rounds && err == nil; round++ {
+				err = client.Transact(ctx, run)
+			}
+			results <- err
+		}()
+	}
+	for range callers {
+		err = cmp.Or(err, <-results)
+	}
+	return runs.Load(), err
+}
+
+func bounds(words []string) (all []concord.Bound) {
+	for i, bound := range []func(int64) concord.Bound{concord.Min, concord.Max} {
+		if i < len(words) && words[i] != "-" {
+			all = append(all, bound(number(words[i])))
+		}
+	}
+	return all
+}
+
 func runStep(tx *concord.Tx, verb, key, value string) ([]concord.KeyValue, error) {
 	switch verb {
 	case "scan":
@@ -159,6 +208,9 @@ func runStep(tx *concord.Tx, verb, key, value string) ([]concord.KeyValue, error
 		return nil, tx.Put(key, []byte(value))
 	case "delete":
 		return nil, tx.Delete(key)
+	case "sum":
+		words := strings.Split(value, ",")
+		return nil, tx.Add(key, number(words[0]), bounds(words[1:])...)
 	case "guard":
 		return nil, tx.Guard(handles[key].(concord.Holder))
 	}

@@ -12,6 +12,9 @@ import (
 	"strings"
 	"time"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
 	"concordkv.invalid/concordkv.git/clients/go/concord"
 	"concordkv.invalid/concordkv.git/clients/go/election"
 	"concordkv.invalid/concordkv.git/clients/go/lock"
@@ -61,7 +64,7 @@ func kindOf(err error) string {
 		return "timeout"
 	case errors.Is(err, concord.ErrClosed), errors.Is(err, concord.ErrSkipped), !strings.HasPrefix(err.Error(), "concord: "):
 		return "other"
-	case errors.As(err, &e) && e.Endpoint != "":
+	case errors.As(err, &e) && e.Endpoint != "", status.Code(err) == codes.FailedPrecondition:
 		return "refused"
 	}
 	return "invalid"

@@ -66,12 +66,22 @@ type RangeResult struct {
 	Shards   []*ShardVersion    `protobuf:"bytes,4,rep,name=shards,proto3"`
 }
 
-// Write is either a put or a deletion.
+// Add is an atomic add. A bound is a pointer, since 0 is a valid one.
+type Add struct {
+	tagged
+	Key   []byte `protobuf:"bytes,1,opt,name=key,proto3"`
+	Delta int64  `protobuf:"varint,2,opt,name=delta,proto3"`
+	Min   *int64 `protobuf:"varint,3,opt,name=min"`
+	Max   *int64 `protobuf:"varint,4,opt,name=max"`
+}
+
+// Write is a put, a deletion or an add.
 type Write struct {
 	tagged
 	Keyspace    string                 `protobuf:"bytes,1,opt,name=keyspace,proto3"`
 	Put         *pb.PutRequest         `protobuf:"bytes,2,opt,name=put,proto3"`
 	DeleteRange *pb.DeleteRangeRequest `protobuf:"bytes,3,opt,name=delete_range,proto3"`
+	Add         *Add                   `protobuf:"bytes,4,opt,name=add,proto3"`
 }
 
 // CommitRequest is the request of Store/Commit.
@@ -82,6 +92,27 @@ type CommitRequest struct {
 	Rank           []byte         `protobuf:"bytes,5,opt,name=rank,proto3"`
 	IdempotencyKey []byte         `protobuf:"bytes,6,opt,name=idempotency_key,proto3"`
 	Resent         bool           `protobuf:"varint,7,opt,name=resent,proto3"`
+	AgeMillis      uint64         `protobuf:"varint,8,opt,name=age_millis,proto3"`
+}
+
+// Ranges returns all validated and written keys.
+func (c *CommitRequest) Ranges() (all []*KeyRange) {
+	for _, read := range c.Validate {
+		all = append(all, read.Range)
+	}
+	for _, w := range c.Writes {
+		keys := &KeyRange{Keyspace: w.Keyspace}
+		switch {
+		case w.Put != nil:
+			keys.Key = w.Put.Key
+		case w.Add != nil:
+			keys.Key = w.Add.Key
+		default:
+			keys.Key, keys.RangeEnd = w.DeleteRange.Key, w.DeleteRange.RangeEnd
+		}
+		all = append(all, keys)
+	}
+	return all
 }
 
 // CommitResponse is the answer of Store/Commit. The rank stays encoded.
@@ -89,6 +120,7 @@ type CommitResponse struct {
 	tagged
 	Committed bool   `protobuf:"varint,1,opt,name=committed,proto3"`
 	Rank      []byte `protobuf:"bytes,3,opt,name=rank,proto3"`
+	Sum       *int64 `protobuf:"varint,4,opt,name=sum"`
 }
 
 // WatchPosition tells how far a watch has come in one shard.

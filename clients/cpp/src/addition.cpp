@@ -1,0 +1,59 @@
+#include "addition.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <limits>
+
+#include "transport.hpp"
+
+namespace concordkv::detail {
+
+namespace {
+
+/// Shortens a long key, and shows one with control characters in hexadecimal.
+std::string printable_key(std::string_view key) {
+  constexpr std::size_t named_bytes = 100;
+  constexpr std::string_view digits = "0123456789abcdef";
+  const auto start = key.substr(0, named_bytes);
+  std::string text(start);
+  if (std::any_of(start.begin(), start.end(), [](unsigned char byte) { return byte < ' ' || byte == 0x7F; })) {
+    text = "0x";
+    for (const char each : start) {
+      const auto byte = static_cast<unsigned char>(each);
+      text += {digits[byte / 16U], digits[byte % 16U]};
+    }
+  }
+  return key.size() > named_bytes ? text + "..." : text;
+}
+
+}  // namespace
+
+Result<std::int64_t> Addition::sum(std::string_view value) const {
+  const auto refusal = [this](const char* name, const std::string& text, const std::string& details = "") {
+    return unexpected(
+        Error{.kind = ErrorKind::rejected,
+              .call = "add",
+              .cause = "concordkv: " + text + ": key " + printable_key(key) + details + ". Nothing was written",
+              .code = Code::failed_precondition,
+              .name = name});
+  };
+  using Limits = std::numeric_limits<std::int64_t>;
+  const std::size_t max_length = value.starts_with('-') ? 20 : 19;
+  std::int64_t old = 0;
+  const auto [end, failure] = std::from_chars(value.data(), value.data() + value.size(), old);
+  if (failure != std::errc() || end != value.data() + value.size() || value.size() > max_length) {
+    return refusal("NOT_AN_INTEGER", "cannot add to a value that is not a decimal 64-bit integer");
+  }
+  if (delta < 0 ? old < Limits::min() - delta : old > Limits::max() - delta) {
+    return refusal("INTEGER_OVERFLOW", "the sum does not fit into 64 bits");
+  }
+  const auto result = old + delta;
+  if (result < bounds.min.value_or(result) || result > bounds.max.value_or(result)) {
+    return refusal("OUT_OF_BOUNDS", "the sum would be out of bounds",
+                   ", delta " + std::to_string(delta) + (bounds.min ? ", min " + std::to_string(*bounds.min) : "") +
+                       (bounds.max ? ", max " + std::to_string(*bounds.max) : ""));
+  }
+  return result;
+}
+
+}  // namespace concordkv::detail

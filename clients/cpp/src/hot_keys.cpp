@@ -1,0 +1,113 @@
+#include "hot_keys.hpp"
+
+#include <algorithm>
+
+namespace concordkv::detail {
+
+void HotKeys::trim() {
+  while (!by_age_.empty()) {
+    const auto oldest = keys_.find(by_age_.front());
+    if (keys_.size() <= max_keys && now_() - oldest->second.conflict < retention) {
+      return;
+    }
+    oldest->second.group->keys--;
+    keys_.erase(oldest);
+    by_age_.pop_front();
+  }
+}
+
+std::shared_ptr<HotKeys::Group> HotKeys::remember(const std::vector<Key>& keys, bool complete) {
+  trim();
+  const auto known = std::find_if(keys.begin(), keys.end(), [this](const Key& key) { return keys_.contains(key); });
+  if (keys.empty() || (known == keys.end() && !complete)) {
+    return nullptr;
+  }
+  auto group = known == keys.end() ? std::make_shared<Group>() : keys_.at(*known).group;
+  for (const auto& key : keys) {
+    if (!keys_.contains(key) && group->keys < max_group_keys) {
+      group->keys++;
+      keys_.emplace(key, Entry{group, by_age_.insert(by_age_.end(), key)});
+    }
+    if (const auto found = keys_.find(key); found != keys_.end()) {
+      found->second.conflict = now_();
+      found->second.misguessed = false;
+      by_age_.splice(by_age_.end(), by_age_, found->second.place);
+    }
+  }
+  trim();
+  return group;
+}
+
+Turn::~Turn() {
+  if (!held_) {
+    return;
+  }
+  const std::lock_guard lock(table_.mutex_);
+  if (auto* entry = guess_ ? in_held_group(*guess_) : nullptr) {
+    entry->misguessed = true;
+  }
+  held_->queue.pop_front();
+  if (!held_->queue.empty()) {
+    held_->held_since = table_.now_();
+    held_->queue.front()->notify_one();
+  }
+}
+
+bool Turn::after_conflict(const std::vector<HotKeys::Key>& keys, bool complete) {
+  std::unique_lock lock(table_.mutex_);
+  auto group = table_.remember(keys, complete);
+  return group && !held_ && acquire(lock, std::move(group));
+}
+
+bool Turn::before_read(const std::string& keyspace, const KeyRange& range) {
+  if (held_) {
+    return false;
+  }
+  std::unique_lock lock(table_.mutex_);
+  table_.trim();
+  const auto& keys = table_.keys_;
+  for (auto each = keys.lower_bound({keyspace, range.key()});
+       each != keys.end() && each->first.first == keyspace && range.contains(each->first.second); ++each) {
+    if (!each->second.misguessed) {
+      auto key = each->first;  // the entry can expire during the wait
+      if (acquire(lock, each->second.group)) {
+        guess_ = std::move(key);
+      }
+      break;
+    }
+  }
+  return held_ != nullptr;
+}
+
+void Turn::wrote(const std::string& keyspace, std::string_view key) {
+  if (guess_) {
+    const std::lock_guard lock(table_.mutex_);
+    if (in_held_group({keyspace, std::string(key)}) != nullptr) {
+      guess_.reset();
+    }
+  }
+}
+
+bool Turn::acquire(std::unique_lock<std::mutex>& lock, std::shared_ptr<HotKeys::Group> group) {
+  if (group->queue.empty()) {
+    group->held_since = table_.now_();
+  }
+  group->queue.push_back(&granted_);
+  while (group->queue.front() != &granted_) {
+    const auto left = std::min(deadline_, group->held_since + table_.max_hold_) - table_.now_();
+    if (left <= Clock::duration::zero()) {
+      std::erase(group->queue, &granted_);
+      return false;
+    }
+    granted_.wait_for(lock, left);
+  }
+  held_ = std::move(group);
+  return true;
+}
+
+HotKeys::Entry* Turn::in_held_group(const HotKeys::Key& key) {
+  const auto found = table_.keys_.find(key);
+  return found != table_.keys_.end() && found->second.group == held_ ? &found->second : nullptr;
+}
+
+}  // namespace concordkv::detail

@@ -1,0 +1,212 @@
+package concord
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"concordkv.invalid/concordkv.git/clients/go/internal/storepb"
+)
+
+// maxAddCommits limits the commits of an add, each of which follows a failed one whose response was lost.
+const maxAddCommits = 5
+
+var integer = regexp.MustCompile(`^-?[0-9]{1,19}$`)
+
+// Bound limits the sum of a [Client.Add] or a [Tx.Add].
+type Bound interface{ applyAdd(*addition) }
+
+type bound func(*addition)
+
+func (b bound) applyAdd(a *addition) { b(a) }
+
+// Min rejects an add whose sum would be less than n.
+func Min(n int64) Bound { return bound(func(a *addition) { a.min = n }) }
+
+// Max rejects an add whose sum would be greater than n.
+func Max(n int64) Bound { return bound(func(a *addition) { a.max = n }) }
+
+type addition struct {
+	key             string
+	delta, min, max int64
+}
+
+func newAddition(key string, delta int64, bounds []Bound) (addition, error) {
+	a := addition{key: key, delta: delta, min: math.MinInt64, max: math.MaxInt64}
+	for _, each := range bounds {
+		each.applyAdd(&a)
+	}
+	if key == "" {
+		return a, &Error{Op: "add", Err: rpctypes.ErrEmptyKey, Next: nextStep(rpctypes.ErrEmptyKey)}
+	}
+	return a, nil
+}
+
+func (a addition) op() string { return describe("add to", a.key) }
+
+func (a addition) toWire(keyspace string) *storepb.Write {
+	add := &storepb.Add{Key: []byte(a.key), Delta: a.delta}
+	if a.min != math.MinInt64 {
+		add.Min = &a.min
+	}
+	if a.max != math.MaxInt64 {
+		add.Max = &a.max
+	}
+	return &storepb.Write{Keyspace: keyspace, Add: add}
+}
+
+// sum computes the new value as a member does, with the same errors.
+func (a addition) sum(value []byte) (int64, error) {
+	old, err := strconv.ParseInt(string(value), 10, 64)
+	if err != nil || !integer.Match(value) {
+		return 0, a.refusal("NOT_AN_INTEGER", "cannot add to a value that is not a decimal 64-bit integer", "")
+	}
+	sum := old + a.delta
+	if (sum < old) != (a.delta < 0) {
+		return 0, a.refusal("INTEGER_OVERFLOW", "the sum does not fit into 64 bits", "")
+	}
+	if sum < a.min || sum > a.max {
+		details := fmt.Sprint(", delta ", a.delta)
+		if a.min != math.MinInt64 {
+			details += fmt.Sprint(", min ", a.min)
+		}
+		if a.max != math.MaxInt64 {
+			details += fmt.Sprint(", max ", a.max)
+		}
+		return 0, a.refusal("OUT_OF_BOUNDS", "the sum would be out of bounds", details)
+	}
+	return sum, nil
+}
+
+func (a addition) refusal(name, text, details string) error {
+	const namedBytes = 100
+	key := a.key[:min(len(a.key), namedBytes)]
+	if !strconv.CanBackquote(key) {
+		key = fmt.Sprintf("%#x", key)
+	}
+	if len(a.key) > namedBytes {
+		key += "..."
+	}
+	cause := status.Errorf(codes.FailedPrecondition, "concordkv: %s: key %s%s. Nothing was written", text, key, details)
+	return &Error{Op: a.op(), Name: name, Err: cause}
+}
+
+// Add atomically adds delta to the value of a key, and returns the sum. The value is a signed 64-bit integer as decimal
+// text; a missing key counts as 0. The key keeps its lease. It needs ConcordKV; [Tx.Add] also works with etcd.
+//
+// An [Error] with the name "NOT_AN_INTEGER", "INTEGER_OVERFLOW" or "OUT_OF_BOUNDS" has changed nothing. An add
+// without a response is sent again until the time is over, and takes effect once.
+func (c *Client) Add(ctx context.Context, key string, delta int64, bounds ...Bound) (sum int64, _ error) {
+	a, err := newAddition(key, delta, bounds)
+	if err != nil {
+		return 0, err
+	}
+	op, failures := a.op(), 0
+	err = c.untilCommitted(ctx, op, nil, func(ctx context.Context) (bool, error) {
+		answer, err := c.commitOnce(ctx, op, &storepb.CommitRequest{Writes: []*storepb.Write{a.toWire("")}})
+		switch {
+		case err != nil:
+			return false, rerunAfterConflict(err)
+		case !answer.Committed:
+			if failures++; failures == maxAddCommits {
+				return false, &Error{Op: op, Err: fmt.Errorf("%w: %d commits have failed", ErrUnavailable, failures), Next: "retry"}
+			}
+			return false, nil
+		case answer.Sum == nil:
+			cause := errors.New("the add was applied, but its result is no longer known")
+			return false, &Error{Op: op, MayHaveApplied: true, Err: cause, Next: "read the key, and do not repeat the add"}
+		}
+		sum = *answer.Sum
+		return true, nil
+	})
+	return sum, err
+}
+
+// explainUnsupportedAdd rewrites the refusal of a commit by a server that knows no adds.
+func explainUnsupportedAdd(commit *storepb.CommitRequest, err error) error {
+	e, ok := err.(*Error)
+	if !ok || !slices.ContainsFunc(commit.Writes, func(w *storepb.Write) bool { return w.Add != nil }) {
+		return err
+	}
+	const upgrade = "upgrade the members"
+	switch {
+	case codeOf(e) == codes.Unimplemented:
+		e.Err = fmt.Errorf("an atomic add needs ConcordKV: %w", plainError{e.Err})
+		e.Next = "with etcd, use Tx.Add in Transact"
+	case e.Name != "KEY_NOT_FOUND":
+	case slices.ContainsFunc(commit.Writes, func(w *storepb.Write) bool { return w.Put.GetIgnoreLease() }):
+		e.Next += "; or a member of release 1.0.0 has rejected the add: " + upgrade
+	default:
+		e.Name, e.Err, e.Next = "", errors.New("a member of release 1.0.0 cannot add"), upgrade
+	}
+	return e
+}
+
+// Add is [Client.Add] as a part of the transaction. In a sharded keyspace and in [Client.TransactAcross], an add to a
+// key that the transaction does not otherwise use needs no read, and causes no rerun. Otherwise the client reads the key
+// and puts the sum.
+//
+// A failed add ends the transaction without a change and without another run, even if its function ignores the error.
+// The error comes from Add, from a later use of the key, or from the commit.
+func (tx *Tx) Add(key string, delta int64, bounds ...Bound) error {
+	a, err := newAddition(key, delta, bounds)
+	if err == nil {
+		err = tx.resolveAdd(key)
+	}
+	if err == nil && tx.across != nil && !tx.uses(key) {
+		tx.adds[key] = a
+	} else if err == nil {
+		err = tx.putSum(a)
+	}
+	tx.failure = cmp.Or(tx.failure, err)
+	return err
+}
+
+func (tx *Tx) uses(key string) bool {
+	_, written := tx.writes[key]
+	return written || tx.hasRead(key)
+}
+
+// resolveAdd replaces the unread add to a key, if there is one, by a read and a put.
+func (tx *Tx) resolveAdd(key string) error {
+	a, found := tx.adds[key]
+	if !found {
+		return nil
+	}
+	delete(tx.adds, key)
+	err := tx.putSum(a)
+	tx.failure = cmp.Or(tx.failure, err)
+	return err
+}
+
+func (tx *Tx) putSum(a addition) error {
+	old, written := tx.writes[a.key]
+	if !written {
+		kv, err := tx.stored(a.op(), a.key)
+		if err != nil {
+			return err
+		}
+		old = write{value: kv.Value, deleted: kv.ModRevision == 0}
+		if kv.Lease != 0 {
+			old.options = []PutOption{KeepLease()}
+		}
+	}
+	if old.deleted {
+		old.value = []byte("0")
+	}
+	sum, err := a.sum(old.value)
+	if err != nil {
+		return err
+	}
+	return tx.buffer(a.key, write{value: strconv.AppendInt(nil, sum, 10), options: old.options})
+}
