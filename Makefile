@@ -33,7 +33,7 @@ AMOUNT ?= full
 $(if $(filter small sample full,$(AMOUNT)),,$(error AMOUNT must be sample or full))
 AREA ?=
 # The commit of the last release. testing/kubernetes reads this line, too.
-FROM ?= 5f34d748
+FROM ?= a57910af
 ROTATION ?= $(shell tr -cd 0-9 <.ci/rotation)
 RESULTS ?= $@
 BASE ?=
@@ -472,8 +472,8 @@ chart: $(bench-jar) ## draw the chart of the benchmarks from RUN=file, the outpu
 bench-clients: build-tests cache ## measure CPU time and memory of the clients, beside the usual etcd clients: LANGUAGES='java go' COUNT=3000 ROUNDS=3
 	@COUNT='$(COUNT)' ROUNDS='$(ROUNDS)' python3 bench/clients.py $(LANGUAGES)
 
-bench-transactions: cache $(bench-jar) ## measure transactions over two keyspaces
-	@$(java) -XX:+UseSerialGC $(bench) io.concordkv.bench.TransactionsBench
+bench-transactions: cache $(bench-jar) ## measure transfers, hot keys and a counter, beside ETCD=path and BEFORE=path/bin/etcd
+	@export ETCD='$(ETCD)' BEFORE='$(BEFORE)' WORKLOADS='$(WORKLOADS)' && $(java) -XX:+UseSerialGC $(bench) io.concordkv.bench.TransactionsBench
 
 bench-stalls: cache $(bench-jar) ## measure what other clients notice of long operations: COUNT=1000000 WORKLOADS=lease-expiry,delete-range ETCD=path
 	@export ETCD='$(ETCD)' COUNT='$(COUNT)' WORKLOADS='$(WORKLOADS)' && $(java) -XX:+UseSerialGC -Xmn640m -Xmx1g \
@@ -499,8 +499,8 @@ bench-tenants: cache $(bench-jar) ## measure a quiet tenant beside a flood, and 
 	@export ETCD='$(ETCD)' COUNT='$(COUNT)' WORKLOADS='$(WORKLOADS)' && $(java) -XX:+UseSerialGC -Xmn640m -Xmx1g \
 	  -XX:TieredStopAtLevel=1 $(bench) io.concordkv.bench.tenants.TenantsBench
 
-bench-shards: cache $(bench-jar) ## estimate the capacity of 3 to MEMBERS=9 members, and measure snapshots of COUNT=64 shards
-	@export COUNT='$(COUNT)' CONCORD_JAVA_OPTS="$${CONCORD_JAVA_OPTS--XX:TieredStopAtLevel=1}" && \
+bench-shards: cache $(bench-jar) ## measure puts and transfers on 3 to MEMBERS=9 members, and snapshots of COUNT=64 shards
+	@export COUNT='$(COUNT)' WORKLOADS='$(WORKLOADS)' CONCORD_JAVA_OPTS="$${CONCORD_JAVA_OPTS--XX:TieredStopAtLevel=1}" && \
 	  $(java) -XX:+UseSerialGC -XX:TieredStopAtLevel=1 $(bench) io.concordkv.bench.ShardsBench
 
 bench-standby: cache $(bench-jar) ## measure the lag of a standby at a round trip of 150 ms

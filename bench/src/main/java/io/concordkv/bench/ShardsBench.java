@@ -1,165 +1,154 @@
 package io.concordkv.bench;
 
+import com.google.protobuf.ByteString;
+import io.concordkv.bench.process.CpuShares;
+import io.concordkv.bench.report.TablePrinter;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
+import io.concordkv.proto.etcdserverpb.KVGrpc;
+import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.Partitioning;
+import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 
-/// Estimates how the capacity of a sharded keyspace grows with the members, and measures snapshots.
+/// Measures how the throughput of a sharded keyspace grows with the members, and then snapshots.
 ///
-/// All members share this machine, so its throughput cannot grow. The estimated capacity is instead
-/// the inverse of the busiest member's CPU time per call. It ignores disks and networks.
+/// All members share this machine, so each is limited to an equal share of a core ([CpuShares]).
+/// The cluster grows in steps of three members. Each step creates a keyspace with three replicas.
 ///
-/// The cluster grows in steps of three members. Each step creates a keyspace with three replicas,
-/// which stays on the members of that step. The loads on all keyspaces then alternate.
-///
-/// Environment variables: MEMBERS (9 in the end), COUNT (64 shards for snapshots; 0: none),
-/// SECONDS_PER (2 seconds for each figure), ROUNDS (5), PREPARE (about 6 seconds of each load
-/// before, so that the JVM compiles the hot code), BENCH_DIR.
+/// Environment variables: MEMBERS (9 in the end), SHARE (14 percent of a core), SECONDS_PER (15
+/// seconds for each figure), PREPARE (6 seconds of each load before, without the limit), WORKLOADS
+/// (the rows; all if empty), COUNT (64 shards for snapshots; 0: none), BEFORE (the `bin/etcd` of
+/// another build, to measure instead of this one), BENCH_DIR.
 public final class ShardsBench {
   private static final int REPLICAS = 3;
   private static final int SHARDS_PER_MEMBER = 4;
+  private static final double LEAD_SECONDS = 4;
+  private static final ByteString VALUE = ByteString.copyFrom(new byte[256]);
 
   private final BenchCluster cluster;
-  private final List<ConcordClient> clients = new ArrayList<>();
-  private final List<ClientChannels> connections = new ArrayList<>();
-  private final List<KeyspaceCallLoad> loads = new ArrayList<>();
+  private final TablePrinter table = new TablePrinter(System.out);
+  private final double share = BenchVariables.number("SHARE", 14) / 100.0;
+  private final int prepare = BenchVariables.number("PREPARE", 6);
 
-  private record Row(KeyspaceCallLoad load, boolean writes, List<CallCosts> rounds) {
-    CallCosts median() {
-      return rounds.stream()
-          .sorted(Comparator.comparingDouble(CallCosts::busiestMicros))
-          .toList()
-          .get(rounds.size() / 2);
-    }
-  }
+  /// The rate of each load on the first members.
+  private final Map<String, Double> firstRates = new HashMap<>();
 
   private ShardsBench(BenchCluster cluster) {
     this.cluster = cluster;
   }
 
   public static void main(String[] arguments) {
-    var binary = BenchCluster.root().resolve("bin/etcd");
+    var before = System.getenv().getOrDefault("BEFORE", "");
     try (var cluster =
         BenchCluster.launch(
             "concordkv",
-            binary,
+            before.isEmpty() ? BenchCluster.root().resolve("bin/etcd") : Path.of(before),
             BenchCluster.directory("shards"),
             REPLICAS,
             ClusterAccess.OPEN,
-            // Cold members that share few cores stall for longer than the default timeout.
-            List.of("--balancing=off", "--election-timeout=5000"))) {
+            // A member with a small share stalls for longer than the default timeout.
+            List.of("--balancing=off", "--election-timeout=8000"))) {
       cluster.awaitHealthy();
-      var bench = new ShardsBench(cluster);
-      try {
-        bench.run();
-      } finally {
-        bench.clients.forEach(ConcordClient::close);
-        bench.connections.forEach(ClientChannels::close);
-      }
+      new ShardsBench(cluster).run();
     }
     System.exit(0);
   }
 
   private void run() {
-    int prepare = BenchVariables.number("PREPARE", 6);
     int shards = BenchVariables.number("COUNT", 64);
-    var bank = shards == 0 ? null : new SnapshotLoad(create("bank", shards), "bank");
-    addLoads(REPLICAS, 1);
-    for (int members = REPLICAS;
-        members <= BenchVariables.number("MEMBERS", 9);
-        members += REPLICAS) {
-      while (cluster.processIds().size() < members) {
-        cluster.addVoter();
+    try (var bank = shards == 0 ? null : create("bank", shards)) {
+      for (int members = REPLICAS;
+          members <= BenchVariables.number("MEMBERS", 9);
+          members += REPLICAS) {
+        while (cluster.processIds().size() < members) {
+          cluster.addVoter();
+        }
+        measureLoads(members);
       }
-      addLoads(members, SHARDS_PER_MEMBER * members);
-    }
-    loads.sort(Comparator.comparing(KeyspaceCallLoad::client));
-    var rows =
-        Stream.of(true, false)
-            .flatMap(writes -> loads.stream().map(load -> new Row(load, writes, new ArrayList<>())))
-            .toList();
-    // The last members get the fewest calls, so their loads need the longest warm-up.
-    rows.forEach(row -> row.load.run(row.writes, prepare * Math.pow(row.load.members() / 6.0, 2)));
-    int seconds = BenchVariables.number("SECONDS_PER", 2);
-    for (int round = BenchVariables.number("ROUNDS", 5); round > 0; round--) {
-      for (var row : rows) {
-        row.rounds.add(
-            CallCosts.measure(
-                cluster, row.load.members(), () -> row.load.run(row.writes, seconds)));
+      if (bank != null) {
+        new SnapshotLoad(bank, "bank").measure(prepare, shards + " shards under transfers");
       }
-    }
-    print(rows);
-    if (bank != null) {
-      bank.measure(prepare, shards + " shards under transfers");
     }
   }
 
-  /// A single shard is an etcd keyspace.
   private ConcordClient create(String name, int shards) {
-    var options =
-        ClientOptions.of(cluster.endpoints().split(",", -1))
-            .withCallTimeout(Duration.ofSeconds(60));
+    var options = ClientOptions.of(cluster.endpoints().split(",", -1));
     var settings = KeyspaceSettings.newBuilder().setReplicas(REPLICAS).build();
-    try (var admin = ConcordClient.open(options)) {
+    try (var admin = ConcordClient.open(options.withCallTimeout(Duration.ofSeconds(60)))) {
       var _ =
-          shards == 1
-              ? admin.keyspaces().create(name, settings)
-              : admin
-                  .keyspaces()
-                  .createSharded(name, settings, shards, Partitioning.getDefaultInstance());
+          admin
+              .keyspaces()
+              .createSharded(name, settings, shards, Partitioning.getDefaultInstance());
     }
-    clients.add(ConcordClient.open(options.withKeyspace(name)));
-    return clients.getLast();
+    return ConcordClient.open(options.withKeyspace(name).withCallTimeout(Duration.ofSeconds(10)));
   }
 
-  private void addLoads(int members, int shards) {
-    var name = "shards-" + shards;
-    loads.add(KeyspaceCallLoad.routed(create(name, shards), members, shards));
-    connections.add(cluster.connect(members));
-    loads.add(KeyspaceCallLoad.unrouted(connections.getLast(), name, members, shards));
+  private void measureLoads(int members) {
+    var name = "on-" + members;
+    try (var client = create(name, SHARDS_PER_MEMBER * members);
+        var channels = cluster.connect(members)) {
+      var turn = new AtomicInteger();
+      measure("puts", members, 100, () -> client.kv().put(put()));
+      measure(
+          "etcd-puts",
+          members,
+          100,
+          () -> {
+            var member =
+                KVGrpc.newBlockingStub(channels.in(name, turn.getAndIncrement() % members));
+            var _ = member.withDeadlineAfter(10, TimeUnit.SECONDS).put(put());
+          });
+      measure(
+          "transfers",
+          members,
+          30,
+          () -> client.transact(BankCalls.transfer(BankCalls.account(), BankCalls.account())));
+      measure(
+          "adds",
+          members,
+          30,
+          () ->
+              client.transact(BankCalls.transferByAdds(BankCalls.account(), BankCalls.account())));
+    }
   }
 
-  private void print(List<Row> rows) {
-    System.out.println(
-        "| call | client | members | shards | busiest member, µs (range) | estimated capacity | all members, µs"
-            + " | forwarded | frames | log records | engine writes | JIT share |\n"
-            + "|---".repeat(12)
-            + "|");
-    for (var row : rows) {
-      var base =
-          rows.stream()
-              .filter(each ->
-                  each.writes == row.writes
-                      && each.load.client().equals(row.load.client())
-                      && each.load.shards() > 1)
-              .findFirst()
-              .orElseThrow();
-      var costs = row.median();
-      var range = row.rounds.stream().mapToDouble(CallCosts::busiestMicros).summaryStatistics();
-      System.out.printf(
-          Locale.ROOT,
-          "| %s | %s | %d | %d | %.0f (%.0f to %.0f) | %.2f | %.0f | %s | %.0f %% |%n",
-          row.writes ? "put" : "get",
-          row.load.client(),
-          row.load.members(),
-          row.load.shards(),
-          costs.busiestMicros(),
-          range.getMin(),
-          range.getMax(),
-          base.median().busiestMicros() / costs.busiestMicros(),
-          costs.totalMicros(),
-          CallCosts.count(cluster, row.load.members(), () -> row.load.run(row.writes, 2)).stream()
-              .map(count -> String.format(Locale.ROOT, "%.2f", count))
-              .collect(Collectors.joining(" | ")),
-          100 * costs.compilerShare());
+  private static PutRequest put() {
+    var key = ByteString.copyFromUtf8("key-" + ThreadLocalRandom.current().nextInt(2000));
+    return PutRequest.newBuilder().setKey(key).setValue(VALUE).build();
+  }
+
+  private void measure(String load, int members, int callersPerMember, Runnable operation) {
+    var chosen = System.getenv().getOrDefault("WORKLOADS", "");
+    if (!chosen.isEmpty() && !List.of(chosen.split(",", -1)).contains(load)) {
+      return;
     }
+    var servers = cluster.processIds();
+    var _ = SteadyLoad.measure(servers, 10 * members, 0, prepare, operation);
+    SteadyLoad result;
+    try (var _ = new CpuShares(servers, share)) {
+      int seconds = BenchVariables.number("SECONDS_PER", 15);
+      result =
+          SteadyLoad.measure(servers, callersPerMember * members, LEAD_SECONDS, seconds, operation);
+    }
+    table
+        .text("load", load)
+        .count("members", members)
+        .number("per second", result.rate(), 0)
+        .number(
+            "against 3 members",
+            result.rate() / firstRates.computeIfAbsent(load, _ -> result.rate()),
+            2)
+        .number("CPU time of all members, ms", result.cpuMillis(), 2)
+        .number("shares in use, %", 100 * result.cores() / share / members, 0)
+        .count("failed", result.failed())
+        .endRow();
   }
 }

@@ -3,15 +3,17 @@ package io.concordkv.bench;
 import io.concordkv.bench.report.TablePrinter;
 import io.concordkv.proto.v1.Priority;
 import io.grpc.StatusRuntimeException;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/// Measures transactions over two keyspaces on three nodes.
+/// Runs [ContentionBench], and then measures the commit protocol with two keyspaces on three nodes.
 ///
 /// Environment variables: SECONDS_PER (5 seconds for each figure), PREPARE (15 seconds of load
-/// before, so that the JVM compiles the hot code), BENCH_DIR.
+/// before, so that the JVM compiles the hot code), WORKLOADS (`clients` or `protocol`; both if
+/// empty), BENCH_DIR.
 public final class TransactionsBench {
   private static final String[] ONE = {"orders", "orders"};
   private static final String[] TWO = TransactionCalls.KEYSPACES.toArray(String[]::new);
@@ -29,8 +31,16 @@ public final class TransactionsBench {
     this.seconds = seconds;
   }
 
-  public static void main(String[] arguments) {
+  public static void main(String[] arguments) throws IOException {
     var environment = System.getenv();
+    var only = environment.getOrDefault("WORKLOADS", "");
+    if (!only.equals("protocol")) {
+      new ContentionBench().run();
+      System.out.println();
+    }
+    if (only.equals("clients")) {
+      System.exit(0);
+    }
     double seconds = Double.parseDouble(environment.getOrDefault("SECONDS_PER", "5"));
     double prepare = Double.parseDouble(environment.getOrDefault("PREPARE", "15"));
     try (var cluster = BenchCluster.ofThisBuild("transactions");

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.concordkv.bench.BenchWaits;
 import io.concordkv.bench.ClientChannels;
 import io.concordkv.bench.RawMethods;
+import io.concordkv.client.transaction.StoreTransactions;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
@@ -12,8 +13,11 @@ import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.proto.etcdserverpb.WatchRequest;
+import io.concordkv.proto.v1.AlterKeyspaceRequest;
+import io.concordkv.proto.v1.CommitRequest;
 import io.concordkv.proto.v1.CreateKeyspaceRequest;
 import io.concordkv.proto.v1.KeyspacesGrpc;
+import io.concordkv.proto.v1.Write;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
@@ -70,6 +74,21 @@ record BenchTenant(String name) {
       puts.addSuccess(RequestOp.newBuilder().setRequestPut(put(folder, i, valueBytes)));
     }
     return puts.build();
+  }
+
+  void allowTransactions(ClientChannels channels) {
+    var request = AlterKeyspaceRequest.newBuilder().setName(name);
+    request.getSettingsBuilder().setTransactions(true);
+    var _ = KeyspacesGrpc.newBlockingStub(channels.get(0)).alter(request.build());
+  }
+
+  /// A new commit that puts two keys.
+  CommitRequest commit(String folder, int number) {
+    return CommitRequest.newBuilder()
+        .setIdempotencyKey(StoreTransactions.newKey())
+        .addWrites(Write.newBuilder().setPut(put(folder, 2 * number, 16)))
+        .addWrites(Write.newBuilder().setPut(put(folder, 2 * number + 1, 16)))
+        .build();
   }
 
   RangeRequest list(String folder) {

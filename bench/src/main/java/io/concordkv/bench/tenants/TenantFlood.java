@@ -5,12 +5,15 @@ import io.concordkv.bench.BenchCluster;
 import io.concordkv.bench.ClientChannels;
 import io.concordkv.bench.RawMethods;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
+import io.concordkv.proto.v1.StoreGrpc;
 import io.grpc.MethodDescriptor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /// Clients of one tenant that send their next request as soon as they have a response.
 final class TenantFlood implements AutoCloseable {
@@ -21,6 +24,7 @@ final class TenantFlood implements AutoCloseable {
   enum Kind {
     /// 1,000 clients send transactions of 64 puts.
     PUTS,
+    COMMITS,
     /// 100 clients list 2,000 values of 1 KiB.
     LISTS,
     /// 100 clients put keys that have 1,000 watches.
@@ -43,6 +47,13 @@ final class TenantFlood implements AutoCloseable {
     var first = groups.getFirst();
     switch (kind) {
       case PUTS -> start(1000, KVGrpc.getTxnMethod(), i -> tenant.puts("puts", 64 * i, 64, 16));
+      case COMMITS -> {
+        tenant.allowTransactions(first);
+        var commit = RawMethods.of(StoreGrpc.getCommitMethod());
+        IntStream.range(0, 1000)
+            .forEach(
+                i -> repeat(first, i, commit, () -> tenant.commit("commits", i).toByteArray()));
+      }
       case LISTS -> {
         tenant.fill(first, "lists", 2000, 1024);
         start(100, KVGrpc.getRangeMethod(), _ -> tenant.list("lists"));
@@ -61,7 +72,8 @@ final class TenantFlood implements AutoCloseable {
     var raw = RawMethods.of(method);
     for (var channels : groups) {
       for (int client = 0; client < clients; client++) {
-        repeat(channels, client, raw, request.apply(client).toByteArray());
+        var encoded = request.apply(client).toByteArray();
+        repeat(channels, client, raw, () -> encoded);
       }
     }
   }
@@ -70,7 +82,7 @@ final class TenantFlood implements AutoCloseable {
       ClientChannels channels,
       int client,
       MethodDescriptor<byte[], byte[]> method,
-      byte[] request) {
+      Supplier<byte[]> request) {
     if (stopped) {
       return;
     }
@@ -79,7 +91,7 @@ final class TenantFlood implements AutoCloseable {
         channels,
         client,
         method,
-        request,
+        request.get(),
         succeeded -> {
           if (succeeded) {
             calls.incrementAndGet();

@@ -25,6 +25,7 @@ public final class TenantsBench {
   private static final List<String> ROWS =
       List.of(
           "puts",
+          "commits",
           "lists",
           "watches",
           "connections",
@@ -70,6 +71,7 @@ public final class TenantsBench {
         case "limit-10x" -> own.overload(row, load -> load.aboveLimit(10, 50));
         case "capacity-2x" -> own.overload(row, OverloadRows::aboveCapacity);
         case "shares" -> own.overload(row, OverloadRows::shares);
+        case "commits" -> own.flood(row);
         case "cost" -> own.cost();
         case "control-planes" -> {
           own.controlPlanes(1, BenchVariables.number("COUNT", 100));
