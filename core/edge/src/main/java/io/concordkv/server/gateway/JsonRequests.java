@@ -7,6 +7,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor.JavaType;
 import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnsafeByteOperations;
+import io.concordkv.proto.v1.Add;
 import io.concordkv.server.wire.NetworkLimits;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -23,6 +24,8 @@ import org.jspecify.annotations.Nullable;
 /// Reads a sequence of messages in protobuf's JSON form, with the rules and error texts of etcd:
 /// fields have their name in the `.proto` file or its camel-case form; unknown fields and names of
 /// enum values are ignored; integers may be strings; bytes are base64 of either alphabet.
+///
+/// Only an [Add] refuses unknown fields, because a misspelled bound would have no effect.
 final class JsonRequests {
   private static final Pattern NUMBER =
       Pattern.compile("-?(0|[1-9][0-9]*)(\\.[0-9]+)?([eE][-+]?[0-9]+)?");
@@ -89,6 +92,9 @@ final class JsonRequests {
         at++;
       }
       if (field == null) {
+        if (message.getDescriptorForType().equals(Add.getDescriptor())) {
+          throw error(nameAt, "unknown field " + raw + ": an add has key, delta, min and max");
+        }
         skip();
         continue;
       }

@@ -10,6 +10,7 @@ import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
+import io.concordkv.proto.v1.Write;
 import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.Objects;
@@ -33,6 +34,15 @@ final class JsonRequestsTest {
   private static Message parse(Descriptor type, String json) throws JsonException {
     var text = json.replace('\'', '"').getBytes(StandardCharsets.UTF_8);
     return Objects.requireNonNull(new JsonRequests(text).next(type));
+  }
+
+  @Test
+  void an_add_with_a_misspelled_bound_is_refused() throws JsonException {
+    assertThat(parse(Write.getDescriptor(), "{'add':{'min':1},'other':1}"))
+        .asString()
+        .contains("min: 1");
+    assertThatThrownBy(() -> parse(Write.getDescriptor(), "{'add':{'minimum':0}}"))
+        .hasMessageContaining("unknown field \"minimum\"");
   }
 
   @Test
