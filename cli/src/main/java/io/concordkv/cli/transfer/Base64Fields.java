@@ -128,12 +128,15 @@ final class Base64Fields {
           "the rows are from %s, and could be base64 or text. %s"
               .formatted(origin.program, advice(encodesKeys)));
     }
+    if (encodesKeys && values.total == 0) {
+      throw new CommandFailure(
+          ExitCode.INVALID_INPUT,
+          "all values are empty, as in an export with --keys-only. Export again with the values, or"
+              + " add --base64=all to store empty ones");
+    }
     err.printf(
         "Decoding the %s from base64, as in an export of %s%n",
         encodesKeys ? "keys and values" : "values", origin.program);
-    if (encodesKeys && values.total == 0) {
-      err.println("warning: all values are empty, as in an export with --keys-only");
-    }
     return encodesKeys ? Choice.ALL : Choice.VALUES;
   }
 

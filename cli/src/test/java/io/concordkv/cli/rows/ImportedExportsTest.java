@@ -133,9 +133,17 @@ final class ImportedExportsTest {
   }
 
   @Test
+  void an_export_without_values_erases_nothing_by_default() {
+    var keys = "{'kvs':[" + EMPTY + "]}";
+    var refused = run(keys);
+    assertThat(refused.err()).contains("--keys-only", "--base64=all");
+    assertThat(refused.out()).isEmpty();
+    assertThat(pairs(run(keys, "--base64=all"))).containsExactly("{'key':'imp/b','value':''}");
+  }
+
+  @Test
   void lost_parts_of_an_export_are_reported() {
     assertThat(run(DUMP.replace("'count'", "'more':true,'count'")).err()).contains("incomplete");
-    assertThat(run("{'kvs':[" + EMPTY + "]}").err()).contains("--keys-only");
     for (var lease : List.of("7587", "'7587'")) {
       assertThat(run(TEXT.replace("}", ",'lease':" + lease + "}")).err())
           .contains("imp/a had a lease");

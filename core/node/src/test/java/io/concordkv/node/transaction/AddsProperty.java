@@ -106,7 +106,7 @@ final class AddsProperty {
       int first = gen.below(ACCOUNTS);
       var from = "account" + first;
       var to = "account" + (first + 1 + gen.below(ACCOUNTS - 1)) % ACCOUNTS;
-      long amount = 1 + gen.below(9);
+      long amount = 1L + gen.below(9);
       var debit =
           new Addition(Bytes.of(from), -amount, first == 0 ? Long.MIN_VALUE : 0, Long.MAX_VALUE);
       send(
