@@ -289,11 +289,17 @@ final class ShardedClientIT {
     }
   }
 
+  /// A client knows only the leaders of its own keyspace.
   @Test
-  void the_commits_of_clients_with_the_same_endpoints_reach_all_members() {
+  void the_commits_in_another_keyspace_reach_all_members() {
     create("spread", 0).close();
+    create("other", 0).close();
     var commit = CommitRequest.newBuilder();
-    commit.addWritesBuilder().getPutBuilder().setKey(ByteString.copyFromUtf8("k"));
+    commit
+        .addWritesBuilder()
+        .setKeyspace("other")
+        .getPutBuilder()
+        .setKey(ByteString.copyFromUtf8("k"));
     var used = new HashSet<String>();
 
     for (int clients = 0; clients < 60 && used.size() < NODES.size(); clients++) {

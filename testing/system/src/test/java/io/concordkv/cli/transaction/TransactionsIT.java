@@ -58,7 +58,7 @@ final class TransactionsIT {
             .replaceAll("\\s", "");
     var page = Files.readString(CHECKOUT.resolve("docs/develop/transactions.md"));
     var examples = EXAMPLE.matcher(page).results().map(found -> found.group(1)).toList();
-    assertThat(examples).hasSize(3);
+    assertThat(examples).hasSize(4);
     for (var example : examples) {
       var body =
           example
@@ -91,6 +91,7 @@ final class TransactionsIT {
     assertThat(run("--keyspace=orders get stock/apples")).isEqualTo("stock/apples\n4\n");
     exampleOfLocks();
     assertThat(run("--keyspace=orders get stock/apples")).isEqualTo("stock/apples\n3\n");
+    exampleOfAdds();
     run("--keyspace=orders put stock/apples 4");
     assertThat(run("--keyspace=shipping get parcel/17")).isEqualTo("parcel/17\napples\n");
     assertThat(commit("4")).isEqualTo("SUCCESS\n");
@@ -153,6 +154,19 @@ final class TransactionsIT {
         writer.join();
       }
     }
+  }
+
+  private void exampleOfAdds() {
+    assertThat(run("--keyspace=orders add --min=0 stock/apples -1")).isEqualTo("2\n");
+    try (var client = ConcordClient.open(plain(1))) {
+      client.transact(tx -> {
+        tx.in("orders").add("stock/apples", -1, 0, Long.MAX_VALUE);
+        tx.in("shipping").add("parcels", 1);
+        return null;
+      });
+    }
+    assertThat(run("--keyspace=shipping get parcels")).isEqualTo("parcels\n1\n");
+    assertThat(run("--keyspace=orders add stock/apples 2")).isEqualTo("3\n");
   }
 
   private void exampleOfLocks() {
