@@ -8,6 +8,7 @@ import pytest
 from driver import ClientError, eventually
 from proxies import KINDS, Proxy
 from relays import Relay
+from servers import ETCD, only_concordkv
 
 TTL = 10
 
@@ -17,6 +18,8 @@ TTL = 10
 )
 def proxy(request, server, stop_later, tmp_path):
     kind, bare = request.param
+    if ETCD and kind == "haproxy" and not bare:
+        pytest.skip("etcd 3.4 fails the manual's health check over HTTP/2")
     return stop_later(Proxy(kind, server.endpoint, tmp_path, bare))
 
 
@@ -58,6 +61,7 @@ def test_watches_locks_and_writes_continue_across_reloads(do, server, proxy, nam
     assert do.holds("guarded", client, lock, f"{name}-guarded", 1)
 
 
+@only_concordkv
 def test_a_watch_leaves_a_frozen_member_behind_haproxy(do, server, stop_later, tmp_path, name):
     frozen, *others = (stop_later(Relay(each)) for each in (server.endpoint, None, None))
     endpoints = ",".join(each.endpoint for each in (frozen, *others))
