@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/// Resent commits in a shard with so many commits that it drops their idempotency keys early.
+/// Resent commits in a busy shard, which drops their idempotency keys early.
 @Tag("heavy")
 final class DroppedOutcomesTest {
   private static final int KEPT_KEYS = 1 << 20;
