@@ -1,5 +1,6 @@
 package io.concordkv.node.transaction;
 
+import org.jspecify.annotations.Nullable;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -38,7 +39,7 @@ final class DroppedOutcomesTest {
         age.toMillis());
   }
 
-  private Long sum(CommitRequest request) {
+  private @Nullable Long sum(CommitRequest request) {
     var ends = new ArrayList<Object>();
     bank.node(1).transactions().commit(request, Reply.from(ends::add, ends::add));
     bank.nodes.until("it ends", () -> !ends.isEmpty());

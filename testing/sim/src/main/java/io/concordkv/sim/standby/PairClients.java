@@ -225,7 +225,7 @@ final class PairClients {
                           each.getKey(),
                           Principal.NOBODY,
                           List.of(),
-                          conditions.get(each.getKey()),
+                          conditions.getOrDefault(each.getKey(), List.of()),
                           each.getValue()))
                   .toList();
           node.transactions()
