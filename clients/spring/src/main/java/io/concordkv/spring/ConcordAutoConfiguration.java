@@ -2,6 +2,7 @@ package io.concordkv.spring;
 
 import io.concordkv.client.ConcordClient;
 import io.concordkv.spring.support.FollowedKeys;
+import io.concordkv.spring.support.RefusedTasks;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -41,8 +42,10 @@ public final class ConcordAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean(name = "concordHealthIndicator")
     HealthIndicator concordHealthIndicator(
-        ConcordClient client, ObjectProvider<FollowedKeys> followers) {
-      return new ConcordHealthIndicator(client, followers);
+        ConcordClient client,
+        ObjectProvider<FollowedKeys> followers,
+        ObjectProvider<RefusedTasks> tasks) {
+      return new ConcordHealthIndicator(client, followers, tasks);
     }
   }
 

@@ -3,19 +3,28 @@ package io.concordkv.spring;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.spring.support.FollowedKeys;
+import io.concordkv.spring.support.RefusedTasks;
+import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 
-/// Up while the cluster serves a linearizable read, and no local copy is stale.
+/// Up while the cluster serves a linearizable read, no local copy is stale, and no election is
+/// refused.
 final class ConcordHealthIndicator implements HealthIndicator {
   private final ConcordClient client;
   private final ObjectProvider<FollowedKeys> followers;
+  private final ObjectProvider<RefusedTasks> tasks;
 
-  ConcordHealthIndicator(ConcordClient client, ObjectProvider<FollowedKeys> followers) {
+  ConcordHealthIndicator(
+      ConcordClient client,
+      ObjectProvider<FollowedKeys> followers,
+      ObjectProvider<RefusedTasks> tasks) {
     this.client = client;
     this.followers = followers;
+    this.tasks = tasks;
   }
 
   @Override
@@ -30,9 +39,17 @@ final class ConcordHealthIndicator implements HealthIndicator {
         health.down(failure);
       }
     }
-    var stale = new TreeMap<String, String>();
-    followers.forEach(
-        each -> each.staleCopies().forEach((name, reason) -> stale.put(name, reason.toString())));
-    return (stale.isEmpty() ? health : health.down().withDetail("stale", stale)).build();
+    report(health, "stale", followers.stream().map(FollowedKeys::staleCopies));
+    report(health, "refused", tasks.stream().map(RefusedTasks::refusals));
+    return health.build();
+  }
+
+  private static void report(
+      Health.Builder health, String detail, Stream<Map<String, RuntimeException>> failures) {
+    var reasons = new TreeMap<String, String>();
+    failures.forEach(each -> each.forEach((name, reason) -> reasons.put(name, reason.toString())));
+    if (!reasons.isEmpty()) {
+      health.down().withDetail(detail, reasons);
+    }
   }
 }

@@ -14,6 +14,7 @@ import io.concordkv.spring.coordination.ConcordLeaders;
 import io.concordkv.spring.coordination.ConcordLockRegistry;
 import java.time.Duration;
 import java.util.ConcurrentModificationException;
+import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -21,6 +22,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.springframework.boot.health.contributor.HealthIndicator;
+import org.springframework.boot.health.contributor.Status;
 import org.springframework.integration.leader.AbstractCandidate;
 import org.springframework.integration.leader.Context;
 import org.springframework.integration.leader.event.OnGrantedEvent;
@@ -78,6 +81,20 @@ class CoordinationIT {
         assertThat(leaders.isLeader("boss")).isFalse();
         assertThat(leaders.guard("boss")).isEmpty();
       }
+    }
+  }
+
+  @Test
+  @ConcordTest(shards = 2)
+  void a_refused_election_makes_the_application_unhealthy(ClientOptions options) {
+    try (var application = start(options, "concord.leader.roles=boss")) {
+      var indicator = application.getBean("concordHealthIndicator", HealthIndicator.class);
+      eventually(() -> {
+        var health = Objects.requireNonNull(indicator.health());
+        assertThat(health.getStatus()).isEqualTo(Status.DOWN);
+        assertThat(String.valueOf(health.getDetails().get("refused")))
+            .contains("election of boss", "several shards");
+      });
     }
   }
 

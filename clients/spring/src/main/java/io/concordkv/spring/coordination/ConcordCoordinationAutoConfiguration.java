@@ -2,6 +2,7 @@ package io.concordkv.spring.coordination;
 
 import io.concordkv.client.ConcordClient;
 import io.concordkv.spring.ConcordAutoConfiguration;
+import io.concordkv.spring.support.RefusedTasks;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -70,5 +71,10 @@ public final class ConcordCoordinationAutoConfiguration {
         properties.ttl(),
         () -> Stream.concat(beans.stream(), named.stream()),
         events);
+  }
+
+  @Bean
+  RefusedTasks concordRefusedElections(ConcordLeaders leaders) {
+    return leaders::refusals;
   }
 }

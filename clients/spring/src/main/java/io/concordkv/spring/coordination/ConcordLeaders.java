@@ -1,14 +1,18 @@
 package io.concordkv.spring.coordination;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.coordination.Elections;
+import io.concordkv.client.coordination.Leadership;
 import io.concordkv.proto.etcdserverpb.Compare;
 import io.concordkv.spring.support.KeyNames;
 import io.concordkv.spring.support.RepeatedTask;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -28,6 +32,7 @@ public final class ConcordLeaders implements SmartLifecycle {
   private final Supplier<Stream<Candidate>> candidates;
   private final LeaderEventPublisher events;
   private final List<GrantedLeadership> terms = new CopyOnWriteArrayList<>();
+  private final Map<String, RuntimeException> refusals = new ConcurrentHashMap<>();
   private volatile List<RepeatedTask> campaigns = List.of();
 
   ConcordLeaders(
@@ -69,16 +74,13 @@ public final class ConcordLeaders implements SmartLifecycle {
   public void start() {
     if (!isRunning()) {
       campaigns =
-          candidates
-              .get()
-              .map(each -> new RepeatedTask("election of " + each.getRole(), () -> lead(each)))
-              .toList();
+          candidates.get().map(each -> new RepeatedTask(taskName(each), () -> lead(each))).toList();
     }
   }
 
   private void lead(Candidate candidate) throws InterruptedException {
     var name = prefix + KeyNames.escape(candidate.getRole());
-    var won = elections.campaign(name, ByteString.copyFromUtf8(candidate.getId()), timeToLive);
+    var won = campaign(candidate, name);
     var term = new GrantedLeadership(candidate, won, events);
     terms.add(term);
     try {
@@ -88,10 +90,32 @@ public final class ConcordLeaders implements SmartLifecycle {
     }
   }
 
+  private Leadership campaign(Candidate candidate, String name) throws InterruptedException {
+    var task = taskName(candidate);
+    try {
+      // A campaign can wait for ever, so only this read shows that an earlier refusal has ended.
+      var unused = elections.leader(name);
+      refusals.remove(task);
+      return elections.campaign(name, ByteString.copyFromUtf8(candidate.getId()), timeToLive);
+    } catch (ClientException.Rejected | IllegalArgumentException refusal) {
+      refusals.put(task, refusal);
+      throw refusal;
+    }
+  }
+
+  private static String taskName(Candidate candidate) {
+    return "election of " + candidate.getRole();
+  }
+
+  Map<String, RuntimeException> refusals() {
+    return Map.copyOf(refusals);
+  }
+
   @Override
   public void stop() {
     campaigns.forEach(RepeatedTask::close);
     campaigns = List.of();
+    refusals.clear();
   }
 
   @Override
