@@ -52,6 +52,7 @@ def test_an_error_names_the_shard_that_is_down(do, nodes, name, place):
         calls = [
             ["snapshot", "S", "w"],
             ["range", "w", 10],
+            ["list", "w"],
             ["get", key],
             ["put", key, 2],
             ["transact", f"add:{key}=1"],
@@ -59,7 +60,7 @@ def test_an_error_names_the_shard_that_is_down(do, nodes, name, place):
         for command, *words in calls:
             error = do.failure(command, client, *words)
             assert re.search(rf"shard {shards[place]['id']}\b", error.message), f"{command}: {error}"
-            assert "check the endpoints" not in error.message.lower()
+            assert not re.search("check the endpoints|ask another one", error.message.lower()), f"{command}: {error}"
             assert "cannot reach" not in error.message or not any(each.endpoint in error.message for each in survivors)
             assert command != "snapshot" or error.code == "SNAPSHOT_UNAVAILABLE"
             assert error.kind != "unknown", f"{command}: {error}"
@@ -83,7 +84,7 @@ def test_an_error_names_the_shard_that_is_frozen(do, nodes, name):
     try:
         for node in survivors:
             eventually(node.serves)
-        for command, *words in (["get", key], ["copy", "K", "w"], ["transact", f"add:{key}=1"]):
+        for command, *words in (["get", key], ["copy", "K", "w"], ["watch", "W", "w"], ["transact", f"add:{key}=1"]):
             error = do.failure(command, client, *words)
             assert re.search(rf"shard {shard['id']}\b", error.message), f"{command}: {error}"
         # A client would resend this commit for 2 minutes, because its outcome is unknown.

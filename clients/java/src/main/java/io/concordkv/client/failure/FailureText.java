@@ -57,7 +57,10 @@ public final class FailureText {
       return (gateway ? "a proxy has no response from its member: " : "it does not speak gRPC: ")
           + line;
     }
-    return text.equals("Network closed for unknown reason") ? "connection closed" : text;
+    // No other member can serve a shard that is unavailable.
+    return text.equals("Network closed for unknown reason")
+        ? "connection closed"
+        : text.replace(": ask another one (shard ", " (shard ");
   }
 
   private static String connect(String message) {
