@@ -18,7 +18,7 @@ constexpr std::int64_t max_scanned_keys = 10'000;
 /// Members remember the key of a commit for 15 minutes.
 constexpr std::chrono::minutes resend_limit{2};
 /// Limits the commits of an add, each of which follows a failed one whose response was lost.
-constexpr int max_add_commits = 5;
+constexpr int max_add_commits = 10;
 
 std::string new_commit_key() {
   std::random_device random;

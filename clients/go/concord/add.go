@@ -19,7 +19,7 @@ import (
 )
 
 // maxAddCommits limits the commits of an add, each of which follows a failed one whose response was lost.
-const maxAddCommits = 5
+const maxAddCommits = 10
 
 var integer = regexp.MustCompile(`^-?[0-9]{1,19}$`)
 
