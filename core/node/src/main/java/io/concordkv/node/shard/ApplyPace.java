@@ -68,10 +68,12 @@ public final class ApplyPace {
     account.changed(0);
   }
 
-  /// Proceeds after `run`, whose write had `bytes`: later if the engine throttles writes or is
-  /// full. Its results are already published.
-  void applied(ApplyBatch run, long bytes) {
-    account.changed(run.addsData() ? bytes : 0);
+  /// Proceeds after a batch whose results are published: later if the engine throttles writes or is
+  /// full.
+  ///
+  /// @param addedBytes as in [Account#changed]
+  void applied(long addedBytes) {
+    account.changed(addedBytes);
     delay();
   }
 

@@ -2,26 +2,15 @@ package io.concordkv.node.shard;
 
 import io.concordkv.base.Check;
 import io.concordkv.base.CorruptionError;
-import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
-import io.concordkv.base.env.Workers.Lane;
-import io.concordkv.mvcc.Outcome;
 import io.concordkv.mvcc.lease.Lessor;
-import io.concordkv.mvcc.store.ChangeOnly;
-import io.concordkv.mvcc.store.KeyspaceImport.RowRelations;
-import io.concordkv.mvcc.store.LoadedValues;
 import io.concordkv.mvcc.store.MvccStore;
-import io.concordkv.mvcc.store.MvccStore.Prepared;
-import io.concordkv.mvcc.store.PurgeRows;
 import io.concordkv.node.auth.OperationRules;
-import io.concordkv.node.command.Command;
-import io.concordkv.node.command.CommandEnvelope;
-import io.concordkv.node.command.ShadowCommand;
 import io.concordkv.node.intent.StoredTransactions;
 import io.concordkv.node.journal.ShardJournal;
 import io.concordkv.node.protocol.ClusterFeature;
+import io.concordkv.node.shard.ApplyBatch.Rotation;
 import io.concordkv.node.table.ApplyObserver;
-import io.concordkv.node.table.LeaseTimes;
 import io.concordkv.node.table.ShardKeys;
 import io.concordkv.node.table.ShardTables;
 import io.concordkv.raft.Entry;
@@ -29,21 +18,16 @@ import io.concordkv.raft.SnapshotMark;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.storage.engine.lsm.LsmEngine;
 import io.concordkv.storage.engine.lsm.LsmFootprint;
-import io.concordkv.txn.StepResult;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Applies committed entries to the keyspace and the tables of a shard, and keeps the applied
 /// position and the flush points. On the loop.
 ///
-/// 1. [ApplyBatch] groups consecutive entries.
-/// 2. A worker loads rows that the changes need and that are not in memory.
-/// 3. The engine writes the changes, the rows of each [ApplyObserver] and the applied position in
-///    one [WriteBatch].
+/// 1. [ApplyBatches] groups consecutive entries.
+/// 2. The [BatchHandler] of the batch checks it. A worker loads rows that are not in memory.
+/// 3. The engine writes the handler's rows and the applied position in one [WriteBatch].
 /// 4. If the [FlushSchedule] says so, the memtable is rotated.
 /// 5. Observers and waiting requests receive the results.
 /// 6. The next batch waits if the engine throttles writes, or the node lacks memory.
@@ -81,25 +65,21 @@ final class CommandApplier {
     void usersReplaced();
   }
 
-  private static final MvccStore.Applied NO_CHANGES = new MvccStore.Applied(List.of(), List.of());
-
-  private final Env env;
+  private final Target shard;
   private final LsmEngine engine;
-  private final MvccStore store;
-  private final ShardTables tables;
-  private final StoredTransactions transactions;
-  private final OperationRules rules;
-  private final Lessor lessor;
-  private final ShardJournal journal;
-  private final JournalApplier journaling;
-  private final ShadowApplier shadowing;
-  private final CopyEvents copies;
   private final List<ApplyObserver> observers;
   private final FlushSchedule flushSchedule;
   private final ShardListener listener;
   private final ApplyPace pace;
   private final ApplyMeasures measures;
   private final PurgeSearch purges;
+  private final ApplyBatches batches;
+  private final ChangesHandler changeHandler;
+  private final StepHandler stepHandler;
+  private final TableHandler tableHandler;
+  private final PurgeHandler purgeHandler;
+  private final CopyHandler copyHandler;
+  private final ShadowHandler shadowHandler;
   private SnapshotMark applied;
   private FlushPoints flushPoints;
 
@@ -123,26 +103,26 @@ final class CommandApplier {
       FlushSchedule flushSchedule,
       List<ApplyObserver> observers,
       ShardListener listener) {
-    this.env = env;
     this.applied = applied;
     this.flushSchedule = flushSchedule;
     this.observers = List.copyOf(observers);
     this.listener = listener;
+    shard = target;
     engine = target.engine;
-    store = target.store;
-    tables = target.tables;
-    transactions = target.transactions;
-    rules = target.rules;
-    lessor = target.lessor;
-    journal = target.journal;
-    copies = target.copies;
-    journaling = new JournalApplier(target);
-    shadowing = new ShadowApplier(target, journaling);
     pace = new ApplyPace(env.loop(), engine, flushSchedule, this::proceed);
     measures = new ApplyMeasures(env);
     var files = new LsmFootprint(engine);
-    purges = new PurgeSearch(env, store, () -> files.tableBytes() + files.valueFileBytes());
+    purges = new PurgeSearch(env, shard.store, () -> files.tableBytes() + files.valueFileBytes());
     flushPoints = new FlushPoints(applied);
+    batches = new ApplyBatches(flushSchedule, shard.rules);
+    var store = new BatchStore(env, shard, this.observers, this::interrupt);
+    var journal = new JournalWriter(shard);
+    changeHandler = new ChangesHandler(env, shard, store, journal, listener, () -> closed);
+    stepHandler = new StepHandler(shard, store, journal, listener);
+    tableHandler = new TableHandler(shard, journal, listener);
+    purgeHandler = new PurgeHandler(shard, purges, this::interrupt, listener);
+    copyHandler = new CopyHandler(shard, store, journal, listener);
+    shadowHandler = new ShadowHandler(shard, store, journal, listener);
   }
 
   ApplyPace pace() {
@@ -201,12 +181,13 @@ final class CommandApplier {
     goingOn = true;
     while (!busy && place < entries.size()) {
       busy = true;
-      if (pace.holds(entries.subList(place, entries.size()))) {
+      var rest = entries.subList(place, entries.size());
+      if (pace.holds(rest)) {
         break;
       }
-      var run = ApplyBatch.first(entries, place, applied, flushSchedule, rules);
-      place = run.end(entries, place);
-      start(run);
+      var batch = batches.first(rest, applied);
+      place += (int) (batch.end().index() - rest.getFirst().index()) + 1;
+      start(batch);
     }
     goingOn = false;
     if (!busy && applying) {
@@ -216,228 +197,67 @@ final class CommandApplier {
     }
   }
 
-  private void start(ApplyBatch run) {
+  private void start(ApplyBatch next) {
     measures.begin();
-    journaling.refuse(run);
-    shadowing.refuse(run);
-    var purge = run.purge;
-    if (purge != null
-        && purges.find(purge, rows -> finish(run, LoadedValues.NOTHING, rows), this::interrupt)) {
-      return;
-    }
-    if (!tables.split().serves()) {
-      run.refuse(_ -> ErrorCode.SHARD_IS_SPLIT);
-    }
-    run.refuse(tables.notices()::refusal);
-    if (transactions.hasIntents()) {
-      run.refuse(transactions::refusal);
-    }
-    leaveOutAnswers(run);
-    run.plan = run.step == null ? null : transactions.plan(run.step);
-    journaling.unpack(run);
-    shadowing.unpack(run);
-    var piece = journaling.readPiece(run, engine);
-    if (piece != null) {
-      loadPiece(run, piece);
-      return;
-    } else if (journaling.endsBase(run)) {
-      checkBase(run);
-      return;
-    } else if (journal.isLoading()) {
-      finish(run, LoadedValues.NOTHING, null);
-      return;
-    }
-    load(run);
-  }
-
-  private void load(ApplyBatch run) {
-    switch (store.prepare(run.plan == null ? run.changes : run.plan.reads(), run.pastBytes)) {
-      case Prepared.Ready(var loaded) -> finish(run, loaded, null);
-      case Prepared.ToLoad(var load) ->
-          StateReads.run(
-              env, Lane.APPLY, load, loaded -> finish(run, loaded, null), this::interrupt);
+    Consumer<BatchHandler.Prepared> ready = prepared -> finish(next.end(), prepared);
+    switch (next) {
+      case ApplyBatch.Changes batch -> changeHandler.prepare(batch, ready);
+      case ApplyBatch.Step batch -> stepHandler.prepare(batch, ready);
+      case ApplyBatch.Table batch -> tableHandler.prepare(batch, ready);
+      case ApplyBatch.Purge batch -> purgeHandler.prepare(batch, ready);
+      case ApplyBatch.Copy batch -> copyHandler.prepare(batch, ready);
+      case ApplyBatch.Shadow batch -> shadowHandler.prepare(batch, ready);
     }
   }
 
-  private void loadPiece(ApplyBatch run, Supplier<CommandEnvelope> read) {
-    StateReads.run(
-        env,
-        Lane.APPLY,
-        read,
-        replay -> {
-          run.tableCommand = replay;
-          finish(run, LoadedValues.NOTHING, null);
-        },
-        this::interrupt);
-  }
-
-  private void checkBase(ApplyBatch run) {
-    StateReads.run(
-        env,
-        Lane.BACKGROUND,
-        RowRelations.check(store, journal.spareBytes()),
-        fits -> {
-          run.malformed = !fits;
-          finish(run, LoadedValues.NOTHING, null);
-        },
-        this::interrupt);
-  }
-
-  /// Builds no answer that is too large or that no request waits for. So a change costs other
-  /// members, and every member after a restart, only the change itself.
-  private void leaveOutAnswers(ApplyBatch run) {
-    for (int i = 0; i < run.requests.size(); i++) {
-      var change = run.changes.get(i);
-      var request = run.requests.get(i);
-      if (!listener.awaits(request)) {
-        run.changes.set(i, ChangeOnly.of(change));
-        continue;
-      }
-      long bytes = store.footprint(change).answerBytes();
-      long reserved = listener.reserveAnswer(request, bytes);
-      run.pastBytes = i == 0 ? reserved : run.pastBytes;
-      if (reserved < bytes) {
-        run.leaveOutAnswer(i);
-      } else if (run.heavy) {
-        run.deleted = DeletedPairs.of(change, store);
-        run.changes.set(i, run.deleted == null ? change : ChangeOnly.of(change));
-      }
-    }
-  }
-
-  /// A past revision has more data than the present one, from which the estimate came.
-  private void loadAgain(ApplyBatch run) {
-    long reserved = listener.reserveAnswer(run.requests.getFirst(), 2 * run.pastBytes);
-    if (reserved > run.pastBytes) {
-      run.pastBytes = reserved;
-    } else {
-      run.leaveOutAnswer(0);
-      run.pastBytes = Long.MAX_VALUE;
-    }
-    load(run);
-  }
-
-  private void finish(ApplyBatch run, LoadedValues loaded, @Nullable PurgeRows purged) {
+  private void finish(ApplyBatch.End end, BatchHandler.Prepared prepared) {
     if (closed) {
       return;
-    } else if (loaded == LoadedValues.TOO_LARGE) {
-      loadAgain(run);
-      return;
     }
-    var batch = new WriteBatch();
-    long index = run.after.last().index();
-    var step = run.plan == null ? null : transactions.apply(run.plan, index, loaded, batch);
-    var result = step == null ? applyChanges(run, loaded, batch) : step.changes();
-    if (step != null
-        && !result.outcomes().isEmpty()
-        && result.outcomes().getFirst() instanceof Outcome.Rejected) {
-      Check.that(run.step == null, "a checked part of a transaction is applied");
-      run.malformed = true;
-    }
-    journaling.record(run, result.outcomes(), step, batch);
-    journaling.recover(run, batch);
-    if (purged != null) {
-      store.purged(purged, batch);
-    }
-    var changes = step == null ? run.changes : step.writes();
-    observers.forEach(observer -> observer.addRows(changes, result.outcomes(), batch));
-    var refusals = new ArrayList<Optional<ErrorCode>>(run.membershipEntries.size());
-    run.membershipEntries.forEach(
-        entry -> refusals.add(Optional.ofNullable(entry.apply(tables, batch))));
-    var command = run.tableCommand;
-    ErrorCode refusal;
-    if (command != null && command.command() instanceof ShadowCommand) {
-      refusal = shadowing.apply(run, command, result, index, batch);
-    } else {
-      refusal = command == null ? null : journaling.apply(run, command, index, batch);
-    }
-    journal.save(batch);
-    batch.put(ShardKeys.APPLIED, ShardKeys.encode(run.after, feature())).mark(index);
-    boolean rotates = run.heavy ? flushSchedule.add(batch.bytes()) : run.rotates;
-    engine.write(batch);
-    applied = run.after;
-    measures.applied(changes, result.outcomes(), purged);
+    var rows = new WriteBatch();
+    var result = prepared.apply(rows);
+    shard.journal.save(rows);
+    rows.put(ShardKeys.APPLIED, ShardKeys.encode(end.position(), feature())).mark(end.index());
+    boolean rotates =
+        end.rotation() == Rotation.BY_SIZE
+            ? flushSchedule.add(rows.bytes())
+            : end.rotation() == Rotation.YES;
+    engine.write(rows);
+    applied = end.position();
+    var changes = result.changes();
+    measures.applied(changes.mutations(), changes.outcomes(), result.purged());
     purges.start();
     if (rotates) {
-      engine.rotateMemtable(run.reclaim);
+      engine.rotateMemtable(end.reclaim());
       addFlushPoint();
     }
-    observers.forEach(observer -> observer.written(result.revisions()));
-    if (run.sequel == JournalApplier.Sequel.OPEN) {
-      copies.opened();
-    } else if (run.sequel == JournalApplier.Sequel.USERS) {
-      copies.usersReplaced();
-    } else if (run.sequel == JournalApplier.Sequel.VERSIONS) {
-      copies.versionsLoaded();
-    }
-    tell(run, result.outcomes(), refusals);
-    if (run.refusedStep != null) {
-      listener.applied(run.refusedStep, new StepResult.Moved());
-    }
-    if (run.step != null && step != null) {
-      // Waiting requests come before the next transaction, which they would otherwise wait for.
-      transactions.tellReleases();
-      listener.applied(run.step.request(), step.result());
-    }
-    if (run.sequel == JournalApplier.Sequel.RELOAD) {
-      copies.reload(() -> end(run, refusal, batch.bytes()), this::interrupt);
-    } else {
-      end(run, refusal, batch.bytes());
-    }
+    observers.forEach(observer -> observer.written(changes.revisions()));
+    afterSequel(
+        result.sequel(),
+        () -> {
+          result.respond().run();
+          pace.applied(result.addsData() ? rows.bytes() : 0);
+        });
   }
 
-  private MvccStore.Applied applyChanges(ApplyBatch run, LoadedValues loaded, WriteBatch batch) {
-    return journal.isLoading()
-        ? NO_CHANGES
-        : store.apply(run.changes, loaded, batch, journaling::reached);
-  }
-
-  private void end(ApplyBatch run, @Nullable ErrorCode refusal, long writtenBytes) {
-    if (run.tableCommand != null) {
-      tell(run.tableCommand, refusal);
+  private void afterSequel(BatchHandler.Sequel sequel, Runnable then) {
+    switch (sequel) {
+      case NONE -> {}
+      case OPEN -> shard.copies.opened();
+      case USERS -> shard.copies.usersReplaced();
+      case VERSIONS -> shard.copies.versionsLoaded();
+      case RELOAD -> {
+        shard.copies.reload(then, this::interrupt);
+        return;
+      }
     }
-    pace.applied(run, writtenBytes);
+    then.run();
   }
 
   private ClusterFeature feature() {
-    var feature =
-        tables.feature().max(journal.isUsed() ? ClusterFeature.JOURNALS : ClusterFeature.BASE);
-    return transactions.isUsed() ? feature.max(ClusterFeature.TRANSACTIONS) : feature;
-  }
-
-  private void tell(CommandEnvelope envelope, @Nullable ErrorCode refusal) {
-    listener.settled(envelope.request(), refusal);
-    if (envelope.command() instanceof Command.UpdateShardMap) {
-      listener.shardMapChanged();
-    } else if (envelope.command() instanceof Command.Notice) {
-      listener.membersChanged();
-    }
-  }
-
-  private void tell(ApplyBatch run, List<Outcome> outcomes, List<Optional<ErrorCode>> refusals) {
-    for (int i = 0; i < run.requests.size(); i++) {
-      var outcome = outcomes.get(i);
-      if (run.unanswered.get(i) && outcome instanceof Outcome.Done) {
-        outcome = new Outcome.Unanswered();
-      }
-      LeaseTimes.track(lessor, run.changes.get(i), outcome);
-      if (run.deleted == null) {
-        listener.applied(run.requests.get(i), outcome);
-      } else {
-        run.deleted.answer(env, run.requests.get(i), outcome, listener);
-      }
-    }
-    run.refused.forEach((request, why) -> listener.applied(request, new Outcome.Rejected(why)));
-    for (int i = 0; i < run.membershipEntries.size(); i++) {
-      var envelope = run.membershipEntries.get(i).envelope();
-      if (envelope != null) {
-        listener.settled(envelope.request(), refusals.get(i).orElse(null));
-      }
-    }
-    run.maintenanceRequests.forEach(request -> listener.settled(request, null));
-    if (!run.membershipEntries.isEmpty()) {
-      listener.membersChanged();
-    }
+    var journals = shard.journal.isUsed() ? ClusterFeature.JOURNALS : ClusterFeature.BASE;
+    var feature = shard.tables.feature().max(journals);
+    return shard.transactions.isUsed() ? feature.max(ClusterFeature.TRANSACTIONS) : feature;
   }
 
   private void proceed() {

@@ -248,7 +248,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
 
   /// Whether a change needs a batch of its own.
   public static boolean mayChangeMany(Mutation change) {
-    return ApplyBatch.mayChangeMany(change) || BatchPreparation.needsExactState(change);
+    return ApplyBatches.mayChangeMany(change) || BatchPreparation.needsExactState(change);
   }
 
   public ShardTables tables() {

@@ -60,9 +60,9 @@ final class ApplyBatchProperty {
     }
     var start = new SnapshotMark(LogPosition.START, Configuration.of(List.of(1L)));
 
-    var run = ApplyBatch.first(log, 0, start, new FlushSchedule(10_000, 1 << 20), UNGUARDED);
+    var batch = new ApplyBatches(new FlushSchedule(10_000, 1 << 20), UNGUARDED).first(log, start);
 
-    assertThat(run.changes).hasSameSizeAs(log);
+    assertThat(((ApplyBatch.Changes) batch).changes()).hasSameSizeAs(log);
   }
 
   private record Stopped() implements Clock {
@@ -107,6 +107,7 @@ final class ApplyBatchProperty {
   private static List<Long> ends(List<Entry> log, Gen gen) {
     var ends = new ArrayList<Long>();
     var flushSchedule = new FlushSchedule(MAX_ENTRIES, MAX_BYTES);
+    var batches = new ApplyBatches(flushSchedule, UNGUARDED);
     var at = new SnapshotMark(LogPosition.START, Configuration.of(List.of(1L)));
     int from = 0;
     while (from < log.size()) {
@@ -114,13 +115,16 @@ final class ApplyBatchProperty {
       var batch = log.subList(from, to);
       int place = 0;
       while (place < batch.size()) {
-        var run = ApplyBatch.first(batch, place, at, flushSchedule, UNGUARDED);
-        assertThat(run.after.last().index()).isGreaterThan(at.last().index());
-        place = run.end(batch, place);
-        assertThat(run.after.last()).isEqualTo(batch.get(place - 1).position());
-        at = run.after;
+        var end = batches.first(batch.subList(place, batch.size()), at).end();
+        assertThat(end.index()).isGreaterThan(at.last().index());
+        place += (int) (end.index() - at.last().index());
+        assertThat(end.position().last()).isEqualTo(batch.get(place - 1).position());
+        at = end.position();
         // The size of a large change depends only on the change and on the state before it.
-        boolean ended = run.heavy ? flushSchedule.add(at.last().index() * 37 % 3000) : run.rotates;
+        boolean ended =
+            end.rotation() == ApplyBatch.Rotation.BY_SIZE
+                ? flushSchedule.add(end.index() * 37 % 3000)
+                : end.rotation() == ApplyBatch.Rotation.YES;
         if (ended) {
           flushSchedule.reset();
           ends.add(at.last().index());

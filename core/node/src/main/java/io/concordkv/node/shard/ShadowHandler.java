@@ -11,7 +11,6 @@ import io.concordkv.mvcc.store.KeyspaceImport;
 import io.concordkv.mvcc.store.MvccStore;
 import io.concordkv.node.auth.StoredAuth;
 import io.concordkv.node.command.Alarm;
-import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.ShadowCommand;
 import io.concordkv.node.command.ShadowMode;
 import io.concordkv.node.command.ShardRole;
@@ -21,30 +20,36 @@ import io.concordkv.node.table.LeaseTimes;
 import io.concordkv.node.table.ShadowTable;
 import io.concordkv.node.table.ShardTables;
 import io.concordkv.storage.engine.WriteBatch;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// The part of [CommandApplier] that keeps clients out of a shadow, and applies each
-/// [ShadowCommand].
+/// Applies the commands of the replication from etcd: each [ShadowCommand].
 ///
 /// A replayed change takes the path of a client's change. So it reaches watches and the journal,
 /// and its revisions, versions and events are computed here. They are then compared with etcd's.
 ///
 /// Bases and users have no records. They make the readers of the journal take a new base.
-final class ShadowApplier {
+final class ShadowHandler implements BatchHandler<ApplyBatch.Shadow> {
   private final MvccStore store;
   private final ShardTables tables;
   private final ShadowTable shadow;
   private final StoredTransactions transactions;
   private final ShardJournal journal;
   private final Lessor lessor;
-  private final JournalApplier journaling;
+  private final BatchStore batchStore;
+  private final JournalWriter writer;
+  private final ShardListener listener;
 
-  /// The verdict on the command of the current batch, from before its changes.
-  private @Nullable ErrorCode refusal;
-
-  ShadowApplier(CommandApplier.Target target, JournalApplier journaling) {
-    this.journaling = journaling;
+  ShadowHandler(
+      CommandApplier.Target target,
+      BatchStore batchStore,
+      JournalWriter writer,
+      ShardListener listener) {
+    this.batchStore = batchStore;
+    this.writer = writer;
+    this.listener = listener;
     store = target.store();
     tables = target.tables();
     shadow = tables.shadow();
@@ -53,38 +58,34 @@ final class ShadowApplier {
     lessor = target.lessor();
   }
 
-  /// Takes out the commands of clients that the mode forbids.
-  void refuse(ApplyBatch run) {
-    if (shadow.mode() == ShadowMode.OPEN) {
+  @Override
+  public void prepare(ApplyBatch.Shadow batch, Consumer<Prepared> ready) {
+    var refusal = check(batch.command());
+    if (refusal != null) {
+      ready.accept(_ -> result(batch, AppliedChanges.NONE, Sequel.NONE, refusal));
       return;
     }
-    run.refuse(_ -> shadow.refusal());
-    var envelope = run.tableCommand;
-    var why = envelope == null ? null : shadow.refusal(envelope.command());
-    if (envelope != null && why != null) {
-      run.refused.put(envelope.request(), why);
-      run.tableCommand = null;
-    }
+    var changes = changes(batch.command());
+    batchStore.load(
+        changes,
+        Long.MAX_VALUE,
+        loaded ->
+            ready.accept(rows -> apply(batch, batchStore.apply(changes, loaded, rows), rows)));
   }
 
-  /// Checks the shadow command of a batch, and adds its changes to the batch.
-  void unpack(ApplyBatch run) {
-    if (run.tableCommand == null
-        || !(run.tableCommand.command() instanceof ShadowCommand command)) {
-      return;
-    }
-    refusal = check(command);
-    if (refusal == null && command instanceof ShadowCommand.Replay replay) {
-      replay.changes().forEach(change -> addWithLeases(change, run.changes));
-    } else if (refusal == null && command instanceof ShadowCommand.SetLeases leases) {
+  private List<Mutation> changes(ShadowCommand command) {
+    var changes = new ArrayList<Mutation>();
+    if (command instanceof ShadowCommand.Replay replay) {
+      replay.changes().forEach(change -> addWithLeases(change, changes));
+    } else if (command instanceof ShadowCommand.SetLeases leases) {
       leases.existing().stream()
           .filter(lease -> store.lease(lease.id()) == null)
-          .forEach(
-              lease -> run.changes.add(new Mutation.GrantLease(lease.id(), lease.ttlSeconds())));
+          .forEach(lease -> changes.add(new Mutation.GrantLease(lease.id(), lease.ttlSeconds())));
       leases.ended().stream()
           .filter(id -> !KeyspaceImport.hasKeys(store, id))
-          .forEach(id -> run.changes.add(new Mutation.RevokeLease(id)));
+          .forEach(id -> changes.add(new Mutation.RevokeLease(id)));
     }
+    return changes;
   }
 
   /// A lease may have ended in etcd before the follower could ask for it. If an earlier change of
@@ -164,56 +165,59 @@ final class ShadowApplier {
     return tables.notices().alarms().stream().anyMatch(alarm -> alarm.type() == Alarm.CORRUPT);
   }
 
-  /// Completes the command of `envelope`, whose changes have given `result`. Returns the reason of
-  /// a refusal, or null.
-  @Nullable ErrorCode apply(
-      ApplyBatch run,
-      CommandEnvelope envelope,
-      MvccStore.Applied result,
-      long index,
-      WriteBatch batch) {
-    if (refusal != null) {
-      return refusal;
+  private Result apply(ApplyBatch.Shadow batch, AppliedChanges changes, WriteBatch rows) {
+    batchStore.addObserverRows(changes, rows);
+    writer.record(changes, _ -> batch.envelope(), rows);
+    for (int i = 0; i < changes.mutations().size(); i++) {
+      LeaseTimes.track(lessor, changes.mutations().get(i), changes.outcomes().get(i));
     }
-    var command = (ShadowCommand) envelope.command();
-    journaling.recordReplay(envelope, run.changes, result.outcomes(), batch);
-    for (int i = 0; i < run.changes.size(); i++) {
-      LeaseTimes.track(lessor, run.changes.get(i), result.outcomes().get(i));
-    }
+    var command = batch.command();
+    var sequel = Sequel.NONE;
     switch (command) {
       case ShadowCommand.Update update -> {
         if (update.mode() == ShadowMode.OPEN && shadow.mode() != ShadowMode.OPEN) {
-          tables.leaseTimes().reset(batch);
-          run.sequel = JournalApplier.Sequel.OPEN;
+          tables.leaseTimes().reset(rows);
+          sequel = Sequel.OPEN;
         }
       }
       case ShadowCommand.Clear _ -> {
-        KeyspaceImport.clear(store, batch);
-        tables.leaseTimes().reset(batch);
-        replaced(run, JournalApplier.Sequel.RELOAD, batch);
+        KeyspaceImport.clear(store, rows);
+        tables.leaseTimes().reset(rows);
+        requireNewBase(rows);
+        sequel = Sequel.RELOAD;
       }
       case ShadowCommand.Load load -> {
-        command = load(load, batch);
-        replaced(run, JournalApplier.Sequel.VERSIONS, batch);
+        command = load(load, rows);
+        requireNewBase(rows);
+        sequel = Sequel.VERSIONS;
       }
-      case ShadowCommand.Replay replay -> compare(replay, result.revisions(), batch);
+      case ShadowCommand.Replay replay -> compare(replay, changes.revisions(), rows);
       case ShadowCommand.SetLeases leases -> {
-        if (KeyspaceImport.retime(store, leases.existing(), batch)) {
-          replaced(run, JournalApplier.Sequel.NONE, batch);
+        if (KeyspaceImport.retime(store, leases.existing(), rows)) {
+          requireNewBase(rows);
         }
       }
       case ShadowCommand.SetUsers(_, var users) -> {
-        StoredAuth.ROWS.forEach(batch::deleteRange);
+        StoredAuth.ROWS.forEach(rows::deleteRange);
         // The revision only grows, so that no token of the replaced users is valid.
-        users.at(Math.max(users.revision(), tables.auth().revision() + 1)).write(batch);
-        replaced(run, JournalApplier.Sequel.USERS, batch);
+        users.at(Math.max(users.revision(), tables.auth().revision() + 1)).write(rows);
+        requireNewBase(rows);
+        sequel = Sequel.USERS;
       }
     }
-    return shadow.apply(command, envelope.by(), index, batch);
+    var refusal = shadow.apply(command, batch.envelope().by(), batch.end().index(), rows);
+    return result(batch, changes, sequel, refusal);
+  }
+
+  private Result result(
+      ApplyBatch.Shadow batch, AppliedChanges changes, Sequel sequel, @Nullable ErrorCode refusal) {
+    boolean addsData = batch.command() instanceof ShadowCommand.Load || changes.addsData();
+    Runnable respond = () -> listener.settled(batch.envelope().request(), refusal);
+    return new Result(changes, null, sequel, addsData, respond);
   }
 
   /// Returns the part of `load` that was new.
-  private ShadowCommand load(ShadowCommand.Load load, WriteBatch batch) {
+  private ShadowCommand load(ShadowCommand.Load load, WriteBatch rows) {
     long revision = store.revision();
     var fresh =
         load.versions().stream()
@@ -221,29 +225,29 @@ final class ShadowApplier {
                 each.pair().modRevision() < revision
                     || (each.pair().modRevision() == revision && each.sub() < shadow.nextSub()))
             .toList();
-    KeyspaceImport.append(store, fresh, ShadowCommand.UNKNOWN_TTL_SECONDS, batch);
+    KeyspaceImport.append(store, fresh, ShadowCommand.UNKNOWN_TTL_SECONDS, rows);
     if (load.endRevision() != 0) {
-      KeyspaceImport.end(store, load.endRevision(), load.compactRevision(), batch);
+      KeyspaceImport.end(store, load.endRevision(), load.compactRevision(), rows);
     }
     return new ShadowCommand.Load(load.owner(), fresh, load.endRevision(), load.compactRevision());
   }
 
-  private void compare(ShadowCommand.Replay replay, List<Revision> made, WriteBatch batch) {
+  private void compare(ShadowCommand.Replay replay, List<Revision> made, WriteBatch rows) {
     var wanted = replay.digests();
     for (int i = 0; i < Math.max(made.size(), wanted.size()); i++) {
       if (i == made.size()
           || i == wanted.size()
           || ShadowCommand.digest(made.get(i).events()) != wanted.get(i)) {
-        shadow.differ(replay.afterRevision() + 1 + i, batch);
+        shadow.differ(replay.afterRevision() + 1 + i, rows);
         return;
       }
     }
   }
 
-  private void replaced(ApplyBatch run, JournalApplier.Sequel sequel, WriteBatch batch) {
-    run.sequel = sequel;
+  /// Leaves a gap in the journal, which its readers cannot cross.
+  private void requireNewBase(WriteBatch rows) {
     if (journal.position() > 0) {
-      journal.jumpTo(journal.position() + 1, batch);
+      journal.jumpTo(journal.position() + 1, rows);
     }
   }
 }

@@ -1,0 +1,75 @@
+package io.concordkv.node.shard;
+
+import io.concordkv.base.CorruptionError;
+import io.concordkv.base.env.Env;
+import io.concordkv.base.env.Workers.Lane;
+import io.concordkv.mvcc.Mutation;
+import io.concordkv.mvcc.store.LoadedValues;
+import io.concordkv.mvcc.store.MvccStore;
+import io.concordkv.mvcc.store.MvccStore.Prepared;
+import io.concordkv.node.journal.ShardJournal;
+import io.concordkv.node.table.ApplyObserver;
+import io.concordkv.storage.engine.WriteBatch;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+
+/// Loads stored data and applies mutations for the [BatchHandler]s.
+final class BatchStore {
+  private final Env env;
+  private final MvccStore store;
+  private final ShardJournal journal;
+  private final List<ApplyObserver> observers;
+  private final Consumer<CorruptionError> damaged;
+
+  /// @param damaged runs in place of a continuation if a read meets damaged data
+  BatchStore(
+      Env env,
+      CommandApplier.Target target,
+      List<ApplyObserver> observers,
+      Consumer<CorruptionError> damaged) {
+    this.env = env;
+    this.observers = observers;
+    this.damaged = damaged;
+    store = target.store();
+    journal = target.journal();
+  }
+
+  /// Runs `read` on a worker, and `then` on the loop.
+  <T> void read(Lane lane, Supplier<T> read, Consumer<T> then) {
+    StateReads.run(env, lane, read, then, damaged);
+  }
+
+  /// Passes the stored values that `mutations` need to `then`: at once if they are in memory.
+  ///
+  /// @param pastBytes as in [MvccStore#prepare(List, long)]
+  void load(List<Mutation> mutations, long pastBytes, Consumer<LoadedValues> then) {
+    if (journal.isLoading()) {
+      then.accept(LoadedValues.NOTHING);
+      return;
+    }
+    switch (store.prepare(mutations, pastBytes)) {
+      case Prepared.Ready(var loaded) -> then.accept(loaded);
+      case Prepared.ToLoad(var load) -> read(Lane.APPLY, load, then);
+    }
+  }
+
+  /// Applies nothing while the shard has only a part of a base.
+  AppliedChanges apply(List<Mutation> mutations, LoadedValues loaded, WriteBatch rows) {
+    if (journal.isLoading()) {
+      return AppliedChanges.NONE;
+    }
+    var reached = new ArrayList<Long>();
+    LongConsumer note = journal.position() > 0 ? reached::add : _ -> {};
+    note.accept(store.revision());
+    var result = store.apply(mutations, loaded, rows, note);
+    return new AppliedChanges(mutations, result.outcomes(), result.revisions(), reached);
+  }
+
+  /// Lets each [ApplyObserver] add its rows for `changes`.
+  void addObserverRows(AppliedChanges changes, WriteBatch rows) {
+    observers.forEach(observer -> observer.addRows(changes.mutations(), changes.outcomes(), rows));
+  }
+}
