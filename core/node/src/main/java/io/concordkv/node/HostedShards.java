@@ -2,6 +2,7 @@ package io.concordkv.node;
 
 import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.base.ConcordException;
+import io.concordkv.base.LateBound;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.ScopedEnv;
 import io.concordkv.node.admission.FairAdmission;
@@ -60,7 +61,8 @@ final class HostedShards {
   /// Null until the node has started.
   private @Nullable TransactionDriver transactions;
 
-  private Supplier<@Nullable ConcordException> clusterRefusal = () -> null;
+  private final LateBound<Supplier<@Nullable ConcordException>> clusterRefusal =
+      new LateBound<>("the guard of the cluster's role");
 
   /// False while this member may have to roll back to format 5, which has no such tables.
   private boolean valueHeads;
@@ -197,8 +199,7 @@ final class HostedShards {
 
   /// Sets the source of the reason why no shard serves as a primary.
   void obey(Supplier<@Nullable ConcordException> refusal) {
-    clusterRefusal = refusal;
-    shards.values().forEach(shard -> shard.stateMachine().obey(refusal));
+    clusterRefusal.set(refusal);
   }
 
   private List<Declaration> declarations(long shard) {
@@ -209,7 +210,7 @@ final class HostedShards {
 
   private void connect(HostedShard shard) {
     shard.etcdSnapshots().connect(() -> declarations(shard.id()));
-    shard.stateMachine().obey(clusterRefusal);
+    shard.stateMachine().obey(() -> clusterRefusal.get().get());
     shard
         .stateMachine()
         .sendFilesIf(() -> defaultShard.stateMachine().tables().uses(ClusterFeature.HISTORIES));

@@ -145,7 +145,6 @@ final class ShardAssembly {
     sharded = owner != null && owner.isSharded();
     if (sharded) {
       var split = state.tables().split();
-      context.admission().admitWhile(split::serves);
       split.observe(() -> {
         if (!split.serves()) {
           watchStreams.reportProgress();
@@ -163,7 +162,6 @@ final class ShardAssembly {
     components.add(List.of(leadershipTransfer, repair, readiness));
     journal = new JournalKeeper(context, quota, repair::stateDamaged);
     conditions = new ShardConditions(context, node.disk());
-    writes.obey(node.disk()::refusal);
     components.add(List.of(journal, conditions));
     events.connect(context, components, repair::stateDamaged);
   }
@@ -182,8 +180,16 @@ final class ShardAssembly {
     long self = node.identity().member();
     var proposals = new LeaderProposals(config, replica, changes::propose, changes.fence());
     var first = new RequestId(self, life, life);
-    var writes = new PendingWrites(config, env.clock(), group, first, proposals, node.transport());
-    writes.follow(state);
+    var writes =
+        new PendingWrites(
+            config,
+            env.clock(),
+            group,
+            first,
+            proposals,
+            node.transport(),
+            state,
+            node.disk()::refusal);
     var reads = new LinearizableReads(config, env, replica);
     return new ShardContext(
         env,
@@ -198,7 +204,7 @@ final class ShardAssembly {
             node.identity().cluster(), self, state.store(), () -> events.leadership().term()),
         writes,
         reads,
-        new ReadAdmission(replica, reads, readiness::isWitness),
+        new ReadAdmission(replica, reads, readiness::isWitness, state.tables().split()::serves),
         readiness::isWitness);
   }
 

@@ -2,6 +2,7 @@ package io.concordkv.node.control;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.LateBound;
 import io.concordkv.base.env.Env;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.auth.AuthChange;
@@ -42,7 +43,8 @@ public final class KeyspaceChanges {
   private final LoadSurvey survey;
   private final ShardMapChanges changes;
   private final KeyspaceRemoval removal;
-  private BiFunction<ShardMap, ShardMapUpdate, ShardMapUpdate> guard = (_, update) -> update;
+  private final LateBound<BiFunction<ShardMap, ShardMapUpdate, ShardMapUpdate>> guard =
+      new LateBound<>("the guard of the shard map");
 
   KeyspaceChanges(
       Env env,
@@ -321,12 +323,12 @@ public final class KeyspaceChanges {
   /// Applies the update that `edit` computes from the current map. `edit` throws a
   /// [ConcordException] to refuse the change.
   public void change(Function<ShardMap, ShardMapUpdate> edit, Reply<ShardMap> reply) {
-    changeUnguarded(map -> guard.apply(map, edit.apply(map)), reply);
+    changeUnguarded(map -> guard.get().apply(map, edit.apply(map)), reply);
   }
 
   /// Sets a check of each [#change]. It returns the update to apply, or throws. On the loop.
   public void guardWith(BiFunction<ShardMap, ShardMapUpdate, ShardMapUpdate> check) {
-    guard = check;
+    guard.set(check);
   }
 
   /// As [#change], for the restore or standby copy that the guard protects.

@@ -3,6 +3,7 @@ package io.concordkv.node.intent;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.InvariantError;
+import io.concordkv.base.LateBound;
 import io.concordkv.mvcc.Addition;
 import io.concordkv.mvcc.CommitObstacle;
 import io.concordkv.mvcc.Mutation;
@@ -73,7 +74,7 @@ public final class StoredTransactions implements TransactionState {
   private final List<Runnable> releaseObservers = new ArrayList<>();
   private final LinkedHashSet<Runnable> releaseTasks = new LinkedHashSet<>();
   private ReadBarriers barriers = (_, _, _) -> {};
-  private Predicate<Boolean> paused = _ -> false;
+  private final LateBound<Predicate<Boolean>> paused = new LateBound<>("the guard of splits");
   private final OutcomeWindow window = new OutcomeWindow();
   private TransactionTables tables;
   private long excludedChanges;
@@ -168,7 +169,7 @@ public final class StoredTransactions implements TransactionState {
   /// Refuses to prepare and decide while `paused` holds. It learns whether the step only stores one
   /// of the [KeptRecords].
   public void pauseWhile(Predicate<Boolean> paused) {
-    this.paused = paused;
+    this.paused.set(paused);
   }
 
   /// Whether no other shard waits for this one in a transaction.
@@ -268,7 +269,8 @@ public final class StoredTransactions implements TransactionState {
   }
 
   private @Nullable StepResult early(CommandEnvelope envelope, Command.Decide decide) {
-    if (envelope.shardEpoch() != 0 || paused.test(KeptRecords.isKept(decide.participants()))) {
+    if (envelope.shardEpoch() != 0
+        || paused.get().test(KeptRecords.isKept(decide.participants()))) {
       return new StepResult.Moved();
     }
     if (KeptRecords.isKept(decide.participants())) {
@@ -283,7 +285,7 @@ public final class StoredTransactions implements TransactionState {
 
   private @Nullable StepResult early(CommandEnvelope envelope, Operation.GuardedCommit part) {
 
-    if (envelope.shardEpoch() != 0 || paused.test(false)) {
+    if (envelope.shardEpoch() != 0 || paused.get().test(false)) {
       return new StepResult.Moved();
     }
     var refused = refusal(envelope.by(), part);

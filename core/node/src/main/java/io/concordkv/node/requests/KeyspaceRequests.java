@@ -17,27 +17,27 @@ import java.util.function.Supplier;
 /// The requests of clients for keys: reads, writes and compactions. Any thread may call it.
 public final class KeyspaceRequests {
   private final RequestDispatcher dispatcher;
-  private final ReadAdmission admission;
+  private final ReadAdmission readAdmission;
   private final RequestGuard guard;
   private final KeyspaceReads reads;
-  private final RequestAdmission limits;
+  private final RequestAdmission requestAdmission;
   private final CompactionWaiters compactions;
   private final ResponseHeaders headers;
   private long readCount;
 
   public KeyspaceRequests(
       RequestDispatcher dispatcher,
-      ReadAdmission admission,
+      ReadAdmission readAdmission,
       RequestGuard guard,
       KeyspaceReads reads,
-      RequestAdmission limits,
+      RequestAdmission requestAdmission,
       CompactionWaiters compactions,
       ResponseHeaders headers) {
     this.dispatcher = dispatcher;
-    this.admission = admission;
+    this.readAdmission = readAdmission;
     this.guard = guard;
     this.reads = reads;
-    this.limits = limits;
+    this.requestAdmission = requestAdmission;
     this.compactions = compactions;
     this.headers = headers;
   }
@@ -47,9 +47,9 @@ public final class KeyspaceRequests {
   public void range(RangeQuery query, boolean serializable, Reply<Answer<Result.Ranged>> reply) {
     start(
         reply,
-        () -> limits.cost(query),
+        () -> requestAdmission.cost(query),
         caller ->
-            admission.admit(
+            readAdmission.admit(
                 serializable,
                 stalenessNanos(query, caller),
                 caller,
@@ -63,7 +63,7 @@ public final class KeyspaceRequests {
 
   /// Runs `request` on the loop, in its turn.
   private <T> void start(Reply<T> reply, Supplier<CallCost> cost, Consumer<Reply<T>> request) {
-    dispatcher.start(reply, caller -> limits.inTurn(cost.get(), caller, request));
+    dispatcher.start(reply, caller -> requestAdmission.inTurn(cost.get(), caller, request));
   }
 
   /// Another member may have shown the client a revision that this one has yet to apply.
@@ -86,7 +86,8 @@ public final class KeyspaceRequests {
     start(
         reply,
         () -> CallCost.ofRead(query.answerBytes()),
-        caller -> admission.admit(serializable, caller, () -> page(query, serializable, caller)));
+        caller ->
+            readAdmission.admit(serializable, caller, () -> page(query, serializable, caller)));
   }
 
   private void page(BrowseQuery query, boolean serializable, Reply<Answer<BrowsePage>> caller) {
@@ -106,7 +107,7 @@ public final class KeyspaceRequests {
   public void write(Mutation mutation, Reply<Answer<Result>> reply) {
     start(
         reply,
-        () -> limits.cost(mutation),
+        () -> requestAdmission.cost(mutation),
         caller -> {
           if (mutation instanceof Operation.GuardedCommit commit
               && KeyspaceReads.readsOnly(commit)) {
@@ -128,7 +129,7 @@ public final class KeyspaceRequests {
                 new RequestStep<>(
                     caller,
                     caller::done,
-                    _ -> admission.admit(false, caller, () -> permit(commit, caller)))));
+                    _ -> readAdmission.admit(false, caller, () -> permit(commit, caller)))));
   }
 
   private void permit(Operation.GuardedCommit commit, Reply<Boolean> reply) {
@@ -143,12 +144,12 @@ public final class KeyspaceRequests {
   public void readSerializable(Operation.GuardedCommit commit, Reply<Answer<Result>> reply) {
     Check.that(
         KeyspaceReads.readsOnly(commit), "only what writes nothing can be read from one node");
-    start(reply, () -> limits.cost(commit), caller -> read(commit, true, caller));
+    start(reply, () -> requestAdmission.cost(commit), caller -> read(commit, true, caller));
   }
 
   private void read(
       Operation.GuardedCommit commit, boolean serializable, Reply<Answer<Result>> caller) {
-    admission.admit(
+    readAdmission.admit(
         serializable, caller, () -> commit(commit, serializable, headers.forResult(caller)));
   }
 
@@ -166,7 +167,7 @@ public final class KeyspaceRequests {
     var compact = new Mutation.Compact(revision);
     start(
         reply,
-        () -> limits.cost(compact),
+        () -> requestAdmission.cost(compact),
         caller -> {
           if (physical) {
             compactions.start(caller, proposed -> submit(compact, proposed));
@@ -178,9 +179,10 @@ public final class KeyspaceRequests {
 
   private void submit(Mutation mutation, Reply<Answer<Result>> caller) {
     if (guard.enforced()) {
-      guard.write(mutation, caller, () -> limits.submit(mutation, headers.forResult(caller)));
+      guard.write(
+          mutation, caller, () -> requestAdmission.submit(mutation, headers.forResult(caller)));
     } else {
-      limits.submit(mutation, headers.forResult(caller));
+      requestAdmission.submit(mutation, headers.forResult(caller));
     }
   }
 }

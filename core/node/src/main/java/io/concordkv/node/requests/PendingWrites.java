@@ -3,6 +3,7 @@ package io.concordkv.node.requests;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.LateBound;
 import io.concordkv.base.env.Clock;
 import io.concordkv.mvcc.Outcome;
 import io.concordkv.mvcc.Result;
@@ -17,7 +18,6 @@ import io.concordkv.node.command.JournalCommand;
 import io.concordkv.node.command.RequestId;
 import io.concordkv.node.command.ShadowCommand;
 import io.concordkv.node.command.UpdateCopies;
-import io.concordkv.node.intent.StoredTransactions;
 import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.transport.Frame;
@@ -27,10 +27,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Function;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -71,12 +68,9 @@ public final class PendingWrites implements ShardComponent {
   /// are sent again when its locks have ended.
   private final LinkedHashSet<Long> locked = new LinkedHashSet<>();
 
-  private @Nullable StoredTransactions transactions;
-  private LongSupplier appliedTerm = () -> 0;
-  private BooleanSupplier serving = () -> true;
-  private Function<Command, @Nullable ConcordException> roleRefusal = _ -> null;
-
-  private Supplier<@Nullable ConcordException> memberRefusal = () -> null;
+  private final LateBound<ShardStateMachine> shard = new LateBound<>("the shard of writes");
+  private final LateBound<Supplier<@Nullable ConcordException>> memberRefusal =
+      new LateBound<>("the member's guard of writes");
   private KnownLeader leadership = KnownLeader.UNKNOWN;
   private long leaderLostNanos;
   private long sequence;
@@ -123,6 +117,23 @@ public final class PendingWrites implements ShardComponent {
     }
   }
 
+  /// @param memberRefusal returns the reason why this member accepts no command at all, or null
+  public PendingWrites(
+      NodeConfig config,
+      Clock clock,
+      long group,
+      RequestId first,
+      LeaderProposals proposals,
+      Transport transport,
+      ShardStateMachine shard,
+      Supplier<@Nullable ConcordException> memberRefusal) {
+    this(config, clock, group, first, proposals, transport);
+    follow(shard);
+    obey(memberRefusal);
+  }
+
+  /// @deprecated use the constructor with the guards. This one requires [#follow] and [#obey]
+  @Deprecated
   public PendingWrites(
       NodeConfig config,
       Clock clock,
@@ -144,23 +155,20 @@ public final class PendingWrites implements ShardComponent {
   }
 
   /// Repeats the changes that locks in `shard` exclude, and those that were lost with their leader.
-  public void follow(ShardStateMachine shard) {
-    appliedTerm = () -> shard.applied().last().term();
-    serving = shard.tables().split()::serves;
-    roleRefusal = shard::clientRefusal;
-    steps.follow(shard);
-    transactions = shard.transactions();
-    transactions.observeReleases(this::retryLocked);
+  public void follow(ShardStateMachine state) {
+    shard.set(state);
+    steps.follow(state);
+    state.transactions().observeReleases(this::retryLocked);
   }
 
   /// Sets the source of the reason why this member accepts no command at all.
   public void obey(Supplier<@Nullable ConcordException> refusal) {
-    memberRefusal = refusal;
+    memberRefusal.set(refusal);
   }
 
   /// False while a split lets the shard refuse all changes of keys.
   boolean isServing() {
-    return serving.getAsBoolean();
+    return shard.get().tables().split().serves();
   }
 
   private void retryLocked() {
@@ -174,8 +182,8 @@ public final class PendingWrites implements ShardComponent {
   }
 
   private boolean isLocked(Waiter waiter) {
-    return transactions != null
-        && transactions.hasIntents()
+    var transactions = shard.get().transactions();
+    return transactions.hasIntents()
         && EnvelopeCodec.decode(waiter.command).command() instanceof Command.Change(var change)
         && transactions.holder(change) != null;
   }
@@ -221,8 +229,8 @@ public final class PendingWrites implements ShardComponent {
   }
 
   private void submit(Command command, Reply<Result> reply, Runnable settled, boolean here) {
-    var refusal = closed ? new ConcordException(ErrorCode.STOPPED) : memberRefusal.get();
-    refusal = refusal == null ? roleRefusal.apply(command) : refusal;
+    var refusal = closed ? new ConcordException(ErrorCode.STOPPED) : memberRefusal.get().get();
+    refusal = refusal == null ? shard.get().clientRefusal(command) : refusal;
     if (refusal != null) {
       reply.failed(refusal);
       return;
@@ -353,9 +361,7 @@ public final class PendingWrites implements ShardComponent {
         && awaits(request)) {
       locked.add(request.sequence());
       Objects.requireNonNull(waiters.get(request.sequence())).term = LeaderForwarding.NOT_SENT;
-      if (transactions != null) {
-        transactions.hasten();
-      }
+      shard.get().transactions().hasten();
       return;
     }
     var waiter = isOwn(request) ? remove(request.sequence()) : null;
@@ -438,7 +444,7 @@ public final class PendingWrites implements ShardComponent {
   /// Takes back the commands whose leader has not committed them in its term. A change of members
   /// is not repeated: the members may have changed in the meantime.
   private void reclaimLost() {
-    long applied = appliedTerm.getAsLong();
+    long applied = shard.get().applied().last().term();
     var lost =
         waiters.values().stream()
             .filter(waiter ->

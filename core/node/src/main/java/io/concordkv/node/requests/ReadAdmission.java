@@ -2,6 +2,7 @@ package io.concordkv.node.requests;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.LateBound;
 import io.concordkv.node.api.Reply;
 import io.concordkv.replica.Replica;
 import java.util.function.BooleanSupplier;
@@ -11,9 +12,21 @@ public final class ReadAdmission {
   private final Replica replica;
   private final LinearizableReads linearizable;
   private final BooleanSupplier witness;
-  private BooleanSupplier serves = () -> true;
+  private final LateBound<BooleanSupplier> serves = new LateBound<>("the guard of reads");
 
   /// @param witness whether this member is a witness, which has no data
+  /// @param serves false while a split forbids reads
+  public ReadAdmission(
+      Replica replica,
+      LinearizableReads linearizable,
+      BooleanSupplier witness,
+      BooleanSupplier serves) {
+    this(replica, linearizable, witness);
+    admitWhile(serves);
+  }
+
+  /// @deprecated use the constructor with the guard. This one requires [#admitWhile]
+  @Deprecated
   public ReadAdmission(Replica replica, LinearizableReads linearizable, BooleanSupplier witness) {
     this.replica = replica;
     this.linearizable = linearizable;
@@ -22,7 +35,7 @@ public final class ReadAdmission {
 
   /// Refuses reads while a split keeps `serves` false.
   public void admitWhile(BooleanSupplier serves) {
-    this.serves = serves;
+    this.serves.set(serves);
   }
 
   /// Runs `read` at once if it is serializable, otherwise as soon as it is linearizable. Fails
@@ -35,7 +48,7 @@ public final class ReadAdmission {
   void admit(boolean serializable, long stalenessNanos, Reply<?> reply, Runnable wanted) {
     Runnable read =
         () -> {
-          if (serves.getAsBoolean()) {
+          if (serves.get().getAsBoolean()) {
             wanted.run();
           } else {
             reply.failed(new ConcordException(ErrorCode.SHARD_IS_SPLIT));

@@ -3,6 +3,7 @@ package io.concordkv.node.shard;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.LateBound;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.Workers.Lane;
 import io.concordkv.mvcc.Mutation;
@@ -70,9 +71,10 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
   private final Duration leaseGrace;
   private final ShardListener listener;
   private final ShardJournal journal = new ShardJournal();
-  private Supplier<@Nullable ConcordException> clusterRefusal = () -> null;
+  private final LateBound<Supplier<@Nullable ConcordException>> clusterRefusal =
+      new LateBound<>("the guard of the cluster's role");
+  private final LateBound<BooleanSupplier> allUpgraded = new LateBound<>("the guard of upgrades");
   private boolean installing;
-  private BooleanSupplier allUpgraded = () -> true;
   private boolean closed;
 
   /// Opens the state in `engine`, which must be deterministic. An empty state begins at `start`.
@@ -193,22 +195,22 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
 
   /// Sets the source of the knowledge whether all members can read the tables of this release.
   public void sendFilesIf(BooleanSupplier upgraded) {
-    allUpgraded = upgraded;
+    allUpgraded.set(upgraded);
   }
 
   /// Whether all members know [ClusterFeature#HISTORIES].
   public boolean areAllUpgraded() {
-    return allUpgraded.getAsBoolean();
+    return allUpgraded.get().getAsBoolean();
   }
 
   /// Sets the source of the reason why this member serves no shard as a primary.
   public void obey(Supplier<@Nullable ConcordException> refusal) {
-    clusterRefusal = refusal;
+    clusterRefusal.set(refusal);
   }
 
   /// The reason why this member serves no shard as a primary; null: there is none.
   public @Nullable ConcordException clusterRefusal() {
-    return clusterRefusal.get();
+    return clusterRefusal.get().get();
   }
 
   /// The error for writes, linearizable reads and renewals of leases; null: the shard serves them.
@@ -234,7 +236,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
 
   /// As [#clientRefusal()], if the reason is the role of the shard or of the cluster.
   public @Nullable ConcordException roleRefusal() {
-    var refusal = clusterRefusal.get();
+    var refusal = clusterRefusal();
     return refusal != null || journal.role() == ShardRole.PRIMARY
         ? refusal
         : CopyErrors.of(
@@ -366,7 +368,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
 
   @Override
   public boolean hasPortableFiles() {
-    return allUpgraded.getAsBoolean() || new LsmFootprint(engine).valueFileBytes() == 0;
+    return areAllUpgraded() || new LsmFootprint(engine).valueFileBytes() == 0;
   }
 
   @Override

@@ -1,0 +1,27 @@
+package io.concordkv.base;
+
+import org.jspecify.annotations.Nullable;
+
+/// A part that its owner gets after its construction, because each needs the other. A forgotten
+/// part fails at its first use, where a default could disable a check. This class is internal.
+public final class LateBound<T> {
+  private final String name;
+  private @Nullable T part;
+
+  /// @param name of the part, for the error
+  public LateBound(String name) {
+    this.name = name;
+  }
+
+  public void set(T part) {
+    this.part = part;
+  }
+
+  /// @throws InvariantError if the part was not set
+  public T get() {
+    if (part == null) {
+      throw new InvariantError(name + " is set before its first use");
+    }
+    return part;
+  }
+}
