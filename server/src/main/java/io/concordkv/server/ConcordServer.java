@@ -36,7 +36,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.SocketAddress;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -152,8 +151,9 @@ public final class ConcordServer implements AutoCloseable {
     var gate = new ConnectionGate(node.fileBudget(), node.memory(), clients.connections());
     var ports = new ClientPorts(loop, gate);
     var setUp = new AuthenticationGate(node.defaultShard().access(), config.auth().required());
-    var interceptors = new ArrayList<ServerInterceptor>(List.of(others.clients(), setUp));
-    features.reversed().forEach(feature -> interceptors.addAll(feature.interceptors().reversed()));
+    // The documentation of the package `server.call` lists all checks of a call in their order.
+    List<ServerInterceptor> interceptors =
+        List.of(others.clients(), setUp, assembled.primaryGate(), assembled.site());
     var limits = limits(config, node.memory());
     var tls = config.tls();
     try {

@@ -26,17 +26,19 @@ import io.concordkv.server.tenant.TenantService;
 import io.concordkv.server.trace.CallTracer;
 import java.util.List;
 
-/// The list of all features of a server, and their four parts that the core of the server calls.
+/// The list of all features of a server, and their parts that the core of the server calls.
 ///
 /// @param validators check the writes
 /// @param hotspots observe the calls
 /// @param site adds a remark to the health
+/// @param primaryGate leads clients away from a standby
 /// @param tracer starts the spans of calls
 record FeatureAssembly(
     List<ServerFeature> features,
     KnownValidators validators,
     Hotspots hotspots,
     LocalSite site,
+    PrimaryGate primaryGate,
     CallTracer tracer) {
   static FeatureAssembly of(
       ServerContext server,
@@ -48,6 +50,7 @@ record FeatureAssembly(
     var validators = new KnownValidators(node, config.plugins());
     var hotspots = new Hotspots(server.keyspaces(), node.memory());
     var site = new LocalSite(node);
+    var primaryGate = new PrimaryGate(node, server.clients().connections());
     var load = new LoadRecorder(node, config.httpRules().metrics(), calls, loop::schedule);
     var notices = new ValidatorNotices(node.id(), others.members(), others.channels());
     var queries =
@@ -78,10 +81,11 @@ record FeatureAssembly(
             shadows,
             new StandbyService(node.standby(), new ProtectedTenants(node)::admit),
             site,
-            new PrimaryGate(node, server.clients().connections())),
+            primaryGate),
         validators,
         hotspots,
         site,
+        primaryGate,
         tracing == null ? CallTracer.OFF : tracing);
   }
 }

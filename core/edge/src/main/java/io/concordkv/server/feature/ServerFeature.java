@@ -32,7 +32,8 @@ public interface ServerFeature extends MetricSource {
     return List.of();
   }
 
-  /// They get all gRPC calls that arrive at a port, those of a later feature first.
+  /// @deprecated the server names its interceptors itself, and does not call this method
+  @Deprecated
   default List<ServerInterceptor> interceptors() {
     return List.of();
   }

@@ -34,7 +34,9 @@ public final class LocalSite implements ServerInterceptor, ServerFeature {
     });
   }
 
+  @Deprecated
   @Override
+  @SuppressWarnings("InlineMeSuggester")
   public List<ServerInterceptor> interceptors() {
     return List.of(this);
   }

@@ -105,7 +105,9 @@ public final class PrimaryGate implements ServerInterceptor, ServerFeature {
     return role.follows() || role == PairRole.FENCED;
   }
 
+  @Deprecated
   @Override
+  @SuppressWarnings("InlineMeSuggester")
   public List<ServerInterceptor> interceptors() {
     return List.of(this);
   }
