@@ -65,9 +65,7 @@ final class RegisteredMembers {
   /// registration writes the same key, and keeps its place in the order.
   private SortedMap<String, List<String>> joinWithRetries(String name, List<String> own)
       throws InterruptedException {
-    for (long pauseMillis = FIRST_PAUSE_MILLIS;
-        ;
-        pauseMillis = Math.min(2 * pauseMillis, MAX_PAUSE_MILLIS)) {
+    for (int retries = 0; ; retries++) {
       try {
         return join(name, own);
       } catch (ClientException failure) {
@@ -75,7 +73,7 @@ final class RegisteredMembers {
           throw failure;
         }
         LOG.warn("waiting for the discovery service problem=\"{}\"", failure.getMessage());
-        Thread.sleep(RetryBackoff.jitter(pauseMillis));
+        Thread.sleep(RetryBackoff.millis(FIRST_PAUSE_MILLIS, MAX_PAUSE_MILLIS, retries));
       }
     }
   }

@@ -3,6 +3,7 @@ package io.concordkv.cli.sink;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.ShownText;
+import io.concordkv.client.failure.RetryBackoff;
 import io.concordkv.plugin.ChangeSink;
 import io.concordkv.plugin.ChangeSinkFactory;
 import io.concordkv.plugin.DeliveryException;
@@ -176,7 +177,7 @@ final class SinkDelivery implements AutoCloseable {
     long millis =
         Math.clamp(
             TimeUnit.MILLISECONDS.convert(failure.pause),
-            Math.min(FIRST_PAUSE_MILLIS << Math.min(failures - 1, 16), MAX_PAUSE_MILLIS),
+            RetryBackoff.doubled(FIRST_PAUSE_MILLIS, MAX_PAUSE_MILLIS, failures - 1),
             MAX_REQUESTED_PAUSE.toMillis());
     status.failed(subject + ": " + failure.text, millis);
     for (; millis > 0; millis -= FIRST_PAUSE_MILLIS) {

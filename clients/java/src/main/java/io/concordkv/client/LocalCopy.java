@@ -161,11 +161,11 @@ public final class LocalCopy implements AutoCloseable {
   }
 
   private void run(Watcher first) {
-    long pauseMillis = MIN_PAUSE_MILLIS;
+    int retries = 0;
     for (var loaded = first; !closed; loaded = null) {
       try (var current = loaded == null ? load() : loaded) {
         if (loaded == null) {
-          pauseMillis = MIN_PAUSE_MILLIS;
+          retries = 0;
           publish(null, true);
         }
         follow(current);
@@ -177,8 +177,8 @@ public final class LocalCopy implements AutoCloseable {
       if (calls.closed()) {
         return;
       }
-      LockSupport.parkNanos(RetryBackoff.jitter(pauseMillis) * 1_000_000);
-      pauseMillis = Math.min(2 * pauseMillis, MAX_PAUSE_MILLIS);
+      LockSupport.parkNanos(
+          RetryBackoff.millis(MIN_PAUSE_MILLIS, MAX_PAUSE_MILLIS, retries++) * 1_000_000);
     }
   }
 

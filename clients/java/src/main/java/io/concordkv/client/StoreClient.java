@@ -71,7 +71,7 @@ public final class StoreClient implements StoreCalls {
   /// @param lockNode the ID of the member that knows the locks of the transaction, or 0 for none
   CommitResponse commit(CommitRequest request, long lockNode) {
     long start = System.nanoTime();
-    long pauseMillis = FIRST_PAUSE_MILLIS;
+    int retries = 0;
     var first =
         request.getIdempotencyKey().isEmpty()
             ? request.toBuilder().setIdempotencyKey(StoreTransactions.newKey()).build()
@@ -98,8 +98,7 @@ public final class StoreClient implements StoreCalls {
       if (System.nanoTime() - start > RESEND_LIMIT.toNanos() || calls.closed()) {
         throw unknown;
       }
-      CallRouter.pause(RetryBackoff.jitter(pauseMillis));
-      pauseMillis = Math.min(MAX_PAUSE_MILLIS, 2 * pauseMillis);
+      CallRouter.pause(RetryBackoff.millis(FIRST_PAUSE_MILLIS, MAX_PAUSE_MILLIS, retries++));
     }
   }
 

@@ -17,8 +17,18 @@ public final class RetryBackoff {
 
   /// As [#millis(int)], but leaves half of the remaining time for the attempt.
   public static long millis(int retries, long remainingMillis) {
-    long pause = Math.min(FIRST_MILLIS << Math.min(retries, 10), MAX_MILLIS);
+    long pause = doubled(FIRST_MILLIS, MAX_MILLIS, retries);
     return jitter(Math.max(FIRST_MILLIS, Math.min(pause, remainingMillis / 2)));
+  }
+
+  /// Returns `firstMillis`, doubled for each of `retries` earlier pauses, up to `maxMillis`.
+  public static long doubled(long firstMillis, long maxMillis, int retries) {
+    return Math.min(firstMillis << Math.min(retries, 30), maxMillis);
+  }
+
+  /// As [#doubled], with [#jitter].
+  public static long millis(long firstMillis, long maxMillis, int retries) {
+    return jitter(doubled(firstMillis, maxMillis, retries));
   }
 
   /// Shortens a pause by up to a half.

@@ -1,5 +1,6 @@
 package io.concordkv.client.kv;
 
+import io.concordkv.client.failure.RetryBackoff;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ThreadLocalRandom;
 
@@ -20,7 +21,7 @@ public final class ConflictPause {
     if (run < EAGER_RUNS) {
       return false;
     }
-    long limit = Math.min(MAX_MILLIS, 1L << Math.min(run, 30));
+    long limit = RetryBackoff.doubled(1, MAX_MILLIS, run);
     try {
       Thread.sleep(ThreadLocalRandom.current().nextLong(limit) + 1);
       return true;

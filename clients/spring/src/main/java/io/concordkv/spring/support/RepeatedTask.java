@@ -1,6 +1,7 @@
 package io.concordkv.spring.support;
 
 import io.concordkv.client.ClientException;
+import io.concordkv.client.failure.RetryBackoff;
 import java.util.concurrent.CancellationException;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -28,16 +29,19 @@ public final class RepeatedTask implements AutoCloseable {
   }
 
   private void repeat(String name, Step step) {
-    long pauseMillis = 0;
+    int failures = 0;
     var logged = "";
     while (!closed) {
       try {
-        Thread.sleep(pauseMillis);
+        Thread.sleep(
+            failures == 0
+                ? 0
+                : RetryBackoff.doubled(FIRST_PAUSE_MILLIS, MAX_PAUSE_MILLIS, failures - 1));
         step.run();
-        pauseMillis = 0;
+        failures = 0;
         logged = "";
       } catch (InterruptedException | RuntimeException failure) {
-        pauseMillis = Math.min(MAX_PAUSE_MILLIS, Math.max(FIRST_PAUSE_MILLIS, 2 * pauseMillis));
+        failures++;
         if (!closed && !logged.equals(failure.toString())) {
           logged = failure.toString();
           LOG.warn(

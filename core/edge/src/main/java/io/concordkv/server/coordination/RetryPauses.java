@@ -1,15 +1,16 @@
 package io.concordkv.server.coordination;
 
+import io.concordkv.base.Backoff;
 import io.grpc.Status;
 import io.grpc.StatusException;
+import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
 
 /// Exponential backoff with jitter, for the attempts of one request on a virtual thread.
 final class RetryPauses {
-  private static final long FIRST_MILLIS = 20;
-  private static final long MAX_MILLIS = 2000;
+  private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(20), Duration.ofSeconds(2));
 
-  private long nextMillis = FIRST_MILLIS;
+  private int retries;
   private long totalMillis;
 
   /// The sum of the pauses so far.
@@ -19,9 +20,9 @@ final class RetryPauses {
 
   /// Waits before the next attempt.
   void await() throws StatusException {
-    long millis = ThreadLocalRandom.current().nextLong(nextMillis / 2, nextMillis);
+    long most = BACKOFF.pause(retries++).toMillis();
+    long millis = ThreadLocalRandom.current().nextLong(most / 2, most);
     totalMillis += millis;
-    nextMillis = Math.min(2 * nextMillis, MAX_MILLIS);
     try {
       Thread.sleep(millis);
     } catch (InterruptedException e) {

@@ -6,10 +6,10 @@ import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.JournalSink;
 import io.concordkv.backup.journal.JournalSource;
 import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.base.Backoff;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.env.Env;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// the job begins again with step 1.
 public final class CopyJob {
   private static final Duration LONGEST_PAUSE = Duration.ofSeconds(30);
+  private static final int MAX_DOUBLINGS = 4;
   private static final Duration LONGEST_RELAXED_POLL = Duration.ofSeconds(1);
   private static final int AGE_PER_POLL = 10;
 
@@ -63,7 +64,7 @@ public final class CopyJob {
   final Options options;
   final Listener listener;
   private @Nullable CopyAttempt attempt;
-  private Duration pause;
+  private int restarts;
   private @Nullable Long relaxedNanos;
   private boolean stopped;
 
@@ -85,7 +86,6 @@ public final class CopyJob {
     this.sink = sink;
     this.options = options;
     this.listener = listener;
-    pause = options.poll;
     env.loop().post(this::begin);
   }
 
@@ -125,17 +125,16 @@ public final class CopyJob {
   }
 
   void caughtUp(long askedNanos) {
-    pause = options.poll;
+    restarts = 0;
     listener.caughtUp(askedNanos);
   }
 
   void restart(ConcordException error) {
     if (!stopped) {
       attempt = null;
-      env.loop().after(pause, this::begin);
-      pause =
-          Collections.min(
-              List.of(pause.multipliedBy(2), options.poll.multipliedBy(16), LONGEST_PAUSE));
+      var backoff = new Backoff(options.poll, LONGEST_PAUSE);
+      env.loop().after(restarts == 0 ? options.poll : backoff.pause(restarts), this::begin);
+      restarts = Math.min(restarts + 1, MAX_DOUBLINGS);
       listener.sinkFailed(error);
     }
   }

@@ -1,5 +1,6 @@
 package io.concordkv.embedded.log;
 
+import io.concordkv.base.Backoff;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.Env;
@@ -24,8 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// Owned by the store's loop.
 public final class LogArchiver {
   private static final long STEP_BYTES = 1 << 20;
-  private static final Duration FIRST_RETRY = Duration.ofSeconds(1);
-  private static final Duration LAST_RETRY = Duration.ofSeconds(30);
+  private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(1), Duration.ofSeconds(30));
 
   private final Env env;
   private final Wal wal;
@@ -43,7 +43,7 @@ public final class LogArchiver {
   private boolean isCopying;
   private boolean stopped;
   private @Nullable String failure;
-  private Duration retry = FIRST_RETRY;
+  private int retries;
 
   /// The progress of the archive.
   ///
@@ -131,8 +131,7 @@ public final class LogArchiver {
     if (step.failure != null) {
       copy = null;
       failure = step.failure;
-      var _ = env.loop().after(retry, this::retryNow);
-      retry = retry.multipliedBy(2).compareTo(LAST_RETRY) > 0 ? LAST_RETRY : retry.multipliedBy(2);
+      var _ = env.loop().after(BACKOFF.pause(retries++), this::retryNow);
       var ready = List.copyOf(waiters);
       waiters.clear();
       ready.forEach(waiter -> waiter.then.accept(Optional.of(step.failure)));
@@ -140,7 +139,7 @@ public final class LogArchiver {
       copy = null;
       isCopying = false;
       failure = null;
-      retry = FIRST_RETRY;
+      retries = 0;
       archivedPosition = copying.segment.end();
       lastCommit = step.last;
       notifyWaiters();

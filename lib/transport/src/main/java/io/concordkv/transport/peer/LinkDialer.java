@@ -1,5 +1,6 @@
 package io.concordkv.transport.peer;
 
+import io.concordkv.base.Backoff;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.env.Timer;
 import java.net.InetSocketAddress;
@@ -104,10 +105,7 @@ final class LinkDialer {
   }
 
   private void backOff() {
-    long first = config.firstBackoff().toNanos();
-    long longest = config.maxBackoff().toNanos();
-    long wait = failures >= 20 ? longest : Math.min(longest, first << failures);
-    failures++;
+    long wait = new Backoff(config.firstBackoff(), config.maxBackoff()).pause(failures++).toNanos();
     long jittered = wait / 2 + config.random().nextLong(wait / 2 + 1);
     round = null;
     backoff = host.after(Duration.ofNanos(jittered), this::restart);
