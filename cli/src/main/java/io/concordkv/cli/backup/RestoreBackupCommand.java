@@ -347,7 +347,7 @@ final class RestoreBackupCommand extends OfRepository {
   }
 
   static ConcordException withNextStep(ConcordException error, boolean sentData) {
-    if (String.valueOf(error.getMessage()).contains("larger than max")) {
+    if (error.code() == ErrorCode.REQUEST_TOO_LARGE) {
       return new ConcordException(
           error.code(),
           error.getMessage()

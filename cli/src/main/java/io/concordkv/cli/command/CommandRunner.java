@@ -1,8 +1,10 @@
 package io.concordkv.cli.command;
 
+import io.concordkv.base.ErrorCode;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.outcome.ProgramVersion;
+import io.concordkv.cli.outcome.ServerErrors;
 import io.concordkv.client.ClientException;
 import java.io.UncheckedIOException;
 import java.util.List;
@@ -122,7 +124,7 @@ public final class CommandRunner {
   }
 
   private static boolean refusesLogin(ClientException.Rejected refused) {
-    return String.valueOf(refused.getMessage()).contains("authentication failed, ");
+    return ServerErrors.is(refused, ErrorCode.LOGIN_FAILED, ErrorCode.LOGIN_WITHOUT_PASSWORD);
   }
 
   private static String text(Exception failure, String keyspace) {

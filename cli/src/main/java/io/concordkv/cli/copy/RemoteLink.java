@@ -5,16 +5,15 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Scheduler;
+import io.concordkv.cli.outcome.ServerErrors;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.node.copy.ClusterCall;
 import io.concordkv.node.copy.ClusterLink;
 import io.concordkv.proto.v1.JournalRequest;
 import io.concordkv.server.wire.ByteStrings;
-import java.util.Comparator;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.stream.Stream;
 
 /// A [ClusterLink] through the service `Journals`.
 ///
@@ -41,7 +40,7 @@ public record RemoteLink(ConcordClient client, Scheduler loop) implements Cluste
                 }));
   }
 
-  /// The error of the server, by its text. Without an answer it is a timeout.
+  /// Converts the error of the server. Without a response, it is a timeout.
   private static ConcordException error(Throwable failure) {
     if (failure instanceof CompletionException && failure.getCause() != null) {
       return error(failure.getCause());
@@ -53,10 +52,10 @@ public record RemoteLink(ConcordClient client, Scheduler loop) implements Cluste
       return new ConcordException(ErrorCode.MEMBERS_TOO_OLD);
     }
     var code =
-        Stream.of(ErrorCode.values())
-            .filter(each -> text.startsWith(each.message()))
-            .max(Comparator.comparingInt(each -> each.message().length()))
-            .orElse(rejected.isTemporary() ? ErrorCode.TIMEOUT : ErrorCode.BAD_JOURNAL_CALL);
-    return new ConcordException(code, text);
+        ServerErrors.isTooLarge(rejected)
+            ? ErrorCode.REQUEST_TOO_LARGE
+            : ServerErrors.codeOf(rejected);
+    var unnamed = rejected.isTemporary() ? ErrorCode.TIMEOUT : ErrorCode.BAD_JOURNAL_CALL;
+    return new ConcordException(code == null ? unnamed : code, text);
   }
 }

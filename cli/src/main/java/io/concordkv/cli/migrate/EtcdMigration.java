@@ -7,6 +7,7 @@ import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.GoText;
 import io.concordkv.cli.source.KeySpan;
 import io.concordkv.cli.source.MigrationLog;
+import io.concordkv.cli.source.RevisionReads;
 import io.concordkv.cli.text.ByteText;
 import io.concordkv.client.ClientException;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
@@ -377,7 +378,7 @@ final class EtcdMigration implements AutoCloseable {
         from = page.next();
       }
     } catch (ClientException.Rejected e) {
-      if (!isCompacted(e)) {
+      if (!RevisionReads.isCompacted(e)) {
         throw e;
       }
       log.line("etcd has compacted revision " + revision + " during the comparison");
@@ -390,10 +391,6 @@ final class EtcdMigration implements AutoCloseable {
     }
     progress.compareComplete();
     return different == 0;
-  }
-
-  private static boolean isCompacted(ClientException.Rejected e) {
-    return String.valueOf(e.getMessage()).contains("required revision has been compacted");
   }
 
   private void compareKeys(Set<ByteString> keys) throws InterruptedException {

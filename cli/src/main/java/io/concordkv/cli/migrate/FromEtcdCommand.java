@@ -5,6 +5,7 @@ import io.concordkv.cli.command.GlobalOptions;
 import io.concordkv.cli.command.RootCommand;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.cli.outcome.ServerErrors;
 import io.concordkv.cli.print.ShownText;
 import io.concordkv.cli.source.KeySpan;
 import io.concordkv.cli.source.MigrationLog;
@@ -245,7 +246,7 @@ final class FromEtcdCommand implements Callable<Integer> {
       }
     } catch (ClientException.Rejected e) {
       // This user cannot copy them either, which --finish reports.
-      if (!PatientClient.says(e, "permission denied")) {
+      if (!ServerErrors.isDenied(e)) {
         throw e;
       }
     }

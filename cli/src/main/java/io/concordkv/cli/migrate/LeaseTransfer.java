@@ -1,7 +1,9 @@
 package io.concordkv.cli.migrate;
 
+import io.concordkv.base.ErrorCode;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.cli.outcome.ServerErrors;
 import io.concordkv.cli.source.ConcurrentCalls;
 import io.concordkv.client.ClientException;
 import io.concordkv.proto.etcdserverpb.LeaseStatus;
@@ -86,7 +88,7 @@ final class LeaseTransfer implements AutoCloseable {
       } catch (ClientException.OutcomeUnknown e) {
         // The next attempt shows whether the lease exists.
       } catch (ClientException.Rejected e) {
-        if (!PatientClient.says(e, "lease already exists")) {
+        if (!ServerErrors.is(e, ErrorCode.LEASE_EXISTS)) {
           throw e;
         }
         revokeEmpty(lease);

@@ -1,5 +1,6 @@
 package io.concordkv.cli.migrate;
 
+import io.concordkv.cli.outcome.ServerErrors;
 import io.concordkv.cli.print.ResultOutput;
 import io.concordkv.cli.print.ShownText;
 import io.concordkv.cli.source.KeySpan;
@@ -54,7 +55,7 @@ final class MigrationReport {
     try {
       return fact.read();
     } catch (ClientException.Rejected e) {
-      if (!PatientClient.says(e, "permission denied")) {
+      if (!ServerErrors.isDenied(e)) {
         throw e;
       }
       return "(not shown to this user)";

@@ -1,8 +1,10 @@
 package io.concordkv.cli.migrate;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.base.ErrorCode;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.cli.outcome.ServerErrors;
 import io.concordkv.cli.source.ConcurrentCalls;
 import io.concordkv.cli.source.KeySpan;
 import io.concordkv.cli.text.ByteText;
@@ -160,7 +162,7 @@ final class MigrationTarget {
       return false;
     } catch (ClientException.Rejected e) {
       if (isTooLarge(e)) {
-        throw new TooLarge(changes, String.valueOf(e.getMessage()));
+        throw new TooLarge(changes, e);
       }
       throw e;
     }
@@ -182,10 +184,7 @@ final class MigrationTarget {
   }
 
   private static boolean isTooLarge(ClientException.Rejected e) {
-    var text = String.valueOf(e.getMessage());
-    return text.contains("request is too large")
-        || text.contains("received message larger than max")
-        || text.contains("too many operations in txn request");
+    return ServerErrors.isTooLarge(e) || ServerErrors.is(e, ErrorCode.TOO_MANY_OPERATIONS);
   }
 
   private void lowerLimits(TooLarge refused) {
@@ -207,7 +206,7 @@ final class MigrationTarget {
               + "). Start its servers with a higher --max-request-bytes, as etcd's, and repeat this"
               + " command");
     }
-    if (String.valueOf(refused.getMessage()).contains("too many operations")) {
+    if (ServerErrors.is(refused.getCause(), ErrorCode.TOO_MANY_OPERATIONS)) {
       maxOperations = changes.size() / 2;
     } else {
       maxBytes = changes.stream().mapToLong(KeyChange::bytes).sum() / 2;
@@ -254,8 +253,8 @@ final class MigrationTarget {
   private static final class TooLarge extends RuntimeException {
     private final transient List<KeyChange> changes;
 
-    TooLarge(List<KeyChange> changes, String message) {
-      super(message, null, false, false);
+    TooLarge(List<KeyChange> changes, ClientException.Rejected refusal) {
+      super(refusal.getMessage(), refusal, false, false);
       this.changes = changes;
     }
   }

@@ -1,6 +1,7 @@
 package io.concordkv.cli.migrate;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.cli.outcome.ServerErrors;
 import io.concordkv.cli.source.MigrationLog;
 import io.concordkv.cli.source.UserListing;
 import io.concordkv.client.ClientException;
@@ -79,7 +80,7 @@ final class PatientClient implements AutoCloseable {
     try {
       return call(client -> client.auth().status()).getEnabled();
     } catch (ClientException.Rejected e) {
-      if (!says(e, "permission denied")) {
+      if (!ServerErrors.isDenied(e)) {
         throw e;
       }
       return true;
@@ -100,11 +101,6 @@ final class PatientClient implements AutoCloseable {
     } finally {
       var _ = call(client -> client.lease().revoke(id));
     }
-  }
-
-  /// Whether the text of `refusal` contains `text`.
-  static boolean says(ClientException.Rejected refusal, String text) {
-    return String.valueOf(refusal.getMessage()).contains(text);
   }
 
   /// Executes a call. The outcome of a write can still be unknown, which is never repeated here.

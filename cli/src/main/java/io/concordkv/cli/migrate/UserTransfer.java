@@ -1,5 +1,7 @@
 package io.concordkv.cli.migrate;
 
+import io.concordkv.base.ErrorCode;
+import io.concordkv.cli.outcome.ServerErrors;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.authpb.Permission;
@@ -111,7 +113,7 @@ final class UserTransfer {
       try {
         var _ = write.run();
       } catch (ClientException.Rejected exists) {
-        if (!String.valueOf(exists.getMessage()).contains("already exists")) {
+        if (!ServerErrors.is(exists, ErrorCode.USER_EXISTS, ErrorCode.ROLE_EXISTS)) {
           throw exists;
         }
       }

@@ -2,6 +2,7 @@ package io.concordkv.cli.shadow;
 
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.cli.outcome.ServerErrors;
 import io.concordkv.client.ClientException;
 import io.concordkv.mvcc.ImportedVersion;
 import io.concordkv.mvcc.lease.StoredLease;
@@ -108,7 +109,7 @@ final class BaseLoader {
       } catch (ClientException failure) {
         if (attempt == MAX_ATTEMPTS
             || (failure instanceof ClientException.Rejected rejected
-                && ShadowKeyspace.is(rejected, ErrorCode.SHADOW_CHANGED))) {
+                && ServerErrors.is(rejected, ErrorCode.SHADOW_CHANGED))) {
           term.problem("the load", "");
           throw failure;
         }

@@ -1,5 +1,7 @@
 package io.concordkv.cli.shadow;
 
+import io.concordkv.base.ErrorCode;
+import io.concordkv.cli.outcome.ServerErrors;
 import io.concordkv.cli.source.EtcdCluster;
 import io.concordkv.cli.source.RevisionReads;
 import io.concordkv.client.ClientException;
@@ -104,7 +106,7 @@ final class EtcdConnections implements EtcdAccess, AutoCloseable {
         var _ = client.lease().revoke(0);
         return false;
       } catch (ClientException refusal) {
-        if (String.valueOf(refusal.getMessage()).contains("corrupt cluster")) {
+        if (ServerErrors.is(refusal, ErrorCode.CORRUPT)) {
           return true;
         } else if (refusal instanceof ClientException.Rejected rejected && rejected.isNotFound()) {
           return false;

@@ -1,5 +1,6 @@
 package io.concordkv.cli.shadow;
 
+import io.concordkv.cli.outcome.ServerErrors;
 import io.concordkv.cli.print.GoText;
 import io.concordkv.cli.source.CopyProgress;
 import io.concordkv.cli.source.RevisionQueue;
@@ -74,7 +75,7 @@ final class FromEtcd implements ShadowDirection {
     } catch (ClientException.Compacted missed) {
       reloadAfterGap("etcd no longer has the revision " + (progress.position() + 1));
     } catch (ClientException.Rejected rejected) {
-      if (fragments || !String.valueOf(rejected.getMessage()).contains("exceeds maximum size")) {
+      if (fragments || !ServerErrors.isTooLarge(rejected)) {
         throw rejected;
       }
       fragments = true;

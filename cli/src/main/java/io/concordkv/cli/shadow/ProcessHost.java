@@ -1,6 +1,8 @@
 package io.concordkv.cli.shadow;
 
+import io.concordkv.base.ErrorCode;
 import io.concordkv.cli.outcome.CommandFailure;
+import io.concordkv.cli.outcome.ServerErrors;
 import io.concordkv.cli.print.ShownText;
 import io.concordkv.cli.source.ConcurrentCalls;
 import io.concordkv.cli.source.MigrationLog;
@@ -85,11 +87,11 @@ record ProcessHost(MigrationLog lines) implements ShadowHost {
       var text = rejected.endpoint() + ": " + rejected.getLocalizedMessage();
       if (ShadowKeyspace.isAboutLogin(rejected)) {
         return text + ". Start the follower with the current credentials of root in both stores";
-      } else if (text.contains("database space exceeded")) {
+      } else if (ServerErrors.is(rejected, ErrorCode.NO_SPACE)) {
         return text
             + ". The keyspace is full: raise its quota, and run `concord alarm disarm` there";
       }
-      return text.contains("too large") || text.contains("exceeds maximum size")
+      return ServerErrors.isTooLarge(rejected)
           ? text + ". Give ConcordKV the --max-request-bytes of etcd"
           : text;
     }

@@ -2,6 +2,7 @@ package io.concordkv.cli.shadow;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.cli.outcome.ServerErrors;
 import io.concordkv.cli.print.GoText;
 import io.concordkv.cli.source.EtcdCluster;
 import io.concordkv.cli.source.KeySpan;
@@ -82,7 +83,7 @@ final class ResponseComparison {
     } catch (RevisionReads.Compacted meanwhile) {
       // The next sample has a later revision.
     } catch (ClientException.Rejected rejected) {
-      if (!ShadowKeyspace.is(rejected, ErrorCode.SHADOW_LOADING)) {
+      if (!ServerErrors.is(rejected, ErrorCode.SHADOW_LOADING)) {
         throw rejected;
       }
     }

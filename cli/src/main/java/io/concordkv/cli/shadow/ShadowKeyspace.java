@@ -3,6 +3,7 @@ package io.concordkv.cli.shadow;
 import com.google.protobuf.ByteString;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.cli.outcome.ServerErrors;
 import io.concordkv.cli.source.RevisionReads;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
@@ -95,17 +96,14 @@ final class ShadowKeyspace implements ShadowStore, AutoCloseable {
   @Override
   public Failure classify(RuntimeException failure) {
     return switch (failure) {
-      case ClientException.Rejected rejected when is(rejected, ErrorCode.SHADOW_CHANGED) ->
+      case ClientException.Rejected rejected
+          when ServerErrors.is(rejected, ErrorCode.SHADOW_CHANGED) ->
           Failure.CONFLICT;
       case ClientException.Rejected rejected when rejected.isNotFound() -> Failure.NO_KEYSPACE;
       case ClientException.Rejected rejected when !rejected.isTemporary() -> Failure.OTHER;
       case ClientException _ -> Failure.UNAVAILABLE;
       default -> Failure.OTHER;
     };
-  }
-
-  static boolean is(ClientException.Rejected rejected, ErrorCode code) {
-    return String.valueOf(rejected.getMessage()).startsWith(code.message());
   }
 
   /// The granted times of all leases in seconds, by id.

@@ -1,5 +1,7 @@
 package io.concordkv.cli.shadow;
 
+import io.concordkv.base.ErrorCode;
+import io.concordkv.cli.outcome.ServerErrors;
 import io.concordkv.cli.print.GoText;
 import io.concordkv.cli.source.CopyProgress;
 import io.concordkv.cli.source.EtcdCluster;
@@ -256,11 +258,11 @@ final class ToEtcd implements ShadowDirection {
   private static RuntimeException explain(@Nullable Throwable failure, long revision) {
     var text = failure == null ? "" : String.valueOf(failure.getMessage());
     var limit = "";
-    if (text.contains("too many operations")) {
+    if (ServerErrors.is(failure, ErrorCode.TOO_MANY_OPERATIONS)) {
       limit = "--max-txn-ops";
-    } else if (text.contains("too large") || text.contains("larger than max")) {
+    } else if (ServerErrors.isTooLarge(failure)) {
       limit = "--max-request-bytes";
-    } else if (text.contains("database space exceeded")) {
+    } else if (ServerErrors.is(failure, ErrorCode.NO_SPACE)) {
       limit = "--quota-backend-bytes, and disarm its alarm";
     }
     return new ShadowObstacle(

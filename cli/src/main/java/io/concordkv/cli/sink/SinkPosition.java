@@ -6,6 +6,7 @@ import com.google.protobuf.util.JsonFormat;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.cli.outcome.ServerErrors;
 import io.concordkv.cli.transfer.RepeatedWrites;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.KvClient;
@@ -102,7 +103,7 @@ final class SinkPosition {
       return kv.range(read.setRevision(earlier.revision).build()).getKvsList().stream()
           .noneMatch(pair -> pair.getValue().toStringUtf8().equals(earlier.text));
     } catch (ClientException e) {
-      if (!String.valueOf(e.getMessage()).contains(ErrorCode.COMPACTED.message())) {
+      if (!ServerErrors.is(e, ErrorCode.COMPACTED)) {
         throw e;
       }
       return false;

@@ -1,5 +1,7 @@
 package io.concordkv.cli.source;
 
+import io.concordkv.base.ErrorCode;
+import io.concordkv.cli.outcome.ServerErrors;
 import io.concordkv.client.ClientException;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
@@ -25,7 +27,7 @@ public final class RevisionReads {
   private RevisionReads() {}
 
   public static boolean isCompacted(ClientException.Rejected rejected) {
-    return String.valueOf(rejected.getMessage()).contains("has been compacted");
+    return ServerErrors.is(rejected, ErrorCode.COMPACTED);
   }
 
   /// Reads from the called member's own data. It waits up to 5 s for a member that lags.
@@ -42,7 +44,7 @@ public final class RevisionReads {
         if (isCompacted(rejected)) {
           throw new Compacted(rejected);
         } else if (attempt == MAX_ATTEMPTS
-            || !String.valueOf(rejected.getMessage()).contains("future revision")) {
+            || !ServerErrors.is(rejected, ErrorCode.FUTURE_REVISION)) {
           throw rejected;
         }
         Thread.sleep(PAUSE);

@@ -1,6 +1,7 @@
 package io.concordkv.cli.transfer;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.cli.outcome.ServerErrors;
 import io.concordkv.cli.rows.RowFile;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.KvClient;
@@ -107,9 +108,8 @@ final class PairBatches {
 
   /// Whether the size or the content of a pair is the cause, so that other rows can pass.
   private static boolean isOfRow(ClientException.Rejected refused) {
-    var text = String.valueOf(refused.getMessage());
     return refused.isInvalidArgument()
         ? !refused.errorName().equals("USER_EMPTY") && !refused.errorName().equals("LOGIN_FAILED")
-        : text.contains("larger than max") || text.contains("exceeds maximum size");
+        : ServerErrors.isTooLarge(refused);
   }
 }

@@ -1,7 +1,6 @@
 package io.concordkv.server.rpc;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryAccount;
 import io.concordkv.base.budget.MemoryReservation;
@@ -288,8 +287,9 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
   /// A shard has only a text for the end of a watch. It ends with the text of the error.
   private static Status canceled(WatchResponse response) {
     var reason = response.getCancelReason();
-    if (reason.startsWith(ErrorCode.MEMORY_LIMIT.message())) {
-      return ErrorStatuses.of(new ConcordException(ErrorCode.TOO_MANY_REQUESTS, reason));
+    var overload = ErrorStatuses.ofWatchWithoutMemory(reason);
+    if (overload != null) {
+      return overload;
     } else if (response.getCompactRevision() > 0) {
       return COMPACTED;
     }

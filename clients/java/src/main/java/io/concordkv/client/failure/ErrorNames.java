@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// The names of the errors of members, such as `NO_LEADER`. A member sends the name in a trailer.
-/// Only here does the client read the text of an error: etcd and older members send no name.
+/// For etcd and older members, which send none, this class derives it from the text.
 public final class ErrorNames {
   private static final Metadata.Key<String> TRAILER =
       Metadata.Key.of("concord-error", Metadata.ASCII_STRING_MARSHALLER);

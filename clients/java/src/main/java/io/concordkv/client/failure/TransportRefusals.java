@@ -27,6 +27,14 @@ public final class TransportRefusals {
     return text != null && UNPROCESSED.stream().anyMatch(text::startsWith);
   }
 
+  /// Whether gRPC has refused a message for its size: in a server, or in this client.
+  public static boolean exceedsMessageLimit(Status status) {
+    var text = String.valueOf(status.getDescription());
+    return status.getCode() == Status.Code.RESOURCE_EXHAUSTED
+        && (text.contains("larger than max") || text.contains("exceeds maximum size"));
+  }
+
+  /// Whether a proxy has refused a request for its size.
   public static boolean isTooLarge(Status status) {
     var text = status.getDescription();
     return text != null && text.startsWith("HTTP status code 413");

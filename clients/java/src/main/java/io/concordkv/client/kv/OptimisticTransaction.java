@@ -1,6 +1,7 @@
 package io.concordkv.client.kv;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.client.failure.ErrorNames;
 import io.concordkv.proto.etcdserverpb.Compare;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
@@ -34,7 +35,6 @@ import org.jspecify.annotations.Nullable;
 /// setting `transactions` in its keyspaces, and may have 1,024 reads and writes in each. Within one
 /// etcd keyspace, it needs no setting, and a server accepts 128 keys by default.
 public final class OptimisticTransaction {
-  private static final String COMPACTED = "required revision has been compacted";
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();
 
@@ -374,7 +374,7 @@ public final class OptimisticTransaction {
       }
       return answer;
     } catch (RuntimeException failure) {
-      outdated |= revision > 0 && String.valueOf(failure.getMessage()).endsWith(COMPACTED);
+      outdated |= revision > 0 && ErrorNames.of(failure).equals("COMPACTED");
       throw failure;
     }
   }

@@ -7,11 +7,13 @@ import io.concordkv.proto.v1.IdentifyResponse;
 import io.concordkv.server.secure.ClientCertificate;
 import io.concordkv.server.secure.PassedClient;
 import io.concordkv.server.spec.MethodSpec;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +21,21 @@ import org.jspecify.annotations.Nullable;
 /// Writes the log entries of one gRPC call: one for each request and each keyspace that it names,
 /// when its outcome is known.
 public final class AuditedCall {
+  /// The denials that can have another status code. As in etcd, some are invalid arguments, and the
+  /// calls for locks report all errors as unknown.
+  private static final List<ErrorCode> DENIALS =
+      List.of(
+          ErrorCode.PERMISSION_DENIED,
+          ErrorCode.KEYSPACE_CLOSED,
+          ErrorCode.PORT_OF_OTHER_KEYSPACE,
+          ErrorCode.CERTIFICATE_OF_OTHER_KEYSPACE,
+          ErrorCode.CERTIFICATE_BLOCKED,
+          ErrorCode.TENANT_NEEDS_CLUSTER_ROOT,
+          ErrorCode.INVALID_AUTH_TOKEN,
+          ErrorCode.USER_EMPTY,
+          ErrorCode.LOGIN_FAILED,
+          ErrorCode.LOGIN_WITHOUT_PASSWORD);
+
   private static final Attributes.Key<AuditedCall> KEY =
       Attributes.Key.create("io.concordkv.audited-call");
 
@@ -191,7 +208,6 @@ public final class AuditedCall {
     }
   }
 
-  /// Etcd reports some denials as invalid arguments.
   private static String decision(Status status, String why) {
     if (status.isOk()) {
       return "permitted";
@@ -199,11 +215,7 @@ public final class AuditedCall {
     boolean denied =
         status.getCode() == Status.Code.PERMISSION_DENIED
             || status.getCode() == Status.Code.UNAUTHENTICATED
-            || why.startsWith(ErrorCode.TENANT_NEEDS_CLUSTER_ROOT.message())
-            || why.contains("permission denied")
-            || why.contains("invalid auth token")
-            || why.contains("user name is empty")
-            || why.contains("authentication failed");
+            || DENIALS.stream().anyMatch(code -> ErrorStatuses.mentions(why, code));
     return denied ? "denied" : "failed";
   }
 

@@ -1,7 +1,5 @@
 package io.concordkv.server.coordination;
 
-import io.concordkv.base.ConcordException;
-import io.concordkv.base.ErrorCode;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.proto.etcdserverpb.WatchRequest;
@@ -44,9 +42,8 @@ final class WatchedEvents implements AutoCloseable {
   }
 
   private static Status statusOf(String reason) {
-    return reason.startsWith(ErrorCode.MEMORY_LIMIT.message())
-        ? ErrorStatuses.of(new ConcordException(ErrorCode.TOO_MANY_REQUESTS, reason))
-        : Status.UNKNOWN.withDescription(reason);
+    var overload = ErrorStatuses.ofWatchWithoutMemory(reason);
+    return overload == null ? Status.UNKNOWN.withDescription(reason) : overload;
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.concordkv.server.health;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.keyspace.ShardName;
+import io.concordkv.server.wire.ErrorStatuses;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -44,7 +45,7 @@ public final class ShardedHealth implements KeyspaceHealth {
       var part = shards.subList(from, Math.min(shards.size(), from + SHARDS_AT_ONCE));
       for (var result : part.stream().map(shard -> start(shard, name)).toList()) {
         var problem = result.join();
-        if (!problem.isEmpty() && !problem.contains(ErrorCode.SHARD_IS_SPLIT.message())) {
+        if (!problem.isEmpty() && !ErrorStatuses.mentions(problem, ErrorCode.SHARD_IS_SPLIT)) {
           return problem;
         }
       }

@@ -68,6 +68,25 @@ public final class ErrorStatuses {
     return longest;
   }
 
+  /// Whether a member has refused a request for its size, before or after it has parsed it.
+  public static boolean isTooLarge(Status status) {
+    return codeOf(status) == ErrorCode.REQUEST_TOO_LARGE
+        || String.valueOf(status.getDescription()).contains("larger than max");
+  }
+
+  /// Whether `text` has the message of `code`. Use it only where etcd's API carries an error
+  /// without its status: in cancelled watches, health checks, and the errors of locks.
+  public static boolean mentions(String text, ErrorCode code) {
+    return text.contains(code.message());
+  }
+
+  /// The status of a watch that a member has cancelled for lack of memory; null for other reasons.
+  public static @Nullable Status ofWatchWithoutMemory(String cancelReason) {
+    return cancelReason.startsWith(ErrorCode.MEMORY_LIMIT.message())
+        ? of(new ConcordException(ErrorCode.TOO_MANY_REQUESTS, cancelReason))
+        : null;
+  }
+
   private static Status family(ErrorCode.Kind kind) {
     return switch (kind) {
       case CANCELED -> Status.CANCELLED;

@@ -155,20 +155,25 @@ public final class KeyspaceReads implements ShardComponent {
   private <T> void reserve(long bytes, Reply<T> reply, BiConsumer<Reply<T>, Long> read) {
     long limit = memory.limitBytes();
     long mostBytes = Math.min(limit, AnswerMemory.tolerated(bytes));
+    var reserved = new boolean[1];
     var first =
         new RequestStep<T>(
             reply,
             reply::done,
             error -> {
-              // The errors of reservations have a detail.
-              if (ErrorCode.ANSWER_TOO_LARGE.message().equals(error.getMessage())
-                  && mostBytes < limit) {
+              if (reserved[0] && error.code() == ErrorCode.ANSWER_TOO_LARGE && mostBytes < limit) {
                 reserve(Math.min(limit, mostBytes * GROWTH), reply, read);
               } else {
                 reply.failed(error);
               }
             });
-    memory.reserve(bytes, first, held -> read.accept(held, mostBytes));
+    memory.reserve(
+        bytes,
+        first,
+        held -> {
+          reserved[0] = true;
+          read.accept(held, mostBytes);
+        });
   }
 
   private void read(RangeQuery query, long mostBytes, Reply<Result.Ranged> reply) {

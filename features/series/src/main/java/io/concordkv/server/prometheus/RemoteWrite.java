@@ -5,7 +5,6 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
 import io.concordkv.base.ConcordException;
-import io.concordkv.base.ErrorCode;
 import io.concordkv.proto.v1.AppendSeriesRequest;
 import io.concordkv.proto.v1.RemoteSeries;
 import io.concordkv.proto.v1.RemoteSeriesList;
@@ -13,6 +12,7 @@ import io.concordkv.proto.v1.SeriesGrpc;
 import io.concordkv.proto.v1.SeriesPoints;
 import io.concordkv.server.points.SeriesName;
 import io.concordkv.server.points.SortedPoints;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.StatusException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -100,10 +100,7 @@ final class RemoteWrite {
               SeriesGrpc.getAppendMethod(),
               AppendSeriesRequest.newBuilder().addAllSeries(all).build());
     } catch (StatusException e) {
-      var text = String.valueOf(e.getStatus().getDescription());
-      if (all.isEmpty()
-          || !(text.contains(ErrorCode.REQUEST_TOO_LARGE.message())
-              || text.contains("larger than max"))) {
+      if (all.isEmpty() || !ErrorStatuses.isTooLarge(e.getStatus())) {
         throw e;
       }
       int points = all.getFirst().getTimesCount();
