@@ -13,7 +13,7 @@ import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.ForwardingEnv;
-import io.concordkv.cli.local.LocalCluster;
+import io.concordkv.base.env.RealDirectories;
 import io.concordkv.cli.print.GoText;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -54,7 +54,7 @@ public final class MemberProver implements RestoreProof.Prover, AutoCloseable {
 
   private void deleteRemains() throws IOException {
     if (Files.exists(directory)) {
-      LocalCluster.deleteTree(directory);
+      RealDirectories.deleteTree(directory);
     }
   }
 

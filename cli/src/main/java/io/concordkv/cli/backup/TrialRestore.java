@@ -13,8 +13,8 @@ import io.concordkv.base.crypt.Encryption;
 import io.concordkv.base.crypt.EncryptionKey;
 import io.concordkv.base.crypt.EncryptionKeys;
 import io.concordkv.base.env.Env;
+import io.concordkv.base.env.RealDirectories;
 import io.concordkv.base.env.RealEnv;
-import io.concordkv.cli.local.LocalCluster;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.Node;
 import io.concordkv.node.RestoredHashes;
@@ -103,7 +103,7 @@ record TrialRestore(
       throw new ConcordException(ErrorCode.STOPPED);
     } finally {
       env.closeFiles();
-      LocalCluster.deleteTree(directory);
+      RealDirectories.deleteTree(directory);
     }
   }
 

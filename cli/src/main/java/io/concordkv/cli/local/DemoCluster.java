@@ -1,5 +1,6 @@
 package io.concordkv.cli.local;
 
+import io.concordkv.base.env.RealDirectories;
 import io.concordkv.cli.config.CommandWords;
 import io.concordkv.cli.demo.SampleData;
 import io.concordkv.cli.demo.SampleLoad;
@@ -159,7 +160,7 @@ final class DemoCluster {
         .toList()
         .forEach(CompletableFuture::join);
     try {
-      LocalCluster.deleteTree(directory);
+      RealDirectories.deleteTree(directory);
       System.out.println("Stopped the demo and deleted its data.");
     } catch (IOException e) {
       System.err.println("Error: cannot delete " + directory + ": " + e);

@@ -385,10 +385,10 @@ public final class LocalCluster {
         var log = data.resolve("wal");
         if (Files.isSymbolicLink(log)) {
           var target = log.toRealPath();
-          deleteTree(target);
+          RealDirectories.deleteTree(target);
           deleteIfEmpty(target.resolveSibling(""));
         }
-        deleteTree(data);
+        RealDirectories.deleteTree(data);
         Files.deleteIfExists(log(node));
       }
       Files.delete(list);
@@ -409,6 +409,9 @@ public final class LocalCluster {
     }
   }
 
+  /// @deprecated use [RealDirectories#deleteTree]
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public static void deleteTree(Path root) throws IOException {
     RealDirectories.deleteTree(root);
   }

@@ -1,5 +1,6 @@
 package io.concordkv.cli.local;
 
+import io.concordkv.base.env.RealDirectories;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import java.io.IOException;
@@ -171,7 +172,7 @@ final class TrialLinks {
 
   void delete() throws IOException {
     if (!routes().isEmpty()) {
-      LocalCluster.deleteTree(folder);
+      RealDirectories.deleteTree(folder);
     }
   }
 

@@ -6,7 +6,7 @@ import picocli.CommandLine.IVersionProvider;
 /// The version of the supported API and the version of this program.
 public final class ProgramVersion implements IVersionProvider {
   /// The etcd API version, which clients compare.
-  public static final String API = "3.7.1";
+  public static final String API = ProgramBuild.ETCD_API;
 
   /// The version of this program, which the build writes.
   public static String own() {

@@ -20,7 +20,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.stream.Collectors;
 
 /// The command `concord recover --unsafe`: after a permanent loss of the quorum, makes the member
@@ -84,7 +83,7 @@ public final class RecoverCommand {
               + directory
               + ". Writes that only the lost members had are lost.");
       if (shards.isEmpty()) {
-        reportCluster(recover(directory, cluster), directory);
+        reportCluster(ForcedCluster.recover(directory, cluster), directory);
       } else {
         reportShards(recover(directory, cluster, shards));
         System.err.println(
@@ -107,22 +106,13 @@ public final class RecoverCommand {
         "Member %x is now the only member of cluster %x (log entry %d)."
             .formatted(done.member(), done.cluster(), done.index()));
     reportShards(done);
-    lostKeyspaces(done).ifPresent(warning -> System.err.println("WARNING: " + warning));
-    OmissionWarnings.keep(lostKeyspaces(done).stream().toList(), RealEnv.filesUnder(directory));
+    ForcedCluster.lostKeyspaces(done)
+        .ifPresent(warning -> System.err.println("WARNING: " + warning));
+    OmissionWarnings.keep(
+        ForcedCluster.lostKeyspaces(done).stream().toList(), RealEnv.filesUnder(directory));
     System.err.println(
         "WARNING: no other member of this cluster may ever run again. Start this one, check its"
             + " data, and add new members.");
-  }
-
-  /// The warning about keyspaces that the recovered member lacks.
-  static Optional<String> lostKeyspaces(Done done) {
-    return done.lost().isEmpty()
-        ? Optional.empty()
-        : Optional.of(
-            "these keyspaces are left out, since this member has no usable replica of one of their"
-                + " shards: "
-                + String.join(", ", done.lost())
-                + ". They stay without a leader: drop them, and restore those with a backup");
   }
 
   private static void reportShards(Done done) {
@@ -151,15 +141,6 @@ public final class RecoverCommand {
         directory,
         "recover",
         (env, then) -> UnsafeRecovery.shards(env, NodeConfig.DEFAULT, cluster, shards, by, then));
-  }
-
-  static Done recover(Path directory, long cluster) {
-    return OnLoop.await(
-        directory,
-        "recover",
-        (env, then) ->
-            UnsafeRecovery.run(
-                env, NodeConfig.DEFAULT, cluster, System.getProperty("user.name"), then));
   }
 
   private static Map<String, String> flags(List<String> arguments) {

@@ -15,7 +15,6 @@ import io.concordkv.cli.options.DiscoveryOptions;
 import io.concordkv.cli.options.JoinOptions;
 import io.concordkv.cli.options.RequestOptions;
 import io.concordkv.cli.options.ServerOptions;
-import io.concordkv.cli.outcome.ProgramVersion;
 import io.concordkv.cli.repository.MemberTargets;
 import io.concordkv.cli.restoration.RestoredDirectory;
 import io.concordkv.client.ConcordClient;
@@ -128,8 +127,8 @@ public final class RunningServer implements AutoCloseable {
     }
     LOG.info(
         "starting version={} api={} name={} data-dir={} pid={} commit={}",
-        ProgramVersion.own(),
-        ProgramVersion.API,
+        ProgramBuild.VERSION,
+        ProgramBuild.ETCD_API,
         options.name(),
         options.dataDir(),
         ProcessHandle.current().pid(),

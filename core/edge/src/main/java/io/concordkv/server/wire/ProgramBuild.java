@@ -6,6 +6,9 @@ import java.util.Objects;
 
 /// The version and the Git commit of this program, which the build records.
 public final class ProgramBuild {
+  /// The version of the etcd API, which clients compare.
+  public static final String ETCD_API = "3.7.1";
+
   public static final String VERSION =
       Objects.requireNonNullElse(
           ProgramBuild.class.getPackage().getImplementationVersion(), "development");
