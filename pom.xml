@@ -47,6 +47,7 @@
     <module>features/console</module>
     <module>server</module>
     <module>clients/java</module>
+    <module>member</module>
     <module>cli</module>
     <module>testing/sim</module>
     <module>testing/system</module>
@@ -142,6 +143,7 @@
       <dependency><groupId>io.concordkv</groupId><artifactId>server</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.concordkv</groupId><artifactId>client</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.concordkv</groupId><artifactId>sim</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.concordkv</groupId><artifactId>member</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.concordkv</groupId><artifactId>cli</artifactId><version>${project.version}</version></dependency>
 
       <dependency><groupId>io.grpc</groupId><artifactId>grpc-bom</artifactId><version>${grpc.version}</version><type>pom</type><scope>import</scope></dependency>
@@ -407,17 +409,6 @@
       </build>
     </profile>
     <profile>
-      <!-- testing/select.sh marks the modules whose tests are to run. Their dependencies are only built. -->
-      <id>not-selected</id>
-      <activation>
-        <property><name>selected</name></property>
-        <file><missing>${basedir}/target/selected</missing></file>
-      </activation>
-      <properties>
-        <maven.test.skip>true</maven.test.skip>
-      </properties>
-    </profile>
-    <profile>
       <!-- `make dist` lists the dependencies of the shipped modules. Those of the console have the scope `provided`. -->
       <id>bom</id>
       <build>
@@ -432,7 +423,7 @@
               <outputFormat>json</outputFormat>
               <outputReactorProjects>false</outputReactorProjects>
               <!-- On their own, these modules resolve other versions than the shipped ones. They are listed as parts of the others. -->
-              <excludeArtifactId>backup,base,client,edge,embedded,index,inspection,mvcc,node,plugin,plugins,proto,raft,replica,series,server,shadow,storage,testkit,tls,transport,txn</excludeArtifactId>
+              <excludeArtifactId>backup,base,client,edge,embedded,index,inspection,member,mvcc,node,plugin,plugins,proto,raft,replica,series,server,shadow,storage,testkit,tls,transport,txn</excludeArtifactId>
               <skipAttach>true</skipAttach>
             </configuration>
           </plugin>

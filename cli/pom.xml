@@ -16,8 +16,8 @@
   </properties>
 
   <dependencies>
+    <dependency><groupId>io.concordkv</groupId><artifactId>member</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>server</artifactId></dependency>
-    <dependency><groupId>io.concordkv</groupId><artifactId>console</artifactId><scope>runtime</scope></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>client</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>node</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>backup</artifactId></dependency>
@@ -32,53 +32,12 @@
     <dependency><groupId>io.concordkv</groupId><artifactId>raft</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>base</artifactId></dependency>
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java-util</artifactId></dependency>
-    <dependency>
-      <!-- gRPC would bring the variant for Android. -->
-      <groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>33.6.0-jre</version><scope>runtime</scope>
-      <exclusions><exclusion><groupId>com.google.j2objc</groupId><artifactId>j2objc-annotations</artifactId></exclusion></exclusions>
-    </dependency>
     <dependency><groupId>de.siegmar</groupId><artifactId>fastcsv</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>org.jline</groupId><artifactId>jline</artifactId></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
     <dependency><groupId>org.snakeyaml</groupId><artifactId>snakeyaml-engine</artifactId></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId></dependency>
-    <dependency>
-      <groupId>software.amazon.awssdk</groupId><artifactId>s3</artifactId><version>${aws.version}</version>
-      <exclusions>
-        <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>netty-nio-client</artifactId></exclusion>
-        <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>apache-client</artifactId></exclusion>
-        <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>apache5-client</artifactId></exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <!-- The SDK loads it for roles and web identities. -->
-      <groupId>software.amazon.awssdk</groupId><artifactId>sts</artifactId><version>${aws.version}</version><scope>runtime</scope>
-      <exclusions>
-        <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>netty-nio-client</artifactId></exclusion>
-        <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>apache-client</artifactId></exclusion>
-        <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>apache5-client</artifactId></exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <!-- The SDK loads it for profiles with single sign-on. -->
-      <groupId>software.amazon.awssdk</groupId><artifactId>sso</artifactId><version>${aws.version}</version><scope>runtime</scope>
-      <exclusions>
-        <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>netty-nio-client</artifactId></exclusion>
-        <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>apache-client</artifactId></exclusion>
-        <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>apache5-client</artifactId></exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <!-- The SDK loads it for the tokens of an sso-session. -->
-      <groupId>software.amazon.awssdk</groupId><artifactId>ssooidc</artifactId><version>${aws.version}</version><scope>runtime</scope>
-      <exclusions>
-        <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>netty-nio-client</artifactId></exclusion>
-        <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>apache-client</artifactId></exclusion>
-        <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>apache5-client</artifactId></exclusion>
-      </exclusions>
-    </dependency>
-    <dependency><groupId>software.amazon.awssdk</groupId><artifactId>url-connection-client</artifactId><version>${aws.version}</version></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>jul-to-slf4j</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>testkit</artifactId><scope>test</scope></dependency>
   </dependencies>

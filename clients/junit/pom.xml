@@ -18,7 +18,7 @@
 
   <dependencies>
     <dependency><groupId>io.concordkv</groupId><artifactId>client</artifactId></dependency>
-    <dependency><groupId>io.concordkv</groupId><artifactId>cli</artifactId><optional>true</optional></dependency>
+    <dependency><groupId>io.concordkv</groupId><artifactId>member</artifactId><optional>true</optional></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-api</artifactId><version>${junit.version}</version><scope>provided</scope></dependency>
     <dependency><groupId>org.springframework</groupId><artifactId>spring-test</artifactId><version>${spring.version}</version><scope>provided</scope></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot</artifactId><version>${boot.version}</version><scope>provided</scope></dependency>

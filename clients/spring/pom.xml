@@ -26,7 +26,7 @@
     <dependency><groupId>org.springframework.integration</groupId><artifactId>spring-integration-core</artifactId><version>${integration.version}</version><optional>true</optional></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>${micrometer.version}</version><optional>true</optional></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
-    <dependency><groupId>io.concordkv</groupId><artifactId>cli</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.concordkv</groupId><artifactId>member</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>junit</artifactId><version>${project.version}</version><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-test</artifactId><version>${boot.version}</version><scope>test</scope></dependency>
     <dependency><groupId>org.yaml</groupId><artifactId>snakeyaml</artifactId><version>2.7</version><scope>test</scope></dependency>

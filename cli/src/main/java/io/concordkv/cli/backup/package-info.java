@@ -1,4 +1,4 @@
-/// The command `concord backup`.
+/// The command `concord backup`, and the test restores of a member.
 ///
 /// This package is internal.
 @NullMarked

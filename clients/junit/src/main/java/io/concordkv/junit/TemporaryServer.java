@@ -73,7 +73,8 @@ final class TemporaryServer implements AutoCloseable {
 
   private static boolean fitsThisProcess() {
     return Runtime.version().feature() >= 25
-        && TemporaryServer.class.getResource("/io/concordkv/cli/Concord.class") != null;
+        && TemporaryServer.class.getResource("/io/concordkv/cli/process/RunningServer.class")
+            != null;
   }
 
   /// @param shards 0: an etcd keyspace
