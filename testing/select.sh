@@ -1,8 +1,9 @@
 #!/bin/sh
 # Prints the folders of modules.
-#   select.sh --folders [MODULE]  all modules, or those with these names or folders: `raft,mvcc`; all others: `!raft,mvcc`
-#   select.sh --changed [BASE]    the modules with changes since BASE, for `mvn -pl`. Without it: those with uncommitted changes,
-#                                 or else those of the last commit. It marks them for a build with -Dselected.
+#   select.sh --folders [MODULE]    all modules, or those with these names or folders: `raft,mvcc`; all others: `!raft,mvcc`
+#   select.sh --changed [BASE]      the modules with changes since BASE, for `mvn -pl`. Without it: those with uncommitted changes,
+#                                   or else those of the last commit.
+#   select.sh --dependents FOLDERS  the other modules that use one of these. It needs `make build-tests`.
 set -eu
 cd "$(dirname "$0")/.."
 modules=$(for pom in */pom.xml */*/pom.xml; do
@@ -22,18 +23,21 @@ if [ "$1" = --folders ]; then
   exit
 fi
 
-rm -f ./*/target/selected ./*/*/target/selected target/tests-compiled
+if [ "$1" = --dependents ]; then
+  for module in $(echo "$modules" | grep -vxF "$(echo "$2" | tr , '\n')"); do
+    if grep -qsF "$(echo "$2" | tr , '\n' | sed "s|.*|$(pwd -P)/&/target/|")" "$module/target/test-classpath"; then echo "$module"; fi
+  done | paste -sd , -
+  exit
+fi
+
 files=$(git diff --name-only "${2:-HEAD}" --)$(echo && git ls-files --others --exclude-standard)
 [ -n "$files${2:-}" ] || files=$(git diff --name-only HEAD~ -- 2>/dev/null || git ls-files)
-# These tests check the manual and the CI scripts.
-if echo "$files" | grep -q -e '\.md$' -e '^\.ci/'; then files=$(echo "$files" && echo testing/rules/); fi
+# These tests check the manual, the targets and the CI scripts.
+if echo "$files" | grep -q -e '\.md$' -e '^\.ci/' -e '^Makefile$' -e '^make/'; then files=$(echo "$files" && echo testing/rules/); fi
 folders=$(for module in $modules; do if echo "$files" | grep -q "^$module/"; then echo "$module"; fi; done)
 echo "check: changed modules: $(echo "${folders:-none}" | paste -sd ' ' -)" >&2
 unchecked=$(echo "$files" | grep -v -e '^$' -e '\.md$' -e "$(echo "$modules" | sed 's|.*|^&/|')" | head -n 5 | paste -sd ' ' -)
 if [ -n "$unchecked" ]; then
   echo "check: only  .ci/run  and its groups check files outside the Java modules, such as: $unchecked" >&2
 fi
-for folder in $folders; do
-  mkdir -p "$folder/target" && : >"$folder/target/selected"
-done
 echo "$folders" | paste -sd , -

@@ -17,7 +17,7 @@ final class CiStagesTest {
       List.of("test-all", "test-clients", "test-unit", "test-e2e");
 
   private final Path root = ProjectLayout.checkout();
-  private final String makefile = Files.readString(root.resolve("Makefile"));
+  private final String makefile = ProjectLayout.makefiles();
   private final List<List<String>> stages =
       Files.readAllLines(root.resolve(".ci/stages")).stream()
           .filter(line -> !line.isBlank() && !line.startsWith("#"))
@@ -54,7 +54,7 @@ final class CiStagesTest {
   @Test
   void each_stage_has_a_name_of_its_own_and_a_documented_group() throws IOException {
     assertThat(stages).map(stage -> stage.get(1)).doesNotHaveDuplicates();
-    assertThat(Files.readString(root.resolve("CONTRIBUTING.md")))
+    assertThat(Files.readString(root.resolve("docs/internals/testing.md")))
         .contains(stages.stream().map(stage -> "`" + stage.getFirst() + "`").toList());
   }
 

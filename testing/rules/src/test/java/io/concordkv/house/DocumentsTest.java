@@ -93,9 +93,9 @@ class DocumentsTest {
   }
 
   @Test
-  void make_targets_exist() {
+  void make_targets_exist() throws IOException {
     var targets =
-        matches(Pattern.compile("(?m)^([a-z][a-z0-9-]*):"), read(ROOT.resolve("Makefile")))
+        matches(Pattern.compile("(?m)^([a-z][a-z0-9-]*):"), ProjectLayout.makefiles())
             .collect(Collectors.toSet());
     var missing = new ArrayList<String>();
     documents()
@@ -111,7 +111,7 @@ class DocumentsTest {
   void commands_name_tests_that_exist() throws IOException {
     var classes = testClasses();
     var texts = new TreeMap<>(documents());
-    texts.put(Path.of("Makefile"), read(ROOT.resolve("Makefile")));
+    texts.put(Path.of("Makefile"), ProjectLayout.makefiles());
     var missing = new ArrayList<String>();
     texts.forEach((file, text) ->
         matches(TESTS, text)

@@ -14,7 +14,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /// The modules of the project below one root package. A module owns the package with its name.
-/// `edge` and the features share the package `server`, and Maven keeps their order.
+/// `edge` and the features share the package `server`, and `member` shares `cli`. Maven keeps their
+/// order.
 ///
 /// @param root prefix of all packages
 record ProjectLayout(String root) {
@@ -105,7 +106,9 @@ record ProjectLayout(String root) {
             "mvcc",
             "node"));
     SEES.put("spring", List.of("client", "proto", "tls"));
-    SEES.put("junit", List.of("client", "proto", "cli", "node"));
+    // These packages of `cli` start a member, and are in the module `member`.
+    SEES.put(
+        "junit", List.of("client", "proto", "cli.config", "cli.options", "cli.process", "node"));
     // Contains only tests, each in the package that it tests.
     SEES.put("stress", List.of());
   }
@@ -160,14 +163,19 @@ record ProjectLayout(String root) {
           "node.leases",
           "node.access",
           "node.members",
+          "node.health",
+          "node.etcdfile",
           "node.maintenance",
+          "node.limits",
+          "node.shadow",
           "node.transaction",
           "node.control",
           "node.sharded",
           "node.cut",
           "node.copy",
           "node.standby",
-          "node");
+          "node",
+          "node.join");
 
   /// The modules in which a node is a deterministic function of its inputs.
   static final List<String> DETERMINISTIC =
@@ -193,6 +201,17 @@ record ProjectLayout(String root) {
 
   static Path checkout() {
     return Path.of(System.getProperty("concord.root", "../.."));
+  }
+
+  /// The text of the Makefile and of the files that it includes.
+  static String makefiles() throws IOException {
+    var text = new StringBuilder(Files.readString(checkout().resolve("Makefile")));
+    try (var files = Files.list(checkout().resolve("make"))) {
+      for (var file : files.sorted().toList()) {
+        text.append(Files.readString(file));
+      }
+    }
+    return text.toString();
   }
 
   /// Imports the compiled classes of every module except `proto`, which is generated.

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// Rules that keep every test in a part of the build. CONTRIBUTING.md describes the tags.
+/// Rules that keep every test in a part of the build. docs/internals/testing.md has the tags.
 final class TestParts {
   private static final Pattern KNOWN_TAG =
       Pattern.compile("@Tag\\(\"(smoke|heavy|long|scaled|protocol|upgrade)\"\\)");

@@ -70,6 +70,7 @@ final class LauncherIT {
     for (var file : List.of("Makefile", "pom.xml")) {
       Files.copy(BIN.resolveSibling(file), checkout.resolve(file));
     }
+    Files.createSymbolicLink(checkout.resolve("make"), BIN.resolveSibling("make").toAbsolutePath());
     var plan = Ran.program(Map.of(), "", List.of("make", "-C", checkout.toString(), "-n", target));
     assertThat(plan.succeeded()).contains(" package");
   }

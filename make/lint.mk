@@ -1,0 +1,28 @@
+##@ Lint other languages
+
+lint-all: lint lint-cpp lint-go lint-python lint-typescript lint-chart lint-queries lint-ci ## run the linters and type checkers of all languages
+
+lint-cpp: ## check the C++ client with clang-format and clang-tidy
+	@clients/cpp/check.sh --lint
+
+lint-go: ## lint the Go client, and check the format of the conformance tests
+	@clients/go/check.sh --lint && testing/conformance/check.sh --lint
+
+lint-python: ## lint the Python client and the contract, and check the client's types
+	@clients/python/check.sh --lint && clients/contract/check.sh --lint
+
+lint-typescript: $(compiled) ## lint the TypeScript client and the console, and check their types
+	@clients/typescript/check.sh --lint && features/console/check.sh --lint
+
+lint-ci: ## lint the GitHub workflows and the shell scripts; .ci/install provides actionlint and shellcheck
+	@PATH="$$PWD/target/tools/bin:$$PATH" && actionlint .github/workflows/*.yml && \
+	  shellcheck --severity=warning .ci/run .ci/install bin/* $$(git ls-files '*.sh')
+
+lint-queries: ## check types and lint of the scripts of bench-queries
+	@bench/queries/run.sh lint
+
+lint-chart: ## lint and render the Helm chart, and check the scripts of test-kubernetes
+	@testing/kubernetes/run.sh lint
+
+lint-deploy: ## lint the Dockerfile and the manifests for Kubernetes
+	@deploy/check.sh
