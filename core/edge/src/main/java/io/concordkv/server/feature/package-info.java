@@ -1,4 +1,4 @@
-/// The interface between a server and its features. `CONTRIBUTING.md` says how to add one.
+/// The interface between a server and its features. To add one, see `docs/internals/recipes.md`.
 ///
 /// This package is internal.
 @NullMarked

@@ -7,6 +7,8 @@
 ///
 /// Keyspaces without partitions have [TailWriter], [ChunkPacker] and [ChunkReader] instead.
 ///
+/// The reasons are in docs/decisions/0029-series-are-ordinary-keys.md.
+///
 /// This package is internal.
 @NullMarked
 package io.concordkv.server.series;
