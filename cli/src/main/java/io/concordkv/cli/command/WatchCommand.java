@@ -1,6 +1,6 @@
 package io.concordkv.cli.command;
 
-import io.concordkv.cli.job.ChildProgram;
+import io.concordkv.cli.job.JobProgram;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.GoText;
@@ -141,7 +141,7 @@ final class WatchCommand extends ClientCommand {
               "ETCD_WATCH_EVENT_TYPE", GoText.quoted(event.getType().name()),
               "ETCD_WATCH_KEY", GoText.quoted(event.getKv().getKey()),
               "ETCD_WATCH_VALUE", GoText.quoted(event.getKv().getValue()));
-      int exit = ChildProgram.start(out(), program, variables).await();
+      int exit = JobProgram.start(out(), program, variables).await();
       if (exit != 0) {
         throw new CommandFailure(
             ExitCode.ERROR,

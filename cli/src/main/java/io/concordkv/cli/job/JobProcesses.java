@@ -32,11 +32,11 @@ public final class JobProcesses {
   /// Older processes below this one, such as the `tee` of `concord lock … > >(tee log)`.
   private final Set<ProcessHandle> foreign;
 
-  private final ChildProgram program;
+  private final JobProgram program;
   private final Set<ProcessHandle> seen = new HashSet<>();
   private final Set<ProcessHandle> terminated = new HashSet<>();
 
-  public JobProcesses(Supplier<ChildProgram> start) {
+  public JobProcesses(Supplier<JobProgram> start) {
     adopting =
         CallerState.isLinuxCommand() && LinuxCalls.call("prctl", PR_SET_CHILD_SUBREAPER, 1) == 0;
     foreign = adopting ? ProcessHandle.current().descendants().collect(toSet()) : Set.of();
@@ -54,7 +54,7 @@ public final class JobProcesses {
     }
   }
 
-  public ChildProgram program() {
+  public JobProgram program() {
     return program;
   }
 

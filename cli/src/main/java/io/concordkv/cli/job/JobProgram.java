@@ -13,10 +13,12 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /// A program that a command has started with the caller's environment. Its input is empty, so it
 /// does not consume that of a script.
-public final class ChildProgram {
+public final class JobProgram {
   private static final File NOTHING = new File("/dev/null");
   private static final Executor OWN_THREAD =
       task -> Thread.ofPlatform().daemon().name("child program").start(task);
@@ -25,7 +27,7 @@ public final class ChildProgram {
   private final CompletableFuture<Integer> exit;
   private final CompletableFuture<Void> output;
 
-  private ChildProgram(
+  private JobProgram(
       ProcessHandle process, CompletableFuture<Integer> exit, CompletableFuture<Void> output) {
     this.process = process;
     this.exit = exit;
@@ -34,17 +36,26 @@ public final class ChildProgram {
 
   /// @param variables added to its environment
   /// @throws CommandFailure if it cannot be started
-  public static ChildProgram start(
+  public static JobProgram start(
       ResultOutput out, List<String> words, Map<String, String> variables) {
+    return start(out, words, variables, null);
+  }
+
+  /// @param started receives the program as a [Process]; null: the caller needs none
+  public static JobProgram start(
+      ResultOutput out,
+      List<String> words,
+      Map<String, String> variables,
+      @Nullable Consumer<Process> started) {
     out.flush();
     var environment = CallerState.environment();
     environment.putAll(variables);
     try {
-      if (!out.isOfProcess() || !CallerState.isLinuxCommand()) {
-        return startPortably(out, words, environment);
+      if (started != null || !out.isOfProcess() || !CallerState.isLinuxCommand()) {
+        return startPortably(out, words, environment, started == null ? _ -> {} : started);
       }
       var process = LinuxSpawn.start(words, environment);
-      return new ChildProgram(
+      return new JobProgram(
           process,
           CompletableFuture.supplyAsync(() -> LinuxSpawn.await(process), OWN_THREAD),
           CompletableFuture.allOf());
@@ -54,8 +65,12 @@ public final class ChildProgram {
     }
   }
 
-  private static ChildProgram startPortably(
-      ResultOutput out, List<String> words, Map<String, String> environment) throws IOException {
+  private static JobProgram startPortably(
+      ResultOutput out,
+      List<String> words,
+      Map<String, String> environment,
+      Consumer<Process> started)
+      throws IOException {
     var builder = new ProcessBuilder(words).redirectInput(NOTHING);
     var own = builder.environment();
     own.keySet().retainAll(environment.keySet());
@@ -72,7 +87,8 @@ public final class ChildProgram {
       builder.redirectErrorStream(true);
     }
     var program = builder.start();
-    return new ChildProgram(
+    started.accept(program);
+    return new JobProgram(
         program.toHandle(),
         program.onExit().thenApply(Process::exitValue),
         CompletableFuture.runAsync(() -> copy(program, out), OWN_THREAD));

@@ -1,8 +1,8 @@
 package io.concordkv.cli.lock;
 
 import io.concordkv.cli.command.CommandSession;
-import io.concordkv.cli.job.ChildProgram;
 import io.concordkv.cli.job.JobProcesses;
+import io.concordkv.cli.job.JobProgram;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.client.coordination.HeldLock;
@@ -69,7 +69,7 @@ final class LockedJob {
     }
     var variables =
         Map.of("ETCD_LOCK_KEY", lock.key(), "ETCD_LOCK_REV", Long.toString(lock.revision()));
-    var job = new JobProcesses(() -> ChildProgram.start(session.out(), words, variables));
+    var job = new JobProcesses(() -> JobProgram.start(session.out(), words, variables));
     var exit = job.program().exit();
     var _ = exit.whenComplete((_, _) -> events.release());
     var _ = lock.lost().thenRun(events::release);

@@ -4,6 +4,7 @@ import io.concordkv.proto.v1.CertificateExpiry;
 import io.concordkv.proto.v1.MemberReport;
 import io.concordkv.server.secure.MemberTls;
 import io.concordkv.server.secure.MemberTls.NamedFiles;
+import io.concordkv.server.wire.SettingValue;
 import io.concordkv.tls.TlsContext;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -21,15 +22,42 @@ public final class OwnCertificates {
 
   private final List<NamedFiles> files = new ArrayList<>();
   private final MemberTls member;
+  private final @Nullable TlsContext clients;
+  private final List<SettingValue> settings;
   private volatile Optional<String> latestRejection = Optional.empty();
 
   /// @param clients the context of the ports for clients; null: they have no TLS
   public OwnCertificates(@Nullable TlsContext clients, MemberTls member) {
+    this(clients, member, List.of());
+  }
+
+  /// @deprecated use the constructor with a [MemberTls]
+  @Deprecated
+  public OwnCertificates(@Nullable TlsContext clients, List<SettingValue> settings) {
+    this(clients, MemberTls.DEFAULT, settings);
+  }
+
+  private OwnCertificates(
+      @Nullable TlsContext clients, MemberTls member, List<SettingValue> settings) {
+    this.clients = clients;
+    this.settings = settings;
     this.member = member;
     if (clients != null) {
       files.add(new NamedFiles("cert-file", "trusted-ca-file", clients));
     }
     files.addAll(member.files());
+  }
+
+  /// @deprecated keep the argument of the constructor
+  @Deprecated
+  public @Nullable TlsContext clients() {
+    return clients;
+  }
+
+  /// @deprecated keep the argument of the constructor
+  @Deprecated
+  public List<SettingValue> settings() {
+    return settings;
   }
 
   List<CertificateExpiry> expiries() {
