@@ -1,5 +1,8 @@
 package io.concordkv.client.transaction;
 
+import static io.concordkv.client.transaction.TransactionReads.range;
+import static io.concordkv.client.transaction.TransactionReads.single;
+
 import com.google.protobuf.ByteString;
 import io.concordkv.client.kv.AtomicAdds;
 import io.concordkv.client.kv.PrefixRange;
@@ -7,29 +10,20 @@ import io.concordkv.client.kv.TransactionTurn;
 import io.concordkv.proto.etcdserverpb.Compare;
 import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
 import io.concordkv.proto.etcdserverpb.PutRequest;
-import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.proto.v1.Add;
 import io.concordkv.proto.v1.CommitRequest;
 import io.concordkv.proto.v1.Condition;
 import io.concordkv.proto.v1.KeyRange;
-import io.concordkv.proto.v1.RangeResult;
-import io.concordkv.proto.v1.ReadRequest;
-import io.concordkv.proto.v1.ReadResponse;
-import io.concordkv.proto.v1.ReadVersion;
 import io.concordkv.proto.v1.Write;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -40,67 +34,22 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Reads go to the cluster once for each key. Writes stay in memory until the block ends; reads see
 /// them. The commit is one request. An object is valid in its block only, and for one thread.
-///
-/// All reads of a run are true at one point in time, the *read point*. For each etcd keyspace, the
-/// transaction knows a revision that is not later than the read point.
-/// - A pair that is not newer than this revision is true at the read point, too.
-/// - Any other result moves the read point: the cluster checks that all earlier reads are still
-///   true. Otherwise the block runs again.
-///
-/// A request for locks also reads the keys that the block will probably need ([ContendedKeys]).
-/// Such a pair counts as a read only when the block asks for it.
-///
-/// A block that only scans cannot lock by writes. Its next run gets all ranges of the earlier runs
-/// in one read, which the cluster takes under short locks. If the block needs no others, the run
-/// cannot fail.
 public final class ClientTransaction {
   /// Maximum number of keys that [#scan] returns.
   public static final int MAX_SCANNED_KEYS = 10_000;
 
-  /// Maximum number of keys and ranges that a repeated run reads at its start.
-  private static final int MAX_REPEATED_READS = 1000;
-
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();
 
-  private final StoreCalls calls;
   private final TransactionIsolation isolation;
-  private final ClientLocks locks;
-  private final ContendedKeys contended;
   private final TransactionTurn turn;
-
-  /// Results of keys that the block has not asked for. They are true at the read point.
-  private final Map<KeyRange, RangeResult> early = new HashMap<>();
-
-  /// The pairs that the block has read. A missing key has a default instance.
-  private final Map<KeyRange, KeyValue> pairs = new HashMap<>();
-
-  private final Map<KeyRange, ReadVersion> versions = new LinkedHashMap<>();
-
-  /// The stores of all reads.
-  private final Set<Store> stores = new HashSet<>();
-
-  /// Not for sharded keyspaces: the shard of a key is known only after its read.
-  private final Map<String, Long> revisions = new HashMap<>();
-
+  private final TransactionReads reads;
   private final Map<String, NavigableMap<ByteString, Write>> writes = new TreeMap<>();
 
   /// Adds whose sums are not computed. Each follows the write of its key, if there is one.
   private final Map<KeyRange, Add> adds = new LinkedHashMap<>();
 
   private final List<Condition> conditions = new ArrayList<>(0);
-  private boolean outdated;
-
-  /// The keys and ranges that this run has asked for, also in a read that failed.
-  private final Set<KeyRange> asked = new LinkedHashSet<>();
-
-  /// Whether all results come from one read under locks.
-  private boolean exact;
-
-  /// A store with revisions of its own: an etcd keyspace, or a shard of a sharded one.
-  ///
-  /// @param shard 0: the only one
-  private record Store(String keyspace, long shard) {}
 
   ClientTransaction(
       StoreCalls calls,
@@ -108,58 +57,17 @@ public final class ClientTransaction {
       ClientLocks locks,
       ContendedKeys contended,
       TransactionTurn turn) {
-    this.calls = calls;
     this.isolation = isolation;
-    this.locks = locks;
-    this.contended = contended;
     this.turn = turn;
+    reads = new TransactionReads(calls, isolation, locks, contended, turn);
   }
 
   TransactionTurn turn() {
     return turn;
   }
 
-  /// Locks and reads the keys of earlier runs before the block begins.
-  ///
-  /// @param read the single keys
-  /// @param asked all keys and ranges
-  void repeat(Collection<KeyRange> written, Collection<KeyRange> read, Collection<KeyRange> asked) {
-    boolean scans = asked.stream().anyMatch(range -> !range.getRangeEnd().isEmpty());
-    if (written.isEmpty()
-        && scans
-        && isolation.checksReads()
-        && asked.size() <= MAX_REPEATED_READS) {
-      readLocked(asked);
-      return;
-    }
-    var reads = isolation.checksReads() ? read : List.<KeyRange>of();
-    expect(reads, locks.expect(written, reads));
-  }
-
-  private void readLocked(Collection<KeyRange> ranges) {
-    var request = ReadRequest.newBuilder().addAllRanges(ranges).setLimit(MAX_SCANNED_KEYS);
-    try {
-      var answer = calls.read(request.setLock(true).build());
-      expect(ranges, answer.getResultsList());
-      exact = answer.getLocked();
-    } catch (RuntimeException failure) {
-      // The block reads range by range, and meets the failure there if it lasts.
-      if (!calls.isLockFailure(failure)) {
-        throw failure;
-      }
-    }
-  }
-
-  /// Takes results that were all true at one point in time. Only before the first read.
-  private void expect(Collection<KeyRange> ranges, List<RangeResult> results) {
-    var result = results.iterator();
-    for (var range : ranges) {
-      if (result.hasNext()) {
-        var next = result.next();
-        early.put(range, next);
-        know(range, next);
-      }
-    }
+  TransactionReads reads() {
+    return reads;
   }
 
   /// Returns the value of a key, or nothing if the key does not exist.
@@ -171,7 +79,7 @@ public final class ClientTransaction {
     if (write != null) {
       return write.hasPut() ? Optional.of(write.getPut().getValue()) : Optional.empty();
     }
-    var pair = stored(keyspace, key);
+    var pair = reads.stored(keyspace, key);
     return pair.getModRevision() == 0 ? Optional.empty() : Optional.of(pair.getValue());
   }
 
@@ -180,34 +88,9 @@ public final class ClientTransaction {
     return written == null ? null : written.get(key);
   }
 
-  /// The pair of a key without this run's writes; a default instance if it is missing.
-  KeyValue stored(String keyspace, ByteString key) {
-    var range = single(keyspace, key);
-    if (!pairs.containsKey(range)) {
-      find(List.of(range));
-    }
-    return Objects.requireNonNull(pairs.get(range));
-  }
-
-  /// Takes a pair that the block has read in another way, before all reads of this object.
-  void adopt(ByteString key, KeyValue pair) {
-    var result = RangeResult.newBuilder();
-    if (pair.getModRevision() > 0) {
-      result.addPairs(pair).setCount(1);
-    }
-    asked.add(single("", key));
-    note(single("", key), result.build());
-  }
-
   /// Adds a condition to the commit.
   void require(String keyspace, Compare condition) {
     conditions.add(Condition.newBuilder().setKeyspace(keyspace).setCompare(condition).build());
-  }
-
-  /// Returns the exception that ends this run, after which the block runs again.
-  RuntimeException abandon() {
-    outdated = true;
-    return new TransactionConflictException();
   }
 
   /// Returns the value of a key as text.
@@ -224,16 +107,8 @@ public final class ClientTransaction {
   /// @throws io.concordkv.client.ClientException.Rejected with the code `ABORTED` if another
   ///   transaction has the lock for more than 1 s. The message names it
   public Optional<ByteString> getForUpdate(String keyspace, ByteString key) {
-    lock(keyspace, key);
+    reads.lock(keyspace, key);
     return get(keyspace, key);
-  }
-
-  void lock(String keyspace, ByteString key) {
-    var range = List.of(single(keyspace, key));
-    awaitTurn(range);
-    boolean first = versions.isEmpty() && early.isEmpty() && isolation.checksReads();
-    var reads = first ? range : List.<KeyRange>of();
-    expect(reads, locks.lock(range, reads));
   }
 
   /// As [#getForUpdate(String, ByteString)], for text.
@@ -258,41 +133,10 @@ public final class ClientTransaction {
         some.stream()
             .distinct()
             .map(key -> single(keyspace, key))
-            .filter(range -> !pairs.containsKey(range))
+            .filter(range -> !reads.has(range))
             .forEach(missing::add));
     if (!missing.isEmpty()) {
-      find(missing);
-    }
-  }
-
-  private void awaitTurn(List<KeyRange> keys) {
-    for (var key : keys) {
-      if (turn.beforeRead(key.getKeyspace(), key.getKey())) {
-        early.clear();
-      }
-    }
-  }
-
-  /// Finds the pairs of single keys, if possible without a request.
-  private void find(List<KeyRange> keys) {
-    awaitTurn(keys);
-    if (versions.isEmpty() && early.isEmpty() && isolation.checksReads() && !locks.used()) {
-      var likely = contended.find(keys.get(0), System.nanoTime());
-      if (likely != null) {
-        expect(likely.read(), locks.expect(likely.written(), likely.read()));
-      }
-    }
-    var missing = new ArrayList<KeyRange>();
-    for (var key : keys) {
-      var known = early.remove(key);
-      if (known == null) {
-        missing.add(key);
-      } else {
-        note(key, known);
-      }
-    }
-    if (!missing.isEmpty()) {
-      load(missing);
+      reads.find(missing);
     }
   }
 
@@ -305,7 +149,7 @@ public final class ClientTransaction {
     var range = range(keyspace, key, end);
     computeAdds(each -> contains(range, each));
     var found = new TreeMap<ByteString, ByteString>(ORDER);
-    stored(keyspace, key, end).forEach(pair -> found.put(pair.getKey(), pair.getValue()));
+    reads.stored(keyspace, key, end).forEach(pair -> found.put(pair.getKey(), pair.getValue()));
     var written = writes.get(keyspace);
     if (written != null) {
       var inside = written.tailMap(key, true);
@@ -319,26 +163,6 @@ public final class ClientTransaction {
           });
     }
     return found;
-  }
-
-  /// The pairs of a range without this run's writes.
-  List<KeyValue> stored(String keyspace, ByteString key, ByteString end) {
-    var range = range(keyspace, key, end);
-    var result = early.remove(range);
-    if (result == null) {
-      result = load(List.of(range)).get(0);
-    } else {
-      note(range, result);
-    }
-    if (result.getCount() > MAX_SCANNED_KEYS) {
-      throw new IllegalArgumentException(
-          "a transaction scans at most "
-              + MAX_SCANNED_KEYS
-              + " keys at once, not "
-              + result.getCount()
-              + ": scan smaller ranges");
-    }
-    return result.getPairsList();
   }
 
   /// As [#scan], for the keys that begin with `prefix`.
@@ -357,10 +181,7 @@ public final class ClientTransaction {
         some.stream()
             .map(PrefixRange::of)
             .forEach(each -> missing.add(range(keyspace, each.key(), each.end()))));
-    if (!early.keySet().containsAll(missing)) {
-      var results = load(List.copyOf(missing)).iterator();
-      missing.forEach(range -> early.put(range, results.next()));
-    }
+    reads.fetch(missing);
   }
 
   /// Buffers a write without a lease until the commit. It replaces an earlier write of the key in
@@ -447,7 +268,7 @@ public final class ClientTransaction {
     if (write != null) {
       put(keyspace, AtomicAdds.apply(add, write.getPut()));
     } else {
-      var pair = stored(keyspace, key);
+      var pair = reads.stored(keyspace, key);
       put(keyspace, AtomicAdds.apply(add, pair));
       if (!isolation.checksReads()) {
         require(keyspace, AtomicAdds.unchanged(key, pair));
@@ -460,13 +281,13 @@ public final class ClientTransaction {
     var keys = adds.keySet().stream().filter(selected).toList();
     var unknown = keys.stream().filter(key -> !isReadOrWritten(key)).toList();
     if (!unknown.isEmpty()) {
-      find(unknown);
+      reads.find(unknown);
     }
     keys.forEach(key -> computeAdd(key.getKeyspace(), key.getKey()));
   }
 
   private boolean isReadOrWritten(KeyRange key) {
-    return pairs.containsKey(key) || buffered(key.getKeyspace(), key.getKey()) != null;
+    return reads.has(key) || buffered(key.getKeyspace(), key.getKey()) != null;
   }
 
   private static boolean contains(KeyRange range, KeyRange key) {
@@ -485,95 +306,6 @@ public final class ClientTransaction {
         .put(key, write.setKeyspace(keyspace).build());
   }
 
-  private static KeyRange single(String keyspace, ByteString key) {
-    return KeyRange.newBuilder().setKeyspace(keyspace).setKey(key).build();
-  }
-
-  private static KeyRange range(String keyspace, ByteString key, ByteString end) {
-    return KeyRange.newBuilder().setKeyspace(keyspace).setKey(key).setRangeEnd(end).build();
-  }
-
-  private List<RangeResult> load(List<KeyRange> ranges) {
-    asked.addAll(ranges);
-    exact = false;
-    if (outdated) {
-      throw new TransactionConflictException();
-    }
-    boolean first = !isolation.checksReads() || versions.isEmpty();
-    // A known keyspace often answers with a pair that needs no check.
-    boolean known = ranges.stream().allMatch(each -> revisions.containsKey(each.getKeyspace()));
-    var answer = read(ranges, !first && !known);
-    boolean moved = !known || !isKnown(ranges, answer);
-    if (!first && known && moved) {
-      read(List.of(), true);
-    }
-    if (moved) {
-      early.clear();
-    }
-    for (int i = 0; i < ranges.size(); i++) {
-      note(ranges.get(i), answer.getResults(i));
-      // Only these keyspaces: the present revision of another one may be later than the read point.
-      if (moved) {
-        know(ranges.get(i), answer.getResults(i));
-      }
-    }
-    return answer.getResultsList();
-  }
-
-  /// Remembers the revision of an etcd keyspace at the read point.
-  private void know(KeyRange range, RangeResult result) {
-    if (result.getShardsCount() == 0) {
-      revisions.put(range.getKeyspace(), result.getRevision());
-    }
-  }
-
-  /// @param check whether the cluster checks all earlier reads after this one
-  private ReadResponse read(List<KeyRange> ranges, boolean check) {
-    var request = ReadRequest.newBuilder().addAllRanges(ranges).setLimit(MAX_SCANNED_KEYS);
-    if (check) {
-      request.addAllValidate(versions.values());
-    }
-    var answer = calls.read(request.build());
-    if (check && !answer.getUnchanged()) {
-      outdated = true;
-      throw new TransactionConflictException();
-    }
-    return answer;
-  }
-
-  /// Whether all results were true at the read point, too.
-  private boolean isKnown(List<KeyRange> ranges, ReadResponse answer) {
-    for (int i = 0; i < ranges.size(); i++) {
-      var range = ranges.get(i);
-      var result = answer.getResults(i);
-      if (!range.getRangeEnd().isEmpty()
-          || result.getPairsCount() == 0
-          || result.getPairs(0).getModRevision()
-              > revisions.getOrDefault(range.getKeyspace(), 0L)) {
-        return false;
-      }
-    }
-    return true;
-  }
-
-  private void note(KeyRange range, RangeResult result) {
-    if (result.getShardsCount() == 0) {
-      stores.add(new Store(range.getKeyspace(), 0));
-    }
-    result
-        .getShardsList()
-        .forEach(shard -> stores.add(new Store(range.getKeyspace(), shard.getShard())));
-    var version = ReadVersion.newBuilder().setRange(range).setCount(result.getCount());
-    if (range.getRangeEnd().isEmpty()) {
-      var pair = result.getPairsCount() == 0 ? KeyValue.getDefaultInstance() : result.getPairs(0);
-      pairs.put(range, pair);
-      version.setRevision(pair.getModRevision());
-    } else {
-      version.setRevision(result.getRevision()).addAllShards(result.getShardsList());
-    }
-    versions.put(range, version.build());
-  }
-
   /// The keys that this run has written, except by uncomputed adds.
   List<KeyRange> written() {
     var written = new ArrayList<KeyRange>();
@@ -582,50 +314,25 @@ public final class ClientTransaction {
     return written;
   }
 
-  /// The single keys that this run has read, in this order.
-  List<KeyRange> read() {
-    return versions.keySet().stream().filter(range -> range.getRangeEnd().isEmpty()).toList();
-  }
-
   /// The single keys that this run has both read and written, in the order of the reads.
   List<KeyRange> contended() {
-    return read().stream()
+    return reads.keys().stream()
         .filter(key -> buffered(key.getKeyspace(), key.getKey()) != null)
         .toList();
-  }
-
-  /// The keys and ranges that this run has requested from the cluster.
-  Set<KeyRange> asked() {
-    return asked;
-  }
-
-  /// Whether an earlier read is no longer true, so that this run cannot succeed.
-  boolean outdated() {
-    return outdated;
-  }
-
-  /// Whether a result may have changed between two checks, and changed back: a key was missing each
-  /// time, but existed in between. Only locks exclude this. The results of a single store need
-  /// none, since they are checked together.
-  private boolean mayHaveRecurred() {
-    var all = versions.values();
-    return isolation.checksReads()
-        && stores.size() > 1
-        && all.stream()
-            .anyMatch(each -> each.getCount() == 0 || !each.getRange().getRangeEnd().isEmpty());
   }
 
   /// Returns the request that commits this transaction, without a key and a rank. Empty: the reads
   /// need no commit.
   Optional<CommitRequest.Builder> commit() {
     computeAdds(key ->
-        isReadOrWritten(key) || versions.keySet().stream().anyMatch(range -> contains(range, key)));
-    if (writes.isEmpty() && adds.isEmpty() && (exact || !mayHaveRecurred())) {
+        isReadOrWritten(key)
+            || reads.versions().stream().anyMatch(read -> contains(read.getRange(), key)));
+    if (writes.isEmpty() && adds.isEmpty() && reads.areConsistent()) {
       return Optional.empty();
     }
     var request = CommitRequest.newBuilder().addAllConditions(conditions);
     if (isolation.checksReads()) {
-      request.addAllValidate(versions.values());
+      request.addAllValidate(reads.versions());
     }
     writes.values().forEach(each -> request.addAllWrites(each.values()));
     adds.forEach((key, add) ->

@@ -57,23 +57,23 @@ public record SpanningTransactions(
   private record Run(ClientTransaction transaction) implements SpanningRun {
     @Override
     public void adopt(Map<ByteString, KeyValue> pairs) {
-      pairs.forEach(transaction::adopt);
+      pairs.forEach(transaction.reads()::adopt);
     }
 
     @Override
     public List<KeyValue> read(String keyspace, List<ByteString> keys) {
       transaction.fetch(keyspace, keys);
-      return keys.stream().map(key -> transaction.stored(keyspace, key)).toList();
+      return keys.stream().map(key -> transaction.reads().stored(keyspace, key)).toList();
     }
 
     @Override
     public List<KeyValue> scan(String keyspace, PrefixRange range) {
-      return transaction.stored(keyspace, range.key(), range.end());
+      return transaction.reads().stored(keyspace, range.key(), range.end());
     }
 
     @Override
     public void lock(String keyspace, ByteString key) {
-      transaction.lock(keyspace, key);
+      transaction.reads().lock(keyspace, key);
     }
 
     @Override
@@ -100,7 +100,7 @@ public record SpanningTransactions(
 
     @Override
     public RuntimeException abandon() {
-      return transaction.abandon();
+      return transaction.reads().abandon();
     }
   }
 }

@@ -66,9 +66,9 @@ public final class StoreTransactions {
       for (int run = 1; run <= MAX_RUNS; run++) {
         var transaction = new ClientTransaction(calls, isolation, locks, contended, turn);
         try {
-          transaction.repeat(written, read, asked);
+          transaction.reads().repeat(written, read, asked);
           var result = block.apply(transaction);
-          if (!transaction.outdated()) {
+          if (!transaction.reads().outdated()) {
             var commit = transaction.commit();
             if (commit.isEmpty()) {
               return result;
@@ -79,7 +79,7 @@ public final class StoreTransactions {
             }
           }
         } catch (RuntimeException failure) {
-          if (!transaction.outdated() && !calls.isConflict(failure)) {
+          if (!transaction.reads().outdated() && !calls.isConflict(failure)) {
             throw failure;
           }
           reason = ". The last reason: " + failure.getMessage();
@@ -87,8 +87,8 @@ public final class StoreTransactions {
           turn.afterRun(transaction::written);
         }
         written.addAll(transaction.written());
-        read.addAll(transaction.read());
-        asked.addAll(transaction.asked());
+        read.addAll(transaction.reads().keys());
+        asked.addAll(transaction.reads().asked());
         contended.add(written, read, System.nanoTime());
         turn.beforeRerun(run, transaction.contended());
       }
