@@ -29,13 +29,14 @@ echo "$areas" | while read -r area module tests classes; do
   report=$out/$area
   rm -rf "$report"
   mkdir -p "$report"
+  code=$root/${module%:*} module=${module#*:}
   target=$root/$module/target
-  { printf '%s\n' "$target/test-classes" "$target/classes"; tr : '\n' <"$target/test-classpath"; } >"$report/classpath"
+  { printf '%s\n' "$code/target/classes" "$target/test-classes" "$target/classes"; tr : '\n' <"$target/test-classpath"; } >"$report/classpath"
   (
     cd "$module"
     "$JAVA_HOME/bin/java" -Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -cp "$out/lib/*" \
       org.pitest.mutationtest.commandline.MutationCoverageReport \
-      --classPathFile "$report/classpath" --mutableCodePaths "$target/classes" --sourceDirs src/main/java \
+      --classPathFile "$report/classpath" --mutableCodePaths "$code/target/classes" --sourceDirs "$code/src/main/java" \
       --targetClasses "$(qualified "${CLASSES:-$classes}")" --targetTests "$(qualified "${TESTS:-$tests}")" \
       --excludedGroups long --threads "${THREADS:-1}" --timeoutFactor 2 --timeoutConst "${TIMEOUT_MILLIS:-4000}" \
       --jvmArgs "-Xmx512m,-XX:+UseSerialGC,-XX:TieredStopAtLevel=1,--enable-native-access=ALL-UNNAMED,-Dconcord.root=$root" \

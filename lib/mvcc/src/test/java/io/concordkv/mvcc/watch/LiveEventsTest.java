@@ -14,6 +14,7 @@ import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.testkit.Simulation;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
@@ -49,7 +50,11 @@ final class LiveEventsTest {
     }
 
     Client watch(long from, boolean previous) {
-      stream.create(new WatchRequest(WATCHED, from, 0, previous, false, false, false, false));
+      return watch(WATCHED, from, previous);
+    }
+
+    Client watch(Span span, long from, boolean previous) {
+      stream.create(new WatchRequest(span, from, 0, previous, false, false, false, false));
       sink.drain(1);
       return this;
     }
@@ -106,6 +111,29 @@ final class LiveEventsTest {
         put("k"),
         new Mutation.Compact(store.revision() + 3));
     purge();
+  }
+
+  /// Tries each batch of four puts on three keys, with a watch for each range of these keys.
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void watches_with_overlapping_ranges_get_only_their_own_events(boolean previous) {
+    var clients = new LinkedHashMap<Span, Client>();
+    for (var ends : List.of("ac", "bd", "ab", "bc", "cd", "ad")) {
+      var span = new Span(Bytes.of(ends.substring(0, 1)), Bytes.of(ends.substring(1)));
+      clients.put(span, new Client(1000).watch(span, 0, previous));
+    }
+    var written = new ArrayList<Bytes>();
+    for (int batch = 0; batch < 81; batch++) {
+      var puts = new ArrayList<Operation.Put>();
+      for (int digit = 1; digit < 81; digit *= 3) {
+        puts.add(put(Character.toString('a' + batch / digit % 3)));
+        written.add(puts.getLast().key());
+      }
+      apply(puts.toArray(Mutation[]::new));
+    }
+    clients.forEach((span, client) ->
+        assertThat(client.read().stream().map(event -> event.pair().key()))
+            .containsExactlyElementsOf(written.stream().filter(span::contains).toList()));
   }
 
   @Test

@@ -64,7 +64,7 @@ final class MigrationCommands {
 
   private void run(String command, EtcdModel target, Body body) {
     var process = new SimProcess(world.simulation, command + processes++, world.story);
-    var keyspace = new SiteKeyspace(process, world.site);
+    var keyspace = new SiteKeyspace(process, world.site, world::losesResponse);
     var etcd = new EtcdNetwork(process, world.clusters, addresses(target));
     process.log("starts with " + etcd.addresses());
     var task =

@@ -2,6 +2,7 @@ package io.concordkv.sim.shadow;
 
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.command.ShadowCommand;
 import io.concordkv.node.command.ShadowMode;
 import io.concordkv.proto.v1.ShadowReport;
 import io.concordkv.proto.v1.ShadowReport.Phase;
@@ -22,6 +23,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /// The stores of one run, their clients, and the invariants.
 ///
@@ -65,9 +67,13 @@ final class MigrationWorld {
   private boolean unobservable;
   private int writes;
 
+  /// Chooses the commands whose responses are lost. Null in nine of ten seeds, which lose none.
+  private final @Nullable RandomGenerator losses;
+
   MigrationWorld(long seed, Consumer<String> lines) {
     simulation = new Simulation(seed).withoutFaultSites();
     random = simulation.random("migration");
+    losses = seed % 10 == 4 ? simulation.random("lost responses") : null;
     story = line -> lines.accept(simulation.nanos() / 1_000_000 + " ms: " + line);
     site =
         new SimSite(
@@ -79,6 +85,15 @@ final class MigrationWorld {
     site.start();
     simulation.observe(this::readStatus);
     simulation.world().post(this::tick);
+  }
+
+  /// Whether the response to `command` is lost, although it takes effect. That is most frequent for
+  /// those that open or close the keyspace.
+  boolean losesResponse(ShadowCommand command) {
+    boolean decisive =
+        command instanceof ShadowCommand.Update update
+            && (update.mode() == ShadowMode.OPEN) != isOpen();
+    return losses != null && losses.nextInt(decisive ? 2 : 20) == 0;
   }
 
   EtcdModel addCluster(List<String> keys) {

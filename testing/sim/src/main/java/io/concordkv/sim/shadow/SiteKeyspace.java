@@ -23,9 +23,13 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 
 /// The default keyspace of simulated members, as one process reaches it.
-record SiteKeyspace(SimProcess process, SimSite site) implements ShadowStore {
+///
+/// @param losesResponse whether the process gets no response to a command
+record SiteKeyspace(SimProcess process, SimSite site, Predicate<ShadowCommand> losesResponse)
+    implements ShadowStore {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   private <T> T call(BiConsumer<HostedShard, Reply<T>> request) {
@@ -74,7 +78,12 @@ record SiteKeyspace(SimProcess process, SimSite site) implements ShadowStore {
 
   @Override
   public ShadowStatus apply(ShadowCommand command) {
-    return ShadowMessages.status(call((shard, reply) -> shard.shadow().apply(command, reply)));
+    boolean lost = losesResponse.test(command);
+    var after = ShadowMessages.status(call((shard, reply) -> shard.shadow().apply(command, reply)));
+    if (lost) {
+      throw new SimProcess.NoResponse(site.name);
+    }
+    return after;
   }
 
   /// No run fills or damages the keyspace.

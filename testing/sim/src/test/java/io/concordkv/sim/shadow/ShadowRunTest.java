@@ -20,6 +20,14 @@ class ShadowRunTest {
     assertThat(marks).contains("shadow/switch", "shadow/rollback", "shadow/force/INCOMPLETE");
   }
 
+  /// These seeds lose the responses to commands that have taken effect.
+  @Test
+  void migrations_survive_unknown_outcomes() {
+    for (long seed = 24; seed <= 74; seed += 10) {
+      assertThat(ShadowRun.run(seed, _ -> {}).violation()).as("seed " + seed).isNull();
+    }
+  }
+
   @Test
   void a_waiting_switch_reports_no_success_after_a_forced_rollback() {
     assertThat(ShadowRun.run(77122, _ -> {}).violation()).isNull();

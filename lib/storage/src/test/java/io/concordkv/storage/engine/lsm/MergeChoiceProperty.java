@@ -87,6 +87,21 @@ final class MergeChoiceProperty {
         });
   }
 
+  /// Such a merge writes tables without any key.
+  @ParameterizedTest
+  @Tag("scaled")
+  @ValueSource(strings = {"level0-tables=2", "compaction=tiered tier-runs=2 level0-tables=3"})
+  void range_tombstones_hide_deeper_levels_after_a_merge_that_keeps_no_key(String settings) {
+    Gen.check(
+        Repetitions.of(4, 24),
+        gen -> {
+          var run = new Run(gen, settings);
+          run.open();
+          run.play(20);
+          run.deleteRanges(8);
+        });
+  }
+
   /// A step of a merge has 1 MiB.
   @Test
   void a_merge_of_several_steps_keeps_all_pairs() {
@@ -207,6 +222,23 @@ final class MergeChoiceProperty {
             gen.oneIn(deterministic ? 2 : 12)
                 ? Duration.ofSeconds(1)
                 : Duration.ofNanos(gen.below(4_000_000)));
+        compare();
+      }
+      restart();
+    }
+
+    void deleteRanges(int flushes) {
+      for (int i = 0; i < flushes; i++) {
+        int from = gen.below(KEYS);
+        var range = new KeyRange(key(from), key(from + gen.between(1, KEYS / 4)));
+        model.keySet().removeIf(range::contains);
+        engine().write(new WriteBatch().deleteRange(range).mark(++mark));
+        if (engine().isDeterministic()) {
+          engine().rotateMemtable(ReclaimPlan.NONE);
+        } else {
+          engine().flush();
+        }
+        simulation.runFor(Duration.ofSeconds(1));
         compare();
       }
       restart();
