@@ -147,7 +147,7 @@ final class EtcdLeases {
       }
     } else if (care == ShadowDirection.Care.FINAL) {
       throw new ShadowObstacle(
-          "the lease %s has a different TTL in etcd. Repeat the rollback when it has ended"
+          "the lease %s has a different TTL in etcd. Repeat the rollback when that lease has ended"
               .formatted(GoText.leaseId(id)));
     }
   }

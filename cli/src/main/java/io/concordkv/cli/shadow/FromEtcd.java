@@ -256,7 +256,8 @@ final class FromEtcd implements ShadowDirection {
       term.difference(
           "revision %d has different results than in etcd".formatted(status.getDiffersAt()));
     }
-    throw new ShadowObstacle("it has stopped at a difference: run `concord shadow reload`");
+    throw new ShadowObstacle(
+        "replication has stopped, because the keyspace differs from etcd: run `concord shadow reload`");
   }
 
   private void reloadAfterGap(String reason) throws InterruptedException {

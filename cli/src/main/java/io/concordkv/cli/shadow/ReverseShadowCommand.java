@@ -69,7 +69,7 @@ final class ReverseShadowCommand extends FollowerCommand {
     }
   }
 
-  /// Changes nothing in etcd but the times of leases.
+  /// Compares all keys at `revision`, and renews etcd's leases meanwhile.
   private static void check(
       EtcdCluster etcd, ShadowKeyspace keyspace, long revision, ShadowHost host)
       throws InterruptedException {

@@ -1,6 +1,6 @@
 package io.concordkv.cli.shadow;
 
-import io.concordkv.base.Backoff;
+import io.concordkv.base.retry.Backoff;
 import java.time.Duration;
 
 /// Exponential backoff between snapshots, which are expensive for a production etcd. It is not

@@ -89,7 +89,7 @@ final class StartShadowCommand extends FollowerCommand {
       throw refusal(
           "the etcd at %s is a copy of this keyspace: see `concord shadow status`", known);
     } else if (report.getPhase() == Phase.STOPPING) {
-      throw refusal("`concord shadow stop` has not ended: repeat it first");
+      throw refusal("an earlier `concord shadow stop` did not finish: run it again first");
     } else if (report.getPhase() != Phase.SWITCHED
         && !users.isEmpty()
         && users.equals("etcd") != status.getCopiesUsers()) {

@@ -63,7 +63,7 @@ final class ToEtcd implements ShadowDirection {
   public void copy() throws InterruptedException {
     if (!synchronize()) {
       throw new ShadowObstacle(
-          "it has stopped at a difference: restore a new snapshot into etcd, and run `concord shadow reverse` again");
+          "replication has stopped, because etcd differs from the keyspace: restore a new snapshot into etcd, and run `concord shadow reverse` again");
     }
     renewal.suspend(false);
     var waiting = new ArrayDeque<RevisionQueue.Change>();
@@ -118,7 +118,7 @@ final class ToEtcd implements ShadowDirection {
     if (term.figures().getOpenDifferences() > 0) {
       return false;
     } else if (header.getClusterId() != term.figures().getEtcdCluster()) {
-      throw new ShadowObstacle("another etcd responds at its addresses");
+      throw new ShadowObstacle("a different etcd cluster responds at the recorded addresses");
     } else if (header.getRevision() > parts.keyspace().status().getRevision()) {
       return foreignWrite(confirmed + 1);
     } else if (header.getRevision() < confirmed) {
@@ -158,7 +158,7 @@ final class ToEtcd implements ShadowDirection {
   private static RevisionQueue.Change next(RevisionQueue queue) throws InterruptedException {
     var change = queue.poll(PATIENCE);
     if (change == null) {
-      throw new ShadowObstacle("a watch has no events");
+      throw new ShadowObstacle("the watch of the keyspace has returned no events");
     }
     return change;
   }

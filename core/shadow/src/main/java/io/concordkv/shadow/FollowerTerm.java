@@ -87,7 +87,8 @@ public final class FollowerTerm {
   public void requireCurrent() {
     var limit = TAKEOVER.minusSeconds(1);
     if (host.hasPassed(confirmedNanos, limit) || phase() == Phase.SWITCHED) {
-      throw new ShadowObstacle("the keyspace has not confirmed this follower for some seconds");
+      throw new ShadowObstacle(
+          "this follower has lost contact with the keyspace, so another one may have taken over");
     } else if (host.hasPassed(unmarkedNanos, limit)) {
       throw new ShadowObstacle("a rollback may have been forced, or etcd does not respond");
     }

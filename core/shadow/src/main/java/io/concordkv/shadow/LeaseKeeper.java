@@ -94,7 +94,7 @@ final class LeaseKeeper implements Runnable {
       revision = header.getRevision();
     }
     if (header.getClusterId() != report.getEtcdCluster()) {
-      return "another etcd responds at its addresses";
+      return "a different etcd cluster responds at the recorded addresses";
     } else if (!ShadowReports.hasClients(report) || RollbackMarker.isSet(etcd, report)) {
       return "the clients return to it";
     } else if (report.getOpenDifferences() > 0) {

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 final class OldMembers {
   static final Duration ROUND = Duration.ofMillis(250);
 
-  /// A supervisor restarts a member within this time.
+  /// How long etcd must stay down to count as stopped. A supervisor restarts a member sooner.
   static final Duration QUIET = Duration.ofSeconds(15);
 
   /// After this time, a silent member counts as unchecked.

@@ -63,7 +63,7 @@ public final class ShadowMessages {
         report.getPhase() != Phase.SWITCHED
             && (report.getOpenDifferences() > 0 || status.getDiffersAt() != 0);
     if (report.getPhase() == Phase.STOPPING) {
-      return "`concord shadow stop` has not ended: repeat it";
+      return "an earlier `concord shadow stop` did not finish: run it again";
     } else if (silent) {
       var reverse = differs ? REPAIR : "run `concord shadow reverse` again, and start its etcd";
       return "no follower has reported for %d s: %s"

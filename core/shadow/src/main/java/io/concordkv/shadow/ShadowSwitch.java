@@ -39,13 +39,15 @@ final class ShadowSwitch {
   private final ShadowReport request;
   private final EtcdFence fence;
 
-  /// Whether this attempt has sent the call that fences etcd, and the update of step 3.
+  /// Whether this attempt has sent the call that fences etcd.
   private volatile boolean fenced;
 
   /// The last revision of the source.
   private volatile long revision;
 
+  /// Whether this attempt may have sent the update of step 3.
   private boolean committing;
+
   private @Nullable String abortReason;
 
   ShadowSwitch(
@@ -105,7 +107,8 @@ final class ShadowSwitch {
       throws InterruptedException {
     var left = timeLeft(startNanos, limit);
     var failure =
-        new AtomicReference<@Nullable RuntimeException>(new ShadowObstacle("its thread has ended"));
+        new AtomicReference<@Nullable RuntimeException>(
+            new ShadowObstacle("the thread of the switch has ended unexpectedly"));
     var task =
         host.start(
             "the switch",
@@ -135,7 +138,7 @@ final class ShadowSwitch {
   private Duration timeLeft(long startNanos, Duration limit) {
     var left = limit.minusNanos(host.nanos() - startNanos);
     if (!isWanted(term.known().getReport())) {
-      throw new ShadowObstacle("another command has canceled or replaced it");
+      throw new ShadowObstacle("another command has canceled or replaced the switch");
     } else if (!left.isPositive()) {
       throw new ShadowObstacle("the pause has exceeded --max-pause=" + limit.toMillis() + "ms");
     }
@@ -251,7 +254,7 @@ final class ShadowSwitch {
     var after = term.update(edit -> isWanted(edit.report) && transition.test(edit));
     if (after.getReport().getPhase() != next
         || after.getReport().getAttempt() != request.getAttempt()) {
-      throw new ShadowObstacle("another command has canceled or replaced it");
+      throw new ShadowObstacle("another command has canceled or replaced the switch");
     }
   }
 

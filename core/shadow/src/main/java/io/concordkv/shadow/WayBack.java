@@ -46,7 +46,7 @@ public record WayBack(ShadowOperator operator, EtcdAccess etcd, Checks checks) {
       return known;
     } else if (works) {
       throw new ShadowObstacle(
-          "the etcd at %s is the copy of this keyspace: `concord shadow stop` ends that"
+          "this keyspace already replicates to %s. Run `concord shadow stop` first"
               .formatted(String.join(",", known.getEtcdEndpointsList())));
     } else if (marked && reuses) {
       throw ShadowObstacle.unchanged(
@@ -93,7 +93,8 @@ public record WayBack(ShadowOperator operator, EtcdAccess etcd, Checks checks) {
     var status = operator.keyspace().status();
     var report = ShadowReports.upgraded(status);
     if (report.getPhase() == Phase.STOPPING) {
-      throw new ShadowObstacle("`concord shadow stop` has not ended: repeat it first");
+      throw new ShadowObstacle(
+          "an earlier `concord shadow stop` did not finish: run it again first");
     } else if (status.getVersion() != 0
         && !report.getReversed()
         && report.getPhase() != Phase.SWITCHED) {

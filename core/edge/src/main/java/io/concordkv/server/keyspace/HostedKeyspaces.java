@@ -77,7 +77,8 @@ public final class HostedKeyspaces implements MetricSource {
     private final HostedShard shard;
     private final TokenKeyspace tokens;
 
-    /// 0: none is known. Open calls refer to it, and must not keep a removed replica reachable.
+    /// The leader's ID, or 0 if unknown. It is a separate object, so that open calls do not retain
+    /// a removed replica.
     private final AtomicLong leader = new AtomicLong();
 
     /// Whether the last known leader is another member. Only the loop uses it.
