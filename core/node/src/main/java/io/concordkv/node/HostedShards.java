@@ -2,9 +2,9 @@ package io.concordkv.node;
 
 import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.base.ConcordException;
-import io.concordkv.base.LateBound;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.ScopedEnv;
+import io.concordkv.base.wiring.LateBound;
 import io.concordkv.node.admission.FairAdmission;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.MemberCondition;

@@ -3,7 +3,6 @@ package io.concordkv.cli.outcome;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.client.failure.ErrorNames;
 import io.concordkv.client.failure.TransportRefusals;
-import io.grpc.Status;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletionException;
@@ -42,7 +41,6 @@ public final class ServerErrors {
   /// Whether a message has too many bytes for the server, or for gRPC on either side.
   public static boolean isTooLarge(@Nullable Throwable failure) {
     return is(failure, ErrorCode.REQUEST_TOO_LARGE)
-        || (failure != null
-            && TransportRefusals.exceedsMessageLimit(Status.fromThrowable(failure)));
+        || (failure != null && TransportRefusals.exceedsMessageLimit(failure));
   }
 }

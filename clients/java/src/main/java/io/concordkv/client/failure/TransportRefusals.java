@@ -28,7 +28,8 @@ public final class TransportRefusals {
   }
 
   /// Whether gRPC has refused a message for its size: in a server, or in this client.
-  public static boolean exceedsMessageLimit(Status status) {
+  public static boolean exceedsMessageLimit(Throwable failure) {
+    var status = Status.fromThrowable(failure);
     var text = String.valueOf(status.getDescription());
     return status.getCode() == Status.Code.RESOURCE_EXHAUSTED
         && (text.contains("larger than max") || text.contains("exceeds maximum size"));

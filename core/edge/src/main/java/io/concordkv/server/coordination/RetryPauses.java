@@ -1,6 +1,6 @@
 package io.concordkv.server.coordination;
 
-import io.concordkv.base.Backoff;
+import io.concordkv.base.retry.Backoff;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import java.time.Duration;

@@ -2,8 +2,8 @@ package io.concordkv.node.control;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.base.LateBound;
 import io.concordkv.base.env.Env;
+import io.concordkv.base.wiring.LateBound;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.auth.AuthChange;
 import io.concordkv.node.cluster.Declaration;

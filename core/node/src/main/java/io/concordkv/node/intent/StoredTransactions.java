@@ -3,7 +3,7 @@ package io.concordkv.node.intent;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.InvariantError;
-import io.concordkv.base.LateBound;
+import io.concordkv.base.wiring.LateBound;
 import io.concordkv.mvcc.Addition;
 import io.concordkv.mvcc.CommitObstacle;
 import io.concordkv.mvcc.Mutation;

@@ -2,7 +2,7 @@ package io.concordkv.node.requests;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.base.LateBound;
+import io.concordkv.base.wiring.LateBound;
 import io.concordkv.node.api.Reply;
 import io.concordkv.replica.Replica;
 import java.util.function.BooleanSupplier;

@@ -202,7 +202,7 @@ final class CopyHandler implements BatchHandler<ApplyBatch.Copy> {
       case JournalCommand.Recording recording -> {
         boolean unstarted = journal.position() == 0;
         journal.record(recording, rows);
-        // Replicas that were lost in an unsafe recovery may have started the journal before.
+        // Skip the positions that replicas may have used before an unsafe recovery lost them.
         if (unstarted
             && journal.position() > 0
             && batch.end().position().last().term() >= Command.Recover.SKIPPED_TERMS) {
@@ -286,7 +286,7 @@ final class CopyHandler implements BatchHandler<ApplyBatch.Copy> {
     if (stage.first() < journal.staged()) {
       return;
     }
-    // A new shard has nothing to lose, so its first base is written once.
+    // A new shard has no data to protect, so its first base is applied at once instead of staged.
     boolean empty = stage.standby() && group != ShardMap.DEFAULT_SHARD && journal.position() == 0;
     for (var item : stage.items()) {
       if (empty

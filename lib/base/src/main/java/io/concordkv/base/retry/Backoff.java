@@ -1,9 +1,8 @@
-package io.concordkv.base;
+package io.concordkv.base.retry;
 
 import java.time.Duration;
 
 /// Exponential backoff for members and embedded stores. It reads no clock and no random numbers.
-/// This class is internal.
 public record Backoff(Duration first, Duration longest) {
   /// Returns the pause after `retries` earlier ones.
   public Duration pause(int retries) {

@@ -1,9 +1,10 @@
-package io.concordkv.base;
+package io.concordkv.base.wiring;
 
+import io.concordkv.base.InvariantError;
 import org.jspecify.annotations.Nullable;
 
 /// A part that its owner gets after its construction, because each needs the other. A forgotten
-/// part fails at its first use, where a default could disable a check. This class is internal.
+/// part fails at its first use, where a default could disable a check.
 public final class LateBound<T> {
   private final String name;
   private @Nullable T part;

@@ -1,4 +1,4 @@
-package io.concordkv.base;
+package io.concordkv.base.retry;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

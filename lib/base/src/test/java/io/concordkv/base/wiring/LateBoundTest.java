@@ -1,8 +1,9 @@
-package io.concordkv.base;
+package io.concordkv.base.wiring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.concordkv.base.InvariantError;
 import org.junit.jupiter.api.Test;
 
 final class LateBoundTest {

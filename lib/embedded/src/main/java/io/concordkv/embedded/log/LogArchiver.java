@@ -1,11 +1,11 @@
 package io.concordkv.embedded.log;
 
-import io.concordkv.base.Backoff;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.Workers.Lane;
+import io.concordkv.base.retry.Backoff;
 import io.concordkv.storage.wal.Wal;
 import io.concordkv.storage.wal.WalSegment;
 import io.concordkv.storage.wal.WalSegmentReader;

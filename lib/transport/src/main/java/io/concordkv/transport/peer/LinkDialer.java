@@ -1,8 +1,8 @@
 package io.concordkv.transport.peer;
 
-import io.concordkv.base.Backoff;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.env.Timer;
+import io.concordkv.base.retry.Backoff;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
