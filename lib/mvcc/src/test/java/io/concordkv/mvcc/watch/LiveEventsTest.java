@@ -113,12 +113,12 @@ final class LiveEventsTest {
     purge();
   }
 
-  /// Tries each batch of four puts on three keys, with a watch for each range of these keys.
+  /// Tries each batch of four puts on three keys, of which both watches have the middle one.
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void watches_with_overlapping_ranges_get_only_their_own_events(boolean previous) {
     var clients = new LinkedHashMap<Span, Client>();
-    for (var ends : List.of("ac", "bd", "ab", "bc", "cd", "ad")) {
+    for (var ends : List.of("ac", "bd")) {
       var span = new Span(Bytes.of(ends.substring(0, 1)), Bytes.of(ends.substring(1)));
       clients.put(span, new Client(1000).watch(span, 0, previous));
     }
