@@ -22,6 +22,7 @@ import io.concordkv.node.placement.LoadReport;
 import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.node.requests.NodeFrames;
+import io.concordkv.node.shard.ClusterGuards;
 import io.concordkv.node.sharded.LocalReplica;
 import io.concordkv.node.sharded.ShardedLeases;
 import io.concordkv.node.table.Member;
@@ -111,7 +112,10 @@ final class HostedShards {
             levels,
             this::defaultShard,
             leases,
-            admission);
+            admission,
+            new ClusterGuards(
+                () -> clusterRefusal.get().get(),
+                () -> defaultShard().stateMachine().tables().uses(ClusterFeature.HISTORIES)));
     var site = ShardSite.ofDefault(identity);
     valueHeads = config.members().autoFinalize() || identity.isFounderSinceFinalization();
     var scope = new ScopedEnv(env);
@@ -210,10 +214,6 @@ final class HostedShards {
 
   private void connect(HostedShard shard) {
     shard.etcdSnapshots().connect(() -> declarations(shard.id()));
-    shard.stateMachine().obey(() -> clusterRefusal.get().get());
-    shard
-        .stateMachine()
-        .sendFilesIf(() -> defaultShard.stateMachine().tables().uses(ClusterFeature.HISTORIES));
     var driver = Objects.requireNonNull(transactions);
     shard.stateMachine().transactions().connect(driver.barriers(shard.id()));
     shard.env.loop().onEnd(() -> driver.stopped(shard.id()));

@@ -6,6 +6,7 @@ import io.concordkv.node.health.DiskWatch;
 import io.concordkv.node.health.WatchedEnv;
 import io.concordkv.node.members.FeatureLevels;
 import io.concordkv.node.members.MemberIdentity;
+import io.concordkv.node.shard.ClusterGuards;
 import io.concordkv.node.sharded.ShardedLeases;
 import io.concordkv.replica.ReplicaHost;
 import io.concordkv.transport.Transport;
@@ -22,4 +23,5 @@ record NodeContext(
     FeatureLevels levels,
     Supplier<HostedShard> defaultShard,
     ShardedLeases leases,
-    FairAdmission admission) {}
+    FairAdmission admission,
+    ClusterGuards guards) {}

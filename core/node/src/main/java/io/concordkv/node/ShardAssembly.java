@@ -80,7 +80,7 @@ final class ShardAssembly {
     readiness = new ReadinessListeners(site.firstType(), this::isPublished);
     events = new ShardEvents(env.loop(), site, identity, readiness, observer);
     var start = new SnapshotMark(LogPosition.START, site.first().next());
-    var stored = StoredShard.open(env, config, node.host(), site, engine, start, events);
+    var stored = StoredShard.open(env, config, node, site, engine, start, events);
     var state = stored.shard();
     if (site.isDefault() && state.wasReleased(identity.member())) {
       state.close();

@@ -6,7 +6,6 @@ import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.shard.ShardListener;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.raft.SnapshotMark;
-import io.concordkv.replica.ReplicaHost;
 import io.concordkv.storage.engine.lsm.LsmDirectory;
 import io.concordkv.storage.engine.lsm.LsmEngine;
 import org.jspecify.annotations.Nullable;
@@ -23,34 +22,34 @@ record StoredShard(ShardStateMachine shard, LsmEngine engine, @Nullable String d
   static StoredShard open(
       Env env,
       NodeConfig config,
-      ReplicaHost host,
+      NodeContext node,
       ShardSite site,
       ShardEngines engine,
       SnapshotMark start,
       ShardListener listener) {
     try {
-      return read(env, config, host, site, engine.stored().get(), start, listener, null);
+      return read(env, config, node, site, engine.stored().get(), start, listener, null);
     } catch (CorruptionError damaged) {
-      if (!host.mayRenew(site.id())) {
+      if (!node.host().mayRenew(site.id())) {
         throw damaged;
       }
       LsmDirectory.discard(env.files(), site.state());
       var why = String.valueOf(damaged.getMessage());
-      return read(env, config, host, site, engine.empty().get(), start, listener, why);
+      return read(env, config, node, site, engine.empty().get(), start, listener, why);
     }
   }
 
   private static StoredShard read(
       Env env,
       NodeConfig config,
-      ReplicaHost host,
+      NodeContext node,
       ShardSite site,
       LsmEngine engine,
       SnapshotMark start,
       ShardListener listener,
       @Nullable String discarded) {
     try {
-      if (engine.mark() > 0 && !host.has(site.id())) {
+      if (engine.mark() > 0 && !node.host().has(site.id())) {
         throw new CorruptionError(
             "the log in "
                 + env.files().describe("wal")
@@ -67,7 +66,8 @@ record StoredShard(ShardStateMachine shard, LsmEngine engine, @Nullable String d
               config.background().snapshotChunkBytes(),
               config.electionTimeout(),
               start,
-              listener);
+              listener,
+              node.guards());
       return new StoredShard(shard, engine, discarded);
     } catch (CorruptionError damaged) {
       engine.close();

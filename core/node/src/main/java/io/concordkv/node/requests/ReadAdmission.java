@@ -2,7 +2,6 @@ package io.concordkv.node.requests;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.base.wiring.LateBound;
 import io.concordkv.node.api.Reply;
 import io.concordkv.replica.Replica;
 import java.util.function.BooleanSupplier;
@@ -12,7 +11,7 @@ public final class ReadAdmission {
   private final Replica replica;
   private final LinearizableReads linearizable;
   private final BooleanSupplier witness;
-  private final LateBound<BooleanSupplier> serves = new LateBound<>("the guard of reads");
+  private BooleanSupplier serves;
 
   /// @param witness whether this member is a witness, which has no data
   /// @param serves false while a split forbids reads
@@ -21,21 +20,23 @@ public final class ReadAdmission {
       LinearizableReads linearizable,
       BooleanSupplier witness,
       BooleanSupplier serves) {
-    this(replica, linearizable, witness);
-    admitWhile(serves);
-  }
-
-  /// @deprecated use the constructor with the guard. This one requires [#admitWhile]
-  @Deprecated
-  public ReadAdmission(Replica replica, LinearizableReads linearizable, BooleanSupplier witness) {
     this.replica = replica;
     this.linearizable = linearizable;
     this.witness = witness;
+    this.serves = serves;
   }
 
-  /// Refuses reads while a split keeps `serves` false.
+  /// @deprecated use the constructor with the guard of splits
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
+  public ReadAdmission(Replica replica, LinearizableReads linearizable, BooleanSupplier witness) {
+    this(replica, linearizable, witness, () -> true);
+  }
+
+  /// @deprecated pass the guard to the constructor
+  @Deprecated
   public void admitWhile(BooleanSupplier serves) {
-    this.serves.set(serves);
+    this.serves = serves;
   }
 
   /// Runs `read` at once if it is serializable, otherwise as soon as it is linearizable. Fails
@@ -48,7 +49,7 @@ public final class ReadAdmission {
   void admit(boolean serializable, long stalenessNanos, Reply<?> reply, Runnable wanted) {
     Runnable read =
         () -> {
-          if (serves.get().getAsBoolean()) {
+          if (serves.getAsBoolean()) {
             wanted.run();
           } else {
             reply.failed(new ConcordException(ErrorCode.SHARD_IS_SPLIT));

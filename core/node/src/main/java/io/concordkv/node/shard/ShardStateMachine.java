@@ -5,7 +5,6 @@ import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.Workers.Lane;
-import io.concordkv.base.wiring.LateBound;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.MvccOptions;
 import io.concordkv.mvcc.Revision;
@@ -71,11 +70,37 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
   private final Duration leaseGrace;
   private final ShardListener listener;
   private final ShardJournal journal = new ShardJournal();
-  private final LateBound<Supplier<@Nullable ConcordException>> clusterRefusal =
-      new LateBound<>("the guard of the cluster's role");
-  private final LateBound<BooleanSupplier> allUpgraded = new LateBound<>("the guard of upgrades");
+  private ClusterGuards guards;
   private boolean installing;
   private boolean closed;
+
+  /// Opens a shard outside of any cluster.
+  ///
+  /// @deprecated use the constructor with [ClusterGuards]
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
+  public ShardStateMachine(
+      Env env,
+      LsmEngine engine,
+      FlushSchedule flushSchedule,
+      MvccOptions mvcc,
+      WatchOptions watch,
+      int snapshotChunkBytes,
+      Duration leaseGrace,
+      SnapshotMark start,
+      ShardListener listener) {
+    this(
+        env,
+        engine,
+        flushSchedule,
+        mvcc,
+        watch,
+        snapshotChunkBytes,
+        leaseGrace,
+        start,
+        listener,
+        new ClusterGuards(() -> null, () -> true));
+  }
 
   /// Opens the state in `engine`, which must be deterministic. An empty state begins at `start`.
   /// Blocks.
@@ -91,7 +116,9 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
       int snapshotChunkBytes,
       Duration leaseGrace,
       SnapshotMark start,
-      ShardListener listener) {
+      ShardListener listener,
+      ClusterGuards guards) {
+    this.guards = guards;
     this.env = env;
     this.engine = engine;
     this.snapshotChunkBytes = snapshotChunkBytes;
@@ -193,24 +220,26 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     return tables.copies();
   }
 
-  /// Sets the source of the knowledge whether all members can read the tables of this release.
+  /// @deprecated pass [ClusterGuards] to the constructor
+  @Deprecated
   public void sendFilesIf(BooleanSupplier upgraded) {
-    allUpgraded.set(upgraded);
+    guards = new ClusterGuards(guards.refusal(), upgraded);
   }
 
   /// Whether all members know [ClusterFeature#HISTORIES].
   public boolean areAllUpgraded() {
-    return allUpgraded.get().getAsBoolean();
+    return guards.allUpgraded().getAsBoolean();
   }
 
-  /// Sets the source of the reason why this member serves no shard as a primary.
+  /// @deprecated pass [ClusterGuards] to the constructor
+  @Deprecated
   public void obey(Supplier<@Nullable ConcordException> refusal) {
-    clusterRefusal.set(refusal);
+    guards = new ClusterGuards(refusal, guards.allUpgraded());
   }
 
   /// The reason why this member serves no shard as a primary; null: there is none.
   public @Nullable ConcordException clusterRefusal() {
-    return clusterRefusal.get().get();
+    return guards.refusal().get();
   }
 
   /// The error for writes, linearizable reads and renewals of leases; null: the shard serves them.

@@ -13,6 +13,7 @@ import io.concordkv.node.command.Command;
 import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.node.command.RequestId;
+import io.concordkv.node.shard.ClusterGuards;
 import io.concordkv.node.shard.FlushSchedule;
 import io.concordkv.node.shard.ShardListener;
 import io.concordkv.node.shard.ShardStateMachine;
@@ -70,7 +71,8 @@ final class TestShard implements ShardListener {
         1 << 10,
         Duration.ofSeconds(1),
         new SnapshotMark(LogPosition.START, Configuration.of(List.of(1L))),
-        this);
+        this,
+        new ClusterGuards(() -> null, () -> true));
   }
 
   ShardStateMachine state() {
