@@ -64,6 +64,8 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
   /// A new watch ends if none of its remaining shards begins for this long, as on a frozen member.
   private static final long STALL_MILLIS = 2500;
 
+  private static final int STALL_CHECKS = 10;
+
   private final long startNanos = System.nanoTime();
   private final StoreGateway gateway;
   private final KeyspaceCalls calls;
@@ -158,12 +160,14 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
 
   private void requireProgress(String keyspace) throws StatusException {
     int before = missing.get();
-    while (!awaitAll(STALL_MILLIS)) {
+    for (int quiet = 0; !awaitAll(STALL_MILLIS / STALL_CHECKS); ) {
+      int now = missing.get();
+      quiet = now == before ? quiet + 1 : 0;
+      before = now;
       var first = silent.stream().min(Long::compare);
-      if (missing.get() == before && first.isPresent()) {
+      if (quiet >= STALL_CHECKS && first.isPresent()) {
         throw ShardOutages.silence(keyspace, first.get()).asException();
       }
-      before = missing.get();
     }
   }
 

@@ -60,7 +60,7 @@ public final class FailureText {
     // No other member can serve a shard that is unavailable.
     return text.equals("Network closed for unknown reason")
         ? "connection closed"
-        : text.replace(": ask another one (shard ", " (shard ");
+        : text.contains(" (shard ") ? text.replace(": ask another one", "") : text;
   }
 
   private static String connect(String message) {
