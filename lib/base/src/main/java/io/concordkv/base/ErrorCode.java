@@ -438,7 +438,8 @@ public enum ErrorCode {
   /// A validator rejected the value. The message includes its name and the reason. Correct the
   /// value.
   VALUE_REFUSED(Kind.INVALID_ARGUMENT, "concordkv: validator"),
-  /// The message names the key. Nothing was written. Put a number there, or use another key.
+  /// The message names the key. Nothing was written. Put a number there, without a line end, or use
+  /// another key.
   NOT_AN_INTEGER(
       Kind.FAILED_PRECONDITION,
       "concordkv: cannot add to a value that is not a decimal 64-bit integer"),

@@ -16,7 +16,8 @@ final class AddErrors {
   static ConcordException outOfBounds(Addition add) {
     var min = add.min() == Long.MIN_VALUE ? "" : ", min " + add.min();
     var max = add.max() == Long.MAX_VALUE ? "" : ", max " + add.max();
-    return error(ErrorCode.OUT_OF_BOUNDS, "key " + key(add) + ", delta " + add.delta() + min + max);
+    var bounds = min + max + (add.min() > add.max() ? ", and min is greater than max" : "");
+    return error(ErrorCode.OUT_OF_BOUNDS, "key " + key(add) + ", delta " + add.delta() + bounds);
   }
 
   /// Names the keys in the error of a bad value. A shard does not tell which one it is.
