@@ -36,7 +36,7 @@ func TestAddRepeatsAFailedCommitWithNewKeys(t *testing.T) {
 	})
 	_, err := client.Add(limited(t), "add/failed", 1)
 	equal(t, "unavailable", errors.Is(err, concord.ErrUnavailable), true)
-	equal(t, "commits", len(keys), 5)
+	equal(t, "commits", len(keys), 10)
 }
 
 func TestAddWithoutItsSumIsNotRepeated(t *testing.T) {
