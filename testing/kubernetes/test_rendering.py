@@ -205,7 +205,7 @@ def test_the_jvm_options_of_members_leave_commands_in_their_pods_alone():
 
 def test_the_chart_knows_the_settings_of_the_server():
     documented = re.findall(r"(?m)^\| `--([-\w]+)`", (ROOT / "docs/reference/settings.md").read_text())
-    source = ROOT / "cli/src/main/java/io/concordkv/cli/config/UnsupportedFlags.java"
+    source = ROOT / "member/src/main/java/io/concordkv/cli/config/UnsupportedFlags.java"
     of_etcd = re.findall(r'entry\("([-\w]+)"', source.read_text())
     launcher = ["java-opts", "server-java-opts"]
     others = [*launcher, "command-timeout", "dial-timeout", "experimental-snapshot-catch-up-entries"]
