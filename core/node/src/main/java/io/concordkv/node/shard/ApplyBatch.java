@@ -8,7 +8,6 @@ import io.concordkv.node.command.JournalCommand;
 import io.concordkv.node.command.RequestId;
 import io.concordkv.node.command.ShadowCommand;
 import io.concordkv.node.table.MembershipEntry;
-import io.concordkv.node.table.ShardTables;
 import io.concordkv.raft.SnapshotMark;
 import io.concordkv.storage.engine.lsm.compaction.ReclaimPlan;
 import java.util.List;

@@ -8,7 +8,6 @@ import io.concordkv.node.command.ShadowMode;
 import io.concordkv.node.command.ShardRole;
 import io.concordkv.node.command.SplitCommand;
 import io.concordkv.node.journal.JournalRecords;
-import io.concordkv.node.table.ShardTables;
 import io.concordkv.storage.engine.WriteBatch;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
