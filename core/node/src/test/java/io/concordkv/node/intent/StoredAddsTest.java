@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Addition;
+import io.concordkv.mvcc.Compare;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
+import io.concordkv.mvcc.Span;
 import io.concordkv.node.command.Command;
 import io.concordkv.testkit.Simulation;
 import io.concordkv.txn.Priority;
@@ -15,6 +17,8 @@ import io.concordkv.txn.TransactionId;
 import io.concordkv.txn.TransactionRank;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -103,6 +107,33 @@ final class StoredAddsTest {
     assertThat(shard.keys()).containsExactly("n=3@3");
     assertThat(shard.change(new Mutation.RevokeLease(7))).isNull();
     assertThat(shard.keys()).isEmpty();
+  }
+
+  @Test
+  void a_prepared_add_keeps_the_locks_of_the_other_conditions() {
+    var add = new Addition(Bytes.of("other"), 1, Long.MIN_VALUE, Long.MAX_VALUE);
+    var missing =
+        new Compare(Span.of(COUNTER), Compare.Target.VERSION, Compare.Result.EQUAL, 0, Bytes.EMPTY);
+    var part =
+        new Operation.GuardedCommit(
+            List.of(missing, add.condition()), List.of(add.put()), List.of());
+    shard.step(new Command.Prepare(ID, new TransactionRank(Priority.NORMAL, 1, 2, 3), part));
+    assertThat(Objects.requireNonNull(shard.transactions().intent(ID)).part().compares())
+        .containsExactly(missing);
+    assertThat(decide(new Addition(COUNTER, 1, 0, 9))).isEqualTo(new StepResult.Locked(ID));
+  }
+
+  @Test
+  void a_commit_with_several_adds_stores_no_sum() {
+    var adds = Stream.of(COUNTER, KEY).map(key -> new Addition(key, 1, 0, 9)).toList();
+    var part =
+        new Operation.GuardedCommit(
+            adds.stream().map(Addition::condition).toList(),
+            adds.stream().<Operation>map(Addition::put).toList(),
+            List.of());
+    assertThat(shard.step(new Command.Decide(ID, List.of(), KEY, false, false, part)))
+        .isEqualTo(new StepResult.Done(2));
+    assertThat(shard.transactions().sum(KEY)).isNull();
   }
 
   @Test
