@@ -150,10 +150,13 @@ final class TransactionTurnTest {
 
     interrupted.thread().interrupt();
     assertThatThrownBy(interrupted.turn()::get).hasCauseInstanceOf(CancellationException.class);
+    assertThat(interrupted.thread().isInterrupted()).isTrue();
+    var last = waiter("3", "a");
     holder.close();
     next.turn().get().close();
+    last.turn().get().close();
 
-    assertThat(served).containsExactly("2");
+    assertThat(served).containsExactly("2", "3");
   }
 
   @Test

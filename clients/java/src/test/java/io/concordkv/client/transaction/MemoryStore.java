@@ -22,9 +22,13 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /// Keyspaces in the memory of this process. All calls take effect one after the other.
 final class MemoryStore implements StoreCalls {
+  /// The keyspace in which the first byte of a key is its shard.
+  static final String SHARDED = "sharded";
+
   private static final class Keyspace {
     final NavigableMap<ByteString, KeyValue> pairs =
         new TreeMap<>(ByteString.unsignedLexicographicalComparator());
@@ -35,6 +39,7 @@ final class MemoryStore implements StoreCalls {
   final List<CommitRequest> commits = new ArrayList<>();
   final List<LockRequest> locks = new ArrayList<>();
   final List<TransactionRank> released = new ArrayList<>();
+  @Nullable RuntimeException lockedReadFailure;
   private final Map<String, Keyspace> keyspaces = new HashMap<>();
   private final Set<ByteString> committed = new HashSet<>();
 
@@ -74,11 +79,11 @@ final class MemoryStore implements StoreCalls {
         end.isEmpty()
             ? from.headMap(range.getKey(), true)
             : end.equals(ByteString.copyFrom(new byte[1])) ? from : from.headMap(end, false);
-    return RangeResult.newBuilder()
-        .addAllPairs(found.values())
-        .setCount(found.size())
-        .setRevision(store.revision)
-        .build();
+    var result = RangeResult.newBuilder().addAllPairs(found.values()).setCount(found.size());
+    if (range.getKeyspace().equals(SHARDED)) {
+      result.addShardsBuilder().setShard(range.getKey().byteAt(0));
+    }
+    return result.setRevision(store.revision).build();
   }
 
   private boolean unchanged(List<ReadVersion> versions) {
@@ -99,6 +104,9 @@ final class MemoryStore implements StoreCalls {
   @Override
   public synchronized ReadResponse read(ReadRequest request) {
     reads.add(request);
+    if (request.getLock() && lockedReadFailure != null) {
+      throw lockedReadFailure;
+    }
     return ReadResponse.newBuilder()
         .addAllResults(request.getRangesList().stream().map(this::read).toList())
         .setLocked(request.getLock())

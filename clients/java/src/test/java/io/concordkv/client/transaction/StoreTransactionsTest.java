@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.client.kv.AtomicAdds;
+import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.proto.v1.CommitRequest;
 import io.concordkv.proto.v1.KeyRange;
 import io.concordkv.proto.v1.Priority;
@@ -14,8 +15,10 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -509,5 +512,60 @@ final class StoreTransactionsTest {
 
   private static <T> T last(List<T> all) {
     return all.get(all.size() - 1);
+  }
+
+  @Test
+  void missing_keys_of_two_shards_are_checked_by_a_commit() {
+    var keyspace = MemoryStore.SHARDED;
+    transact(tx -> tx.get(keyspace, "a1").isEmpty() && tx.get(keyspace, "a2").isEmpty());
+    assertThat(store.commits).isEmpty();
+    transact(tx -> tx.get(keyspace, "a1").isEmpty() && tx.get(keyspace, "b1").isEmpty());
+    assertThat(store.commits).hasSize(1);
+  }
+
+  @Test
+  void the_commit_checks_pairs_that_were_read_before_the_run_spanned_shards() {
+    store.put("", "present", "1");
+    var present = KeyValue.newBuilder().setModRevision(2).build();
+    transact(tx -> {
+      tx.reads().adopt(ByteString.copyFromUtf8("present"), present);
+      tx.reads().adopt(ByteString.copyFromUtf8("missing"), KeyValue.getDefaultInstance());
+      tx.put("b", "k", "1");
+      return null;
+    });
+    assertThat(store.reads).isEmpty();
+    assertThat(store.commits.get(0).getValidateList())
+        .extracting(read -> read.getRevision() + "/" + read.getCount())
+        .containsExactly("2/1", "0/0");
+  }
+
+  @Test
+  void a_rerun_of_scans_continues_without_locks_but_not_after_another_failure() {
+    var runs = new AtomicInteger();
+    Function<ClientTransaction, Integer> scans =
+        tx -> {
+          tx.scanPrefix("a", "k");
+          if (runs.incrementAndGet() == 1) {
+            store.put("a", "k", "changed");
+          }
+          return tx.scanPrefix("b", "k").size();
+        };
+    store.lockedReadFailure = new UnsupportedOperationException();
+    assertThat(transact(scans)).isZero();
+    assertThat(runs).hasValue(2);
+
+    runs.set(0);
+    store.lockedReadFailure = new CancellationException();
+    assertThatThrownBy(() -> transact(scans)).isInstanceOf(CancellationException.class);
+  }
+
+  @Test
+  void a_scan_returns_at_most_10_000_keys() {
+    IntStream.range(0, 10_000).forEach(i -> store.put("a", "k" + i, ""));
+    int found = transact(tx -> tx.scanPrefix("a", "k").size());
+    assertThat(found).isEqualTo(10_000);
+    store.put("a", "k", "");
+    assertThatThrownBy(() -> transact(tx -> tx.scanPrefix("a", "k")))
+        .hasMessageContaining("scan smaller ranges");
   }
 }

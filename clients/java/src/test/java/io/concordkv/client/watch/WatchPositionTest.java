@@ -38,8 +38,10 @@ final class WatchPositionTest {
   @Test
   void a_watch_from_now_on_resumes_after_the_revision_of_its_creation() {
     var position = new WatchPosition(0);
+    assertThat(position.known()).isFalse();
     assertThat(position.advance(notice(7).setCreated(true).build())).isNull();
     assertThat(position.resume(REQUEST).getStartRevision()).isEqualTo(8);
+    assertThat(position.known()).isTrue();
     position.advance(notice(9).setCreated(true).build());
     assertThat(position.resume(REQUEST).getStartRevision()).isEqualTo(8);
   }
@@ -47,6 +49,8 @@ final class WatchPositionTest {
   @Test
   void only_a_new_progress_notification_advances_the_position() {
     var position = new WatchPosition(5);
+    assertThat(position.advance(notice(5).build())).isEqualTo(notice(5).build());
+    assertThat(position.revision()).isEqualTo(6);
     position.advance(notice(20).build());
     position.advance(notice(10).build());
     assertThat(position.resume(REQUEST).getStartRevision()).isEqualTo(21);
