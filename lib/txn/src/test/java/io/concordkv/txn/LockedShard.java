@@ -30,6 +30,7 @@ final class LockedShard implements TransactionState {
   long applied = 1;
   long appliedTerm = 1;
   long excludedChanges;
+  boolean hasOutcomes;
 
   LockedShard(long id, DeadlockRule rule) {
     this.id = id;
@@ -203,6 +204,6 @@ final class LockedShard implements TransactionState {
 
   @Override
   public boolean hasOutcomes() {
-    return false;
+    return hasOutcomes;
   }
 }

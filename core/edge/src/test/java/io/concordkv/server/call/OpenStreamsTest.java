@@ -61,6 +61,29 @@ final class OpenStreamsTest {
     assertThat(gone.ends).isEmpty();
   }
 
+  @Test
+  void after_a_move_the_successor_ends_the_streams_that_follow_it() {
+    var next = new OpenStreams(new LeaderRule(observers::add));
+    var local = opened(false);
+    var following = new Stream(false);
+    var closed = new Stream(false);
+    for (var stream : List.of(following, closed)) {
+      stream.followsMoves = true;
+      streams.add(stream);
+    }
+    assertThat(streams.isStopped()).isFalse();
+
+    streams.stopForMove(next);
+    streams.remove(closed);
+
+    assertThat(streams.isStopped()).isTrue();
+    assertThat(local.ends).hasSize(1);
+    assertThat(following.ends).isEmpty();
+    assertThat(next.size()).isOne();
+    next.stop();
+    assertThat(following.ends).hasSize(1);
+  }
+
   private void leader(boolean known) {
     observers.forEach(observer -> observer.accept(known));
   }
@@ -75,6 +98,8 @@ final class OpenStreamsTest {
     private final boolean needsLeader;
     private final List<String> ends = new ArrayList<>();
 
+    private boolean followsMoves;
+
     Stream(boolean needsLeader) {
       this.needsLeader = needsLeader;
     }
@@ -82,6 +107,11 @@ final class OpenStreamsTest {
     @Override
     public boolean needsLeader() {
       return needsLeader;
+    }
+
+    @Override
+    public boolean followsMoves() {
+      return followsMoves || OpenStreams.Stream.super.followsMoves();
     }
 
     @Override

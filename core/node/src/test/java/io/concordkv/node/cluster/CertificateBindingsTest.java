@@ -132,4 +132,50 @@ class CertificateBindingsTest {
     assertThat(restored(TWO, 1, 2, true).bindings().isEmpty()).isTrue();
     assertThat(restored(TWO, 3, 1, true).bindings().isEmpty()).isTrue();
   }
+
+  @Test
+  void an_unbound_certificate_is_blocked_until_it_is_forgotten() {
+    var revoked = BOUND.with(BOUND.bindings().unbind("api", false));
+    assertThat(revoked.bindings().all()).containsExactly(Map.entry("api", BLOCKED));
+    assertThat(List.of(BLOCKED.isBlocked(), OF_A.isBlocked())).containsExactly(true, false);
+    assertThat(revoked.declarations().of(2)).isEmpty();
+    assertThat(BOUND.with(BOUND.bindings().unbind("api", true)).bindings().isEmpty()).isTrue();
+    assertThat(with(TWO, BOUND.bindings().claims()).bindings().find("api")).isEqualTo(BLOCKED);
+  }
+
+  @Test
+  void a_successor_with_saved_users_inherits_only_the_bindings_of_its_backup() {
+    var later = BOUND.with(BOUND.bindings().bind("later", "a", "v", 10));
+    var saved = BOUND.declarations().export(2);
+    var b = Objects.requireNonNull(TWO.keyspace("b"));
+
+    var restored = with(later, later.bindings().rowsToInherit(2, b.id(), saved, false));
+    assertThat(restored.bindings().usersOf(b)).containsOnlyKeys("api");
+    var kept = with(later, later.bindings().rowsToInherit(2, b.id(), saved, true));
+    assertThat(kept.bindings().usersOf(b)).containsOnlyKeys("api", "later");
+    assertThat(later.bindings().rowsToInherit(2, 2, saved, true)).isEmpty();
+  }
+
+  @Test
+  void during_a_replacement_the_certificate_belongs_to_the_visible_keyspace() {
+    var both =
+        with(BOUND, BOUND.bindings().rowsToInherit(2, 3, BOUND.declarations().export(2), true));
+    assertThat(hiding(both, "b").bindings().find("api")).isEqualTo(OF_A);
+    assertThat(hiding(both, "a").bindings().find("api")).isEqualTo(new Binding("api", 3, "b", "u"));
+  }
+
+  private static ShardMap hiding(ShardMap map, String name) {
+    var shown = Objects.requireNonNull(map.keyspace(name));
+    var hidden =
+        new KeyspaceDescriptor(
+            shown.id(),
+            name + "~1",
+            shown.kind(),
+            shown.partitioning(),
+            shown.settings(),
+            false,
+            false,
+            false);
+    return map.with(map.put(hidden));
+  }
 }

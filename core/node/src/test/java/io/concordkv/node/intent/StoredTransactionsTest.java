@@ -9,10 +9,14 @@ import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Span;
+import io.concordkv.node.auth.AuthChange;
+import io.concordkv.node.auth.PasswordHash;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.command.Alarm;
 import io.concordkv.node.command.Command;
+import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.node.shard.OmittedData;
+import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.testkit.Simulation;
 import io.concordkv.txn.Priority;
 import io.concordkv.txn.StepResult;
@@ -21,6 +25,7 @@ import io.concordkv.txn.TransactionRank;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /// Each rule for the steps of transactions, and for other changes while keys are locked.
@@ -318,5 +323,113 @@ final class StoredTransactionsTest {
     shard.refound();
 
     assertThat(shard.rows().keySet()).noneMatch(TransactionKeys.ALL::contains);
+  }
+
+  @Test
+  void a_part_needs_the_permissions_of_its_user() {
+    shard.settle(new Command.Auth(new AuthChange.AddUser("root", PasswordHash.NONE, true)));
+    shard.settle(new Command.Auth(new AuthChange.AddUser("ann", PasswordHash.NONE, true)));
+    shard.settle(new Command.Auth(new AuthChange.GrantRole("root", "root")));
+    shard.settle(new Command.Auth(new AuthChange.Enable()));
+    long revision = shard.state().auth().revision();
+    var part = part(List.of(), put("a", "1"));
+    var prepare = new Command.Prepare(ONE, new TransactionRank(Priority.NORMAL, 1, 2, 3), part);
+
+    for (var step : List.<Command.TransactionStep>of(prepare, decide(TWO, KEY, false, part))) {
+      assertThat(shard.step(step, new Principal("ann", revision)))
+          .isEqualTo(new StepResult.Refused(ErrorCode.PERMISSION_DENIED));
+    }
+    assertThat(shard.step(prepare, new Principal("root", revision))).isEqualTo(done(1));
+  }
+
+  @Test
+  void readers_and_the_leader_see_an_intent_until_its_end_and_are_told_of_that_once() {
+    var state = shard.transactions();
+    var told = new ArrayList<String>();
+    var part = part(List.of(), put("a", "1"));
+    var read = RangeQuery.of(Span.of(Bytes.of("a")));
+    prepare(ONE, part);
+    state.observeReleases(() -> told.add("observer"));
+    state.onNextRelease(() -> told.add("task"));
+    prepare(TWO, part(List.of(), put("b", "1")));
+
+    assertThat(state.reader(read)).isEqualTo(ONE);
+    assertThat(state.holder(put("a", "2"))).isEqualTo(ONE);
+    assertThat(state.holder(_ -> false, part)).isEqualTo(ONE);
+    assertThat(state.hasIntent(ONE)).isTrue();
+    assertThat(state.rank(ONE)).isNotNull();
+    assertThat(state.isDrained()).isFalse();
+    assertThat(List.of(state.appliedTerm(), state.appliedIndex())).containsExactly(1L, 2L);
+    assertThat(told).isEmpty();
+
+    resolve(ONE, true);
+    resolve(TWO, false);
+    assertThat(state.reader(read)).isNull();
+    assertThat(state.hasIntent(ONE)).isFalse();
+    assertThat(state.hasIntents()).isFalse();
+    assertThat(state.isDrained()).isTrue();
+    assertThat(told).containsExactly("observer", "task", "observer");
+  }
+
+  @Test
+  void a_lease_can_end_after_the_last_intent_that_uses_it() {
+    shard.change(new Mutation.GrantLease(7, 60));
+    prepare(ONE, part(List.of(), put("a", "1", 7)));
+    prepare(TWO, part(List.of(), put("b", "1", 7)));
+    resolve(ONE, false);
+    assertThat(shard.change(new Mutation.RevokeLease(7))).isEqualTo(ErrorCode.LOCK_TIMEOUT);
+    resolve(TWO, false);
+    assertThat(shard.change(new Mutation.RevokeLease(7))).isNull();
+  }
+
+  @Test
+  void the_new_shard_of_a_split_knows_the_outcomes_of_the_old_one() {
+    var nothing = part(List.of());
+    assertThat(shard.transactions().hasOutcomes()).isFalse();
+    shard.step(decide(ONE, KEY, false, nothing));
+    shard.step(new Command.Decide(TWO, List.of(5L), OTHER_KEY, true, true, nothing));
+    assertThat(shard.transactions().isDrained()).as("a record waits for participants").isFalse();
+
+    var half = new TestShard(simulation, "b").transactions();
+    transactionRows().entrySet().stream()
+        .filter(row -> TransactionKeys.OUTCOMES.contains(row.getKey()))
+        .forEach(row -> half.inherit(row.getKey(), row.getValue(), 1, new WriteBatch()));
+
+    assertThat(half.hasOutcomes()).isTrue();
+    assertThat(half.outcome(KEY)).isTrue();
+    assertThat(half.outcome(OTHER_KEY)).isFalse();
+  }
+
+  @Test
+  void records_and_their_copies_can_be_removed_while_the_fence_stays() {
+    var state = shard.transactions();
+    shard.step(decide(ONE, KEY, false, part(List.of())));
+    shard.step(KeptRecords.entry(TWO));
+    shard.step(KeptRecords.entry(KeptRecords.fence(12)));
+    assertThat(state.copies()).containsExactly(TWO);
+
+    state.removeRecords(new WriteBatch());
+
+    assertThat(state.records()).isEmpty();
+    assertThat(state.copies()).isEmpty();
+    assertThat(state.fence()).isEqualTo(12);
+  }
+
+  @Test
+  void a_replay_repeats_neither_an_intent_nor_the_writes_of_an_aborted_decision() {
+    var part = part(List.of(), put("a", "1"));
+    var prepare = new Command.Prepare(ONE, new TransactionRank(Priority.NORMAL, 1, 2, 3), part);
+    assertThat(replayed(prepare)).isNull();
+    shard.step(prepare);
+    assertThat(replayed(prepare)).isEqualTo(done(1));
+    assertThat(replayed(decide(TWO, KEY, false, part))).isNull();
+    assertThat(replayed(new Command.Decide(TWO, List.of(5L), KEY, true, true, part)))
+        .isEqualTo(new StepResult.Failed(-1));
+  }
+
+  /// The result that is certain before the step is applied; null: it runs.
+  private @Nullable StepResult replayed(Command step) {
+    var envelope = EnvelopeCodec.decode(TestShard.encode(0, Principal.NOBODY, step));
+    return shard.transactions().planReplay(envelope).result();
   }
 }
