@@ -2,6 +2,7 @@ package io.concordkv.client;
 
 import io.concordkv.client.connect.CallTrace;
 import io.concordkv.client.failure.CallFailure;
+import io.concordkv.client.failure.ErrorNames;
 import io.concordkv.client.failure.FailureText;
 import io.concordkv.client.failure.RetryBackoff;
 import io.concordkv.client.failure.TransportRefusals;
@@ -25,7 +26,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Routes one call to a member that can serve it.
@@ -49,8 +49,6 @@ final class CallAttempt<Q, A> {
 
   /// A member that cannot pass a call on gets it again only with this time left.
   private static final long LAST_ATTEMPT_MILLIS = 500;
-
-  private static final Pattern SHARD = Pattern.compile("\\bshard \\d");
 
   private final CallRouter calls;
   private final MethodDescriptor<Q, A> method;
@@ -337,7 +335,10 @@ final class CallAttempt<Q, A> {
       fail(notExecuted ? reportedOr(answer, trace) : late(member, status, cause));
     } else if (notExecuted || (kind.repeatable() && unavailable(status, trace))) {
       synchronized (this) {
-        if (trace.answered() && (reported == null || namesShard(answer) || !namesShard(reported))) {
+        if (trace.answered()
+            && (reported == null
+                || ErrorNames.namesShard(answer)
+                || !ErrorNames.namesShard(reported))) {
           reported = answer;
         }
       }
@@ -351,13 +352,11 @@ final class CallAttempt<Q, A> {
   }
 
   private synchronized ClientException reportedOr(ClientException failure, CallTrace trace) {
-    return reported != null && (!trace.answered() || (namesShard(reported) && !namesShard(failure)))
+    return reported != null
+            && (!trace.answered()
+                || (ErrorNames.namesShard(reported) && !ErrorNames.namesShard(failure)))
         ? reported
         : failure;
-  }
-
-  private static boolean namesShard(ClientException failure) {
-    return SHARD.matcher(String.valueOf(failure.getMessage())).find();
   }
 
   private synchronized boolean hasFailed(MemberConnection member) {
@@ -447,14 +446,9 @@ final class CallAttempt<Q, A> {
     return switch (status.getCode()) {
       case UNAVAILABLE -> true;
       // A lost connection. gRPC reports it as unknown if it occurs during a write.
-      case UNKNOWN, INTERNAL, CANCELLED -> !trace.answered() || lacksStatus(status);
+      case UNKNOWN, INTERNAL, CANCELLED ->
+          !trace.answered() || TransportRefusals.lacksStatus(status);
       default -> false;
     };
-  }
-
-  /// Whether the response has ended without trailers, which a proxy can lose. gRPC shows this only
-  /// in the text.
-  private static boolean lacksStatus(Status status) {
-    return String.valueOf(status.getDescription()).startsWith("Received unexpected EOS on");
   }
 }

@@ -1,5 +1,6 @@
 package io.concordkv.client;
 
+import io.concordkv.client.failure.ErrorNames;
 import io.concordkv.proto.etcdserverpb.AuthenticateRequest;
 import io.concordkv.proto.etcdserverpb.AuthenticateResponse;
 import io.grpc.Metadata;
@@ -75,7 +76,7 @@ final class KeyspaceLogins {
   private boolean renews(Map<String, CompletableFuture<String>> tokens, Throwable why) {
     for (var token : tokens.entrySet()) {
       if (why instanceof ClientException.Rejected rejected
-          && String.valueOf(why.getMessage()).startsWith("keyspace " + token.getKey() + ": ")) {
+          && ErrorNames.isFrom(why, token.getKey())) {
         var login = logins.get(token.getKey());
         return login != null && login.renews(token.getValue().join(), rejected.errorName());
       }

@@ -28,7 +28,6 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
@@ -288,7 +287,6 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
     }
   }
 
-  /// A shard has only a text for the end of a watch. It ends with the text of the error.
   private static Status canceled(WatchResponse response) {
     var reason = response.getCancelReason();
     var overload = ErrorStatuses.ofWatchWithoutMemory(reason);
@@ -297,11 +295,7 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
     } else if (response.getCompactRevision() > 0) {
       return COMPACTED;
     }
-    return Arrays.stream(ErrorCode.values())
-        .filter(code -> reason.endsWith(code.message()))
-        .map(ErrorStatuses::of)
-        .findFirst()
-        .orElse(Status.FAILED_PRECONDITION.withDescription(reason));
+    return ErrorStatuses.ofCancelledWatch(reason);
   }
 
   @Override

@@ -18,6 +18,7 @@ public final class ErrorNames {
   private static final Pattern ORIGIN =
       Pattern.compile("^(keyspace [a-z0-9-]+: |rpc error: code = \\w+ desc = )*");
 
+  private static final Pattern SHARD = Pattern.compile("\\bshard \\d");
   private static final String VALIDATOR = "concordkv: validator ";
 
   /// The names by the beginning of their text.
@@ -97,6 +98,16 @@ public final class ErrorNames {
       }
     }
     return "";
+  }
+
+  /// Whether the message of `failure` names a shard.
+  public static boolean namesShard(Throwable failure) {
+    return SHARD.matcher(String.valueOf(failure.getMessage())).find();
+  }
+
+  /// Whether a call over several keyspaces has failed in `keyspace`.
+  public static boolean isFrom(Throwable failure, String keyspace) {
+    return String.valueOf(failure.getMessage()).startsWith("keyspace " + keyspace + ": ");
   }
 
   /// The name in the trailers of a failure; null: the member has sent none.

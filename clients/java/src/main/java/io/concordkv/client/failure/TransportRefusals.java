@@ -27,6 +27,11 @@ public final class TransportRefusals {
     return text != null && UNPROCESSED.stream().anyMatch(text::startsWith);
   }
 
+  /// Whether the response has ended without trailers, which a proxy can lose.
+  public static boolean lacksStatus(Status status) {
+    return String.valueOf(status.getDescription()).startsWith("Received unexpected EOS on");
+  }
+
   /// Whether gRPC has refused a message for its size: in a server, or in this client.
   public static boolean exceedsMessageLimit(Throwable failure) {
     var status = Status.fromThrowable(failure);

@@ -96,7 +96,7 @@ public final class WaitingCalls {
     if (ErrorStatuses.codeOf(inner) == ErrorCode.TOO_MANY_REQUESTS
         || inner.getCode() == Status.Code.UNAVAILABLE
         || inner.getCode() == Status.Code.DEADLINE_EXCEEDED
-        || String.valueOf(inner.getDescription()).startsWith("concordkv: ")) {
+        || ErrorStatuses.isOwn(inner)) {
       return inner;
     }
     return Status.UNKNOWN.withDescription(inner.getDescription()).withCause(inner.getCause());

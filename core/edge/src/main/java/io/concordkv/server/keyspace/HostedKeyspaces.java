@@ -60,7 +60,7 @@ public final class HostedKeyspaces implements MetricSource {
   /// The shard map that `places` follows.
   private volatile ShardMap map = ShardMap.EMPTY;
 
-  /// The keyspaces whose replica here is not open yet. They have no place until then.
+  /// The keyspaces whose local replica is still opening. They are not in `places` until then.
   private volatile Set<String> opening = Set.of();
 
   /// The shards that were split while this process ran, as long as their keyspace exists.
@@ -87,13 +87,14 @@ public final class HostedKeyspaces implements MetricSource {
     /// Whether the placement has this member. Only the loop uses it.
     private boolean placed;
 
-    /// False also while a follower is stalled.
+    /// Whether the replica leads, or follows a leader without a stall.
     private volatile boolean follows;
 
-    /// False while the replica arrives or leaves. Only the loop uses it.
+    /// Whether the replica is a voter; it is none while it arrives or leaves. Only the loop uses
+    /// it.
     private boolean votes;
 
-    /// Whether it is a half that has not applied all rows of its parent yet.
+    /// Whether it is a new shard of a split that has not applied all its parent's rows yet.
     private boolean filling;
 
     Replica(HostedShard shard, TokenKeyspace tokens, ReplicaChoice choice) {
@@ -184,7 +185,7 @@ public final class HostedKeyspaces implements MetricSource {
     opening = next.opening;
     this.map = map;
     version = map.version();
-    // Their watches continue in the halves.
+    // Ends the streams of split shards, so that their watches resume in the new ones.
     split.forEach(shard -> revoked.accept(ShardName.of(name(shard.keyspace()), shard.id())));
     changed.run();
     var due = waiting.stream().filter(each -> each.version <= version).toList();
@@ -322,7 +323,7 @@ public final class HostedKeyspaces implements MetricSource {
     }
   }
 
-  /// Returns the name under which [#find] has the place of a call.
+  /// Returns the name that [#find] needs for the keyspace and shard of a call.
   ///
   /// @param shard the header that selects a shard; null: the call has none
   public String name(String keyspace, @Nullable String shard) {

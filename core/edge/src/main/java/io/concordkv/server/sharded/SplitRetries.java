@@ -7,7 +7,6 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
@@ -76,7 +75,8 @@ public final class SplitRetries {
     }
   }
 
-  /// After the name of the refusal, a client would repeat the call at another member.
+  /// Gives `NO_REPLICA_HERE` another code, and keeps its details. With that name, a client would
+  /// repeat the call at another member.
   private static Status renamed(Status refusal, ErrorCode code) {
     var head = ErrorCode.NO_REPLICA_HERE.message();
     var text = String.valueOf(refusal.getDescription());
@@ -90,9 +90,7 @@ public final class SplitRetries {
   void awaitShard(StatusException failed, boolean splits) throws StatusException {
     var status = failed.getStatus();
     boolean mayPass = status.getCode() == Status.Code.UNAVAILABLE || (splits && isRefusal(status));
-    boolean needsLogin =
-        Objects.equals(ErrorStatuses.SESSION_ENDED.getDescription(), status.getDescription());
-    if (!mayPass || needsLogin || ended.getAsBoolean()) {
+    if (!mayPass || ErrorStatuses.isSessionEnd(status) || ended.getAsBoolean()) {
       throw failed;
     } else if (!pause(READ_PAUSE, status)) {
       throw withoutAdvice(failed);

@@ -87,6 +87,25 @@ public final class ErrorStatuses {
         : null;
   }
 
+  /// The status of a watch that a shard has cancelled. The reason ends with the error's message.
+  public static Status ofCancelledWatch(String cancelReason) {
+    return BY_CODE.keySet().stream()
+        .filter(code -> cancelReason.endsWith(code.message()))
+        .map(ErrorStatuses::of)
+        .findFirst()
+        .orElse(Status.FAILED_PRECONDITION.withDescription(cancelReason));
+  }
+
+  /// Whether `status` is [#SESSION_ENDED], also if it comes from another member.
+  public static boolean isSessionEnd(Status status) {
+    return Objects.equals(SESSION_ENDED.getDescription(), status.getDescription());
+  }
+
+  /// Whether `status` is one of ConcordKV's errors that etcd does not have.
+  public static boolean isOwn(Status status) {
+    return String.valueOf(status.getDescription()).startsWith("concordkv: ");
+  }
+
   private static Status family(ErrorCode.Kind kind) {
     return switch (kind) {
       case CANCELED -> Status.CANCELLED;

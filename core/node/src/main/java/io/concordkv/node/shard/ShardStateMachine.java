@@ -166,7 +166,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
         long revision = store.revision();
         swaps.forEach(Runnable::run);
         auth().load(engine);
-        // The next base of a shadow may have other changes at the same revisions.
+        // A shadow's next snapshot may have other changes at the same revisions.
         endOutdatedAccess(users, readRefusal() == null ? revision : Long.MAX_VALUE);
         watches.restored();
         done.run();
@@ -192,8 +192,8 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     }
   }
 
-  /// Sessions and watches were permitted by the users from before a base, and watches cannot go
-  /// back.
+  /// Ends sessions and watches after a copy has replaced the state: if the users differ from
+  /// `users`, who permitted them, or if the store is now below `revision`.
   private void endOutdatedAccess(AuthCopy users, long revision) {
     boolean otherUsers = !users.equals(auth().copy());
     if (otherUsers) {
@@ -258,7 +258,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     return code == null ? roleRefusal() : new ConcordException(code);
   }
 
-  /// The error for all reads and watches while a shadow has a part of its data; else null.
+  /// The error for all reads and watches while a shadow loads a snapshot; else null.
   public @Nullable ErrorCode readRefusal() {
     return tables.shadow().mode() == ShadowMode.LOADING ? ErrorCode.SHADOW_LOADING : null;
   }
@@ -473,7 +473,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     installing = false;
     loadJournal();
     if (journal.stamp() != stamp || journal.role() == ShardRole.STANDBY) {
-      // The snapshot may contain a base.
+      // The snapshot may contain a restore or a full copy from the primary.
       endOutdatedAccess(users, journal.stamp() == stamp ? 0 : revision);
     } else if (tables.shadow().epoch() != epoch) {
       endOutdatedAccess(users, Long.MAX_VALUE);
