@@ -30,7 +30,8 @@ if [ "$1" = --dependents ]; then
   exit
 fi
 
-files=$(git diff --name-only "${2:-HEAD}" --)$(echo && git ls-files --others --exclude-standard)
+# Changes that BASE has gained since the branch began are not those of the branch.
+files=$(git diff --name-only --merge-base "${2:-HEAD}" --)$(echo && git ls-files --others --exclude-standard)
 [ -n "$files${2:-}" ] || files=$(git diff --name-only HEAD~ -- 2>/dev/null || git ls-files)
 # These tests check the manual, the targets and the CI scripts.
 if echo "$files" | grep -q -e '\.md$' -e '^\.ci/' -e '^Makefile$' -e '^make/'; then files=$(echo "$files" && echo testing/rules/); fi

@@ -12,10 +12,12 @@
 /// 5. The wrappers of a service: `ShardOutages` names a failed shard, `AuditedCalls` records the
 ///    call, and `TenantAccess` or `ShardAccess` applies the access rules of the keyspace.
 /// 6. `RequestParser`: the size and the syntax of the message.
-/// 7. `UnaryMethod`: memory, `MemberTypeRule`, `LeaderRule` and `PermissionRule`.
+/// 7. `UnaryMethod`: memory, `MemberTypeRule`, `LeaderRule` and `PermissionRule`; then `RateRule`
+///    for methods with the trait `CHARGED`.
 /// 8. The service: the arguments, and for writes `WriteValidation`.
-/// 9. In the node, `RequestAdmission`: the turn, rates, quotas and sizes. `CallerGuard`: the
-///    permissions for keys. `ReadAdmission` or `PendingWrites`: the roles of the shard and member.
+/// 9. In the node, `RequestAdmission`: the turn and the rates. `CallerGuard`: the permissions for
+///    keys. `RequestAdmission` again: quotas and sizes. `ReadAdmission` or `PendingWrites`: the
+///    roles of the shard and member.
 /// 10. For writes, each replica repeats the checks of permissions, roles, alarms and locks when it
 ///     applies the entry.
 ///
