@@ -1,6 +1,7 @@
 package io.concordkv.server.points;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 final class ColumnCodecTest {
@@ -77,6 +79,36 @@ final class ColumnCodecTest {
           assertThat(e.code()).isEqualTo(ErrorCode.FOREIGN_SERIES_KEY);
         }
       }
+    }
+  }
+
+  /// Encodes columns, given as pairs of a number and a count, and returns the sum of the counts
+  /// read.
+  private static int pointsRead(long... columns) {
+    var out = new ColumnCodec.Encoder();
+    for (int i = 0; i < columns.length; i += 2) {
+      int count = (int) columns[i + 1];
+      var times = LongStream.range(0, count).toArray();
+      out.add(columns[i], new SortedPoints(times, new double[count], 0, count));
+    }
+    assertThat(out.sizeBytes()).isEqualTo(out.plain().length());
+    int points = 0;
+    for (var at = ColumnCodec.batch(pair(out.plain()));
+        at.number() != ColumnCodec.Columns.END;
+        at.advance()) {
+      points += at.count();
+    }
+    assertThat(out.count()).isEqualTo(points);
+    return points;
+  }
+
+  @Test
+  void numbers_must_rise_and_a_value_has_a_limited_number_of_points() {
+    long end = SeriesPartition.END_NUMBER;
+    int max = ColumnCodec.MAX_POINTS;
+    assertThat(pointsRead(0, 1, end - 1, max - 1)).isEqualTo(max);
+    for (var columns : new long[][] {{3, 1, 3, 1}, {end, 1}, {0, 1, 1, max}}) {
+      assertThatThrownBy(() -> pointsRead(columns)).isInstanceOf(ConcordException.class);
     }
   }
 }

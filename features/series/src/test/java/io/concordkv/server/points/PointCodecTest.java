@@ -1,6 +1,7 @@
 package io.concordkv.server.points;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
@@ -68,6 +69,21 @@ final class PointCodecTest {
           assertThat(e.code()).isEqualTo(ErrorCode.FOREIGN_SERIES_KEY);
         }
       }
+    }
+  }
+
+  private static SortedPoints stored(long... times) {
+    var points = new SortedPoints(times, new double[times.length], 0, times.length);
+    return decode(PointCodec.encode(points));
+  }
+
+  @Test
+  void times_must_rise_and_stay_within_their_bounds() {
+    long first = SortedPoints.FIRST_MILLIS;
+    long end = SortedPoints.END_MILLIS;
+    assertThat(stored(first, end - 1).size()).isEqualTo(2);
+    for (var times : new long[][] {{1, 1}, {2, 1, 3}, {first - 1}, {end}}) {
+      assertThatThrownBy(() -> stored(times)).isInstanceOf(ConcordException.class);
     }
   }
 }

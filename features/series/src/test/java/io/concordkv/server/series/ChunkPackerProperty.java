@@ -216,4 +216,48 @@ final class ChunkPackerProperty {
       assertThat(store.first(SeriesKeys.TAILS)).isNull();
     }
   }
+
+  private static void append(SeriesStore store, SeriesName name, long... times) {
+    var points = name.message();
+    for (long time : times) {
+      points.addTimes(time).addValues(1);
+    }
+    new TailWriter(store, MEMORY, () -> 1000)
+        .append(Map.of(name, SortedPoints.of(points.build())), () -> false);
+  }
+
+  @Test
+  void a_tail_expires_only_with_its_last_point_and_a_name_only_with_its_last_tail() {
+    var store = new MemorySeriesStore();
+    append(store, NAME, 5, 9);
+    append(store, NAME, 7, 10);
+    long freeBytes = MEMORY.freeBytes();
+    try (var packer = new ChunkPacker(store, MEMORY, 4000)) {
+      packer.expireTails(10);
+      packer.expire(10);
+      assertThat(store.points(KEYS)).containsOnlyKeys(7L, 10L);
+      assertThat(store.first(SeriesKeys.NAMES)).isNotNull();
+
+      packer.expireTails(11);
+      packer.expire(11);
+      assertThat(store.points(KEYS)).isEmpty();
+      assertThat(store.first(SeriesKeys.NAMES)).isNull();
+    }
+    assertThat(MEMORY.freeBytes()).isEqualTo(freeBytes);
+  }
+
+  @Test
+  void a_packer_that_starts_in_the_middle_packs_all_series_in_commits_of_a_bounded_size() {
+    var store = new MemorySeriesStore();
+    for (int i = 0; i < 100; i++) {
+      append(store, new SeriesName("s" + i, Map.of()), 1);
+    }
+    var middle = store.keys(SeriesKeys.TAILS, 50).pairs().getLast().key();
+    long before = store.revision();
+    try (var packer = new ChunkPacker(store, MEMORY, 10 * SeriesStore.OPERATION_BYTES)) {
+      packer.packFrom(middle);
+    }
+    assertThat(store.first(SeriesKeys.TAILS)).isNull();
+    assertThat(store.revision() - before).isBetween(20L, 30L);
+  }
 }
