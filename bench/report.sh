@@ -77,5 +77,5 @@ for part in ${*:-$known}; do
     !old { print }
     $0 == mark { old = 1; while ((getline line <file) > 0) print line; print "" }' "$page" >"$out.page"
   cp "$out.page" "$page"
-  [ "$part" != cluster ] || make chart RUN="$out"
+  [ "$page" != docs/benchmarks.md ] || make chart
 done

@@ -10,8 +10,8 @@ bench-tls: cache $(bench-jar) ## measure puts, lists, watches and a rolling rest
 bench-report: stamp $(bench-jar) cache ## measure again beside ETCD=path, and write the benchmark pages and the chart; only some: PARTS='cluster backups'
 	@ETCD='$(ETCD)' bench/report.sh $(PARTS)
 
-chart: $(bench-jar) ## draw the chart of the benchmarks from RUN=file, the output of `make bench` with ETCD=path
-	@$(java) $(bench) io.concordkv.bench.chart.RatioChart '$(RUN)' docs/images/beside-etcd.svg
+chart: $(bench-jar) ## draw the chart of all ratios to etcd from docs/benchmarks.md, or from RUN=file with the output of a benchmark
+	@$(java) $(bench) io.concordkv.bench.chart.RatioChart '$(or $(RUN),docs/benchmarks.md)' docs/images/beside-etcd.svg
 
 bench-clients: build-tests cache ## measure CPU time and memory of the clients, beside the usual etcd clients: LANGUAGES='java go' COUNT=3000 ROUNDS=3
 	@COUNT='$(COUNT)' ROUNDS='$(ROUNDS)' python3 bench/clients.py $(LANGUAGES)
@@ -50,7 +50,7 @@ bench-shards: cache $(bench-jar) ## measure puts and transfers on 3 to MEMBERS=9
 bench-standby: cache $(bench-jar) ## measure the lag of a standby at a round trip of 150 ms
 	@bench/standby-lag.sh
 
-bench-shadow: cache $(bench-jar) ## measure a shadow of ETCD=path, its switch and the way back: RATE=1000 SECONDS_PER=8 ROUNDS=3 COUNT=20000,200000
+bench-shadow: cache $(bench-jar) ## measure a shadow of ETCD=path, its switch and reverse replication: RATE=1000 SECONDS_PER=8 ROUNDS=3 COUNT=20000,200000
 	@export ETCD='$(ETCD)' RATE='$(RATE)' SECONDS_PER='$(SECONDS_PER)' ROUNDS='$(ROUNDS)' COUNT='$(COUNT)' && \
 	  $(java) -XX:+UseSerialGC -Xmn640m -Xmx1g $(bench) io.concordkv.bench.shadow.ShadowBench
 

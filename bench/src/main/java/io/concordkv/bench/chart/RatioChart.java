@@ -1,101 +1,103 @@
 package io.concordkv.bench.chart;
 
+import io.concordkv.bench.chart.EtcdRatios.Ratio;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/// Draws the rates of one run of `bench/run.sh` as multiples of those of etcd. It shows every rate
-/// of the run, also the lower ones.
+/// Draws all [EtcdRatios] of a page or a run as bars on a logarithmic scale: to the right if
+/// ConcordKV is better, and to the left if etcd is.
 public final class RatioChart {
-  private static final int WIDTH = 720;
-  private static final int LEFT = 330;
-  private static final int RIGHT = 60;
-  private static final int TOP = 44;
-  private static final int ROW = 22;
+  private static final int WIDTH = 760;
+  private static final int LABELS_END = 390;
+  private static final int AXIS = 570;
+  private static final int TOP = 52;
+  private static final int ROW = 15;
 
-  // The columns of the table of workloads, and those of the table of new nodes.
-  private static final int WORKLOAD_COLUMNS = 10;
-  private static final int NEW_NODE_COLUMNS = 5;
+  /// The length of a bar for each factor of two.
+  private static final int DOUBLING = 30;
 
-  record Bar(String label, double ratio) {}
+  /// Bars end at this factor. Their numbers show the real one.
+  private static final double MAX_FACTOR = 24;
 
   private RatioChart() {}
 
-  /// Arguments: the file with the output of the run, and the SVG file.
+  /// Arguments: the Markdown file with the tables, and the SVG file.
   public static void main(String[] arguments) throws IOException {
     try {
       if (arguments.length != 2 || !Files.isRegularFile(Path.of(arguments[0]))) {
         throw new IllegalArgumentException("give the file with the output of a run as RUN=file");
       }
-      var bars = bars(Files.readAllLines(Path.of(arguments[0])));
-      Files.writeString(Path.of(arguments[1]), svg(bars));
+      var ratios = EtcdRatios.of(Files.readAllLines(Path.of(arguments[0])));
+      Files.writeString(Path.of(arguments[1]), svg(ratios));
     } catch (IllegalArgumentException mistake) {
       System.err.println("chart: " + mistake.getMessage());
       System.exit(2);
     }
   }
 
-  static List<Bar> bars(List<String> output) {
-    var bars = new ArrayList<Bar>();
-    boolean besideEtcd = false;
-    for (var line : output) {
-      var cells = line.strip().replaceAll("^\\|\\s*|\\s*\\|$", "").split("\\s*\\|\\s*", -1);
-      besideEtcd |= line.contains("| etcd |");
-      if (cells.length == WORKLOAD_COLUMNS && cells[2].equals("etcd")) {
-        var clients = cells[1] + (cells[1].equals("1") ? " client" : " clients");
-        bars.add(new Bar(cells[0] + ", " + clients, Double.parseDouble(cells[7])));
-      } else if (cells.length == NEW_NODE_COLUMNS && cells[1].equals("puts/s")) {
-        var label = cells[0].replaceFirst(".*(?=, seconds \\d)", "put on a new cluster");
-        bars.add(new Bar(label, Double.parseDouble(cells[4])));
+  static String svg(List<Ratio> ratios) {
+    var body = new StringBuilder();
+    var section = "";
+    int y = TOP;
+    for (var ratio : ratios) {
+      if (!ratio.section().equals(section)) {
+        section = ratio.section();
+        add(body, "<text x='12' y='%d' font-weight='bold'>%s</text>", y + 21, escaped(section));
+        y += 28;
       }
-      if (cells.length == WORKLOAD_COLUMNS && cells[9].matches("[1-9]\\d*")) {
-        throw new IllegalArgumentException("calls have failed, so repeat the run: " + line);
-      }
+      bar(body, ratio, y);
+      y += ROW;
     }
-    if (bars.isEmpty() || !besideEtcd) {
-      throw new IllegalArgumentException(
-          "the run has no rates beside etcd: repeat it with ETCD=path");
-    }
-    return bars;
-  }
-
-  static String svg(List<Bar> bars) {
-    double highest = Math.max(1, bars.stream().mapToDouble(Bar::ratio).max().orElseThrow());
-    double scale = (WIDTH - LEFT - RIGHT) / highest;
-    int bottom = TOP + ROW * bars.size();
     var svg = new StringBuilder();
     add(
         svg,
-        "<svg xmlns='http://www.w3.org/2000/svg' width='%d' height='%d' font-family='sans-serif'"
-            + " font-size='13' fill='#1f2328'>",
+        "<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 %d %d' width='%d'"
+            + " font-family='sans-serif' font-size='11' fill='#1f2328'>",
         WIDTH,
-        bottom + 28);
+        y + 12,
+        WIDTH);
     add(svg, "<rect width='100%%' height='100%%' fill='white'/>");
     add(
         svg,
-        "<text x='12' y='24' font-weight='bold'>Operations a second, as a multiple of etcd (three"
-            + " members; higher is better)</text>");
-    for (int i = 0; i < bars.size(); i++) {
-      var bar = bars.get(i);
-      int y = TOP + ROW * i;
-      var label = bar.label.replace("&", "&amp;").replace("<", "&lt;");
-      add(svg, "<text x='%d' y='%d' text-anchor='end'>%s</text>", LEFT - 8, y + 13, label);
-      add(
-          svg,
-          "<rect x='%d' y='%d' width='%.0f' height='16' fill='%s'/>",
-          LEFT,
-          y,
-          bar.ratio * scale,
-          bar.ratio < 1 ? "#d08a2e" : "#2f6fb3");
-      double end = LEFT + Math.max(1, bar.ratio) * scale;
-      add(svg, "<text x='%.0f' y='%d'>%.2f</text>", end + 6, y + 13, bar.ratio);
-    }
-    add(svg, "<path d='M%.0f %dV%d' stroke='#1f2328'/>", LEFT + scale, TOP - 6, bottom);
-    add(svg, "<text x='%.0f' y='%d' text-anchor='middle'>etcd</text>", LEFT + scale, bottom + 16);
-    return svg.append("</svg>\n").toString();
+        "<text x='12' y='22' font-size='14' font-weight='bold'>All %d comparisons with etcd</text>",
+        ratios.size());
+    add(svg, "<text x='%d' y='44' text-anchor='end'>etcd is better by</text>", AXIS - 8);
+    add(svg, "<text x='%d' y='44'>ConcordKV is better by</text>", AXIS + 8);
+    add(svg, "<path d='M%d 34V%d' stroke='#1f2328'/>", AXIS, y);
+    return svg.append(body).append("</svg>\n").toString();
+  }
+
+  private static void bar(StringBuilder svg, Ratio ratio, int y) {
+    boolean wins = ratio.advantage() > 1;
+    double factor = wins ? ratio.advantage() : 1 / ratio.advantage();
+    double length = DOUBLING * Math.log(Math.min(factor, MAX_FACTOR)) / Math.log(2);
+    add(
+        svg,
+        "<text x='%d' y='%d' text-anchor='end'>%s</text>",
+        LABELS_END,
+        y + 10,
+        escaped(ratio.label()));
+    add(
+        svg,
+        "<rect x='%.0f' y='%d' width='%.0f' height='12' fill='%s'/>",
+        wins ? AXIS : AXIS - length,
+        y,
+        length,
+        wins ? "#2f6fb3" : "#d08a2e");
+    add(
+        svg,
+        "<text x='%.0f' y='%d' text-anchor='%s'>%.1f×</text>",
+        wins ? AXIS + length + 4 : AXIS - length - 4,
+        y + 10,
+        wins ? "start" : "end",
+        factor);
+  }
+
+  private static String escaped(String text) {
+    return text.replace("&", "&amp;").replace("<", "&lt;");
   }
 
   @SuppressWarnings("AnnotateFormatMethod")
