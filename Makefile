@@ -142,6 +142,11 @@ $(cache).jars: $(jar) $(cache) $(cache).key $(wildcard cli/target/lib/*.jar)
 # A missing file renews the cache. The cache that the tests make has no key.
 $(cache) $(cache).key:
 
+docs: javadoc ## build the manual as a website with a search, in target/site; it needs Python and npm
+	@rm -rf target/site
+	@packaging/site/build.sh target/site target/javadoc
+	@echo "open target/site/index.html"
+
 format: ## format the code
 	@$(maven) -q spotless:apply
 
@@ -189,7 +194,7 @@ $(compiled): $(sources) $(shell find */pom.xml */*/pom.xml $(wildcard */src/main
 
 build-tests: $(compiled) ### compile all modules with their tests; the targets below do so, too
 
-test: $(compiled) ## run the quick tests of all Java modules; MODULE=storage or CLASS='Lsm*,WalIT' runs all but the long tests of these
+test: $(compiled) ## run the quick tests of all Java modules; MODULE=storage or CLASS='Lsm*,WalIT' runs all but the long tests of these; OPTIONS=-Dx=y
 	@$(call quick-tests,$(CLASS),$(if $(MODULE),,$(call only,!heavy,smoke)))
 
 test-integration: $(compiled) ## run the slower Java tests: those with real processes and sockets, or with the tag heavy

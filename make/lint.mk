@@ -8,8 +8,8 @@ lint-cpp: ## check the C++ client with clang-format and clang-tidy
 lint-go: ## lint the Go client, and check the format of the conformance tests
 	@clients/go/check.sh --lint && testing/conformance/check.sh --lint
 
-lint-python: ## lint the Python client and the contract, and check the client's types
-	@clients/python/check.sh --lint && clients/contract/check.sh --lint
+lint-python: ## lint the Python client, the contract and the website's generator, and check their types
+	@clients/python/check.sh --lint && clients/contract/check.sh --lint && packaging/site/check.sh --lint
 
 lint-typescript: $(compiled) ## lint the TypeScript client and the console, and check their types
 	@clients/typescript/check.sh --lint && features/console/check.sh --lint

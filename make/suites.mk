@@ -52,6 +52,9 @@ conformance: build ## run the storage tests of Kubernetes and etcd's robustness 
 test-console: build ## check types and lint of the web console, and test it in Chromium
 	@features/console/check.sh
 
+test-docs: docs ## test the website of the manual in Chromium
+	@packaging/site/check.sh
+
 test-cpp: lint-cpp build ## lint and test the C++ client with this build, and with ETCD=path or the etcd in the PATH
 	@clients/cpp/check.sh '$(ETCD)'
 

@@ -154,6 +154,7 @@ with_records() {
   "$home/bin/concord" version | grep -q "^Git commit: $(git -C "$root" rev-parse --short=12 HEAD)" || fail "the archive names another commit"
   python3 "$root/packaging/check_bom.py" "$home" || fail "the bill of materials differs from the jars"
   [ -s "$home/javadoc/io/concordkv/client/KvClient.html" ] || fail "the archive has no Javadoc"
+  [ -s "$home/site/shop.html" ] || fail "the archive has no website"
 
   echo changed >>"$(echo "$home"/lib/guava-*.jar)"
   rm "$home"/lib/gson-*.jar

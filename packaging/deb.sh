@@ -42,7 +42,7 @@ cp packaging/debian/concordkv.service "$package/usr/lib/systemd/system/"
 cp packaging/debian/lintian-overrides "$package/usr/share/lintian/overrides/concordkv"
 gzip -9n <packaging/debian/concord.1 >"$package/usr/share/man/man1/concord.1.gz"
 
-mv "$tree/docs" "$tree/SECURITY.md" "$tree/deploy" "$tree/licences" "$documents/"
+mv "$tree/docs" "$tree/examples" "$tree/SECURITY.md" "$tree/deploy" "$tree/licences" "$documents/"
 # The pages of both folders link to each other.
 ln -s ../../concordkv/clients ../../concordkv/proto "$documents/"
 ln -s ../doc/concordkv/docs "$program/"

@@ -3,7 +3,8 @@
 # target/concordkv-VERSION-SYSTEM-PROCESSOR.tar.gz, and the Helm chart into target/concordkv-chart-VERSION.tgz.
 # target/concordkv-VERSION.sha256 has the checksums of these files and of the bill of materials.
 # With the argument `tree DIR` it only makes the new directory DIR
-# with the content of the first one, except for the Maven repository, the Javadoc and the bill of materials, which are built after the programs.
+# with the content of the first one, except for the parts that are built after the programs: the Maven repository,
+# the Javadoc, the website and the bill of materials.
 set -eu
 root=$(CDPATH='' cd -- "$(dirname -- "$0")/.." && pwd -P)
 cd "$root"
@@ -45,6 +46,8 @@ tar --create --exclude=node_modules --exclude=__pycache__ --exclude=dist --exclu
 rm -f "$tree"/clients/*/check.sh "$tree/deploy/check.sh"
 
 cp -R docs "$tree/"
+mkdir "$tree/examples"
+cp -R examples/failover examples/shop "$tree/examples/"
 
 # Lists the licence of each library, and copies the texts.
 {
@@ -102,6 +105,11 @@ fi
 
 packaging/maven.sh "$tree/maven"
 packaging/javadoc.sh "$tree/javadoc"
+if [ -n "${REQUIRE_SITE:-}" ] || packaging/site/build.sh --has-tools; then
+  packaging/site/build.sh "$tree/site" "$tree/javadoc"
+else
+  echo "warning: the archives get the manual only as Markdown files, without the folder site" >&2
+fi
 packaging/bom.sh target/bom.json "$tree"/lib/netty-tcnative-boringssl-static-*-linux-x86_64.jar >"target/$name.cdx.json"
 install -m 644 "target/$name.cdx.json" "$tree/bom.cdx.json"
 

@@ -63,7 +63,7 @@ git add -- "$names" "$sample"
 commit "record the API and data of $version"
 
 echo "release: packing the archives"
-make dist
+REQUIRE_SITE=yes make dist
 head=$(git rev-parse --short=12 HEAD)
 built=$(bin/concord version | sed -n 's/^\(concord version\|Git commit\): //p' | paste -sd ' ' -)
 [ "$built" = "$version $head" ] || fail "the build reports '$built' instead of '$version $head'"

@@ -1,0 +1,138 @@
+"""Opens target/site from the file system in Chromium, as a reader of the archive does."""
+
+import re
+import shutil
+from collections import Counter
+from html.parser import HTMLParser
+from pathlib import Path
+from urllib.parse import unquote
+
+import pytest
+from markdown_it import MarkdownIt
+from playwright.sync_api import expect, sync_playwright
+
+ROOT = Path(__file__).resolve().parents[2]
+SITE = ROOT / "target/site"
+PHONE = {"width": 375, "height": 740}
+PAGES = {
+    file: SITE / file.relative_to(ROOT / "docs").with_name(file.stem.replace("README", "index") + ".html")
+    for file in sorted((ROOT / "docs").rglob("*.md"))
+}
+DIAGRAMS = [site for source, site in PAGES.items() if "```mermaid\n" in source.read_text()]
+expect.set_options(timeout=60_000)
+
+
+class Tags(HTMLParser):
+    def __init__(self, html):
+        super().__init__()
+        self.all = []
+        self.feed(html)
+
+    def handle_starttag(self, tag, attrs):
+        self.all.append((tag, dict(attrs)))
+
+
+@pytest.fixture(scope="module")
+def browser():
+    program = next(filter(None, map(shutil.which, ["chromium", "chromium-browser", "google-chrome"])), None)
+    assert program, "The browser tests need chromium in the PATH. On Debian: apt-get install chromium"
+    with sync_playwright() as playwright:
+        # No name resolves, so the browser reaches no host.
+        arguments = ["--host-resolver-rules=MAP * ~NOTFOUND", "--no-proxy-server"]
+        yield playwright.chromium.launch(executable_path=program, args=arguments)
+
+
+@pytest.fixture
+def page(browser):
+    """A page that fails the test after an error of a script, or a request for anything but a file of the site."""
+    problems = []
+    page = browser.new_page(viewport={"width": 1280, "height": 800})
+    page.set_default_timeout(60_000)
+    # The theme hides diagrams and the search in closed shadow roots.
+    page.add_init_script(
+        "const attach = Element.prototype.attachShadow;"
+        "Element.prototype.attachShadow = function () { return attach.call(this, { mode: 'open' }); };"
+    )
+    page.on("pageerror", lambda error: problems.append(error.message))
+    page.on("request", lambda request: request.url.startswith(SITE.as_uri()) or problems.append(request.url))
+    yield page
+    page.close()
+    assert problems == []
+
+
+def test_each_page_has_the_structure_that_a_git_browser_shows():
+    def structure(html):
+        return Counter(tag for tag, _ in Tags(html).all if re.fullmatch(r"h\d|li|ol|ul|tr|td|pre|strong|em", tag))
+
+    github = MarkdownIt("commonmark").enable("table")
+    differing = {}
+    for source, site in PAGES.items():
+        article = site.read_text().split("<article", 1)[1].split("</article>")[0]
+        shown, meant = structure(article), structure(github.render(source.read_text()))
+        if shown != meant and "tabbed-set" not in article:
+            differing[str(source.relative_to(ROOT))] = {"extra": dict(shown - meant), "missing": dict(meant - shown)}
+    assert differing == {}
+
+
+def test_pages_link_existing_files_and_load_nothing_from_other_hosts():
+    broken = set()
+    for file in SITE.rglob("*.html"):
+        if file.name == "404.html":
+            continue
+        for tag, attributes in Tags(file.read_text()).all:
+            target = attributes.get("href") or attributes.get("src") or ""
+            path = unquote(re.split("[#?]", target)[0])
+            remote = re.match("[a-z]+:|//", target)
+            if (remote and tag != "a") or (not remote and not (file.parent / path).exists()):
+                broken.add(f"{file.relative_to(SITE)}: {target}")
+    assert broken == set()
+
+
+@pytest.mark.parametrize("size", [PHONE, None], ids=["phone", "desktop"])
+@pytest.mark.parametrize(
+    ("words", "answer"),
+    [("reverse replication", "operate/shadow.html"), ("lost quorum", "operate/recovery.html")],
+)
+def test_the_search_finds_an_answer(page, size, words, answer):
+    if size:
+        page.set_viewport_size(size)
+    page.goto((SITE / "concepts/cluster.html").as_uri())
+    page.locator("header button[class*=search]:visible, [data-md-component=search-toggle]:visible").first.click()
+    page.get_by_placeholder("Search").fill(words)
+    page.locator(f"ol a[href*='{answer}']").first.click()
+    expect(page).to_have_url(re.compile(re.escape(answer)))
+
+
+def test_a_chosen_language_applies_to_all_examples(page):
+    page.goto((SITE / "develop/examples.html").as_uri())
+    for tabs in page.locator(".tabbed-labels").all():
+        expect(tabs.locator("label")).to_have_text(["Java", "Python", "TypeScript", "Go", "C++"])
+    page.locator(".tabbed-labels label", has_text="Go").first.click()
+    expect(page.get_by_text('client.Add(ctx, "tickets"')).to_be_visible()
+    expect(page.get_by_text('kv.add("visits"')).to_be_hidden()
+
+
+def test_the_navigation_leads_to_the_javadoc_and_the_indexes(page):
+    page.goto((SITE / "index.html").as_uri())
+    tabs, menu = page.locator(".md-tabs"), page.locator(".md-sidebar--primary")
+    tabs.get_by_role("link", name="Internals").click()
+    menu.get_by_role("link", name="Design decisions").click()
+    expect(page.locator("article li")).to_have_count(len(list((ROOT / "docs/decisions").iterdir())))
+    tabs.get_by_role("link", name="Reference").click()
+    menu.get_by_role("link", name="Javadoc").click()
+    expect(page.get_by_role("link", name="io.concordkv.client", exact=True)).to_be_visible()
+
+
+@pytest.mark.parametrize("file", DIAGRAMS, ids=lambda file: file.stem)
+def test_diagrams_are_drawn_and_fit_a_phone(page, file):
+    page.set_viewport_size(PHONE)
+    page.goto(file.as_uri())
+    expect(page.locator("div.mermaid svg > title")).to_have_count(file.read_text().count('<pre class="mermaid"'))
+    assert page.evaluate("document.documentElement.scrollWidth") == PHONE["width"]
+
+
+@pytest.mark.parametrize("name", ["index", "shop", "benchmarks", "reference/settings", "develop/examples"])
+def test_wide_tables_and_commands_do_not_widen_the_page_of_a_phone(page, name):
+    page.set_viewport_size(PHONE)
+    page.goto((SITE / f"{name}.html").as_uri())
+    assert page.evaluate("document.documentElement.scrollWidth") == PHONE["width"]

@@ -1,0 +1,48 @@
+# The settings of the site. stage.py adds the version and the navigation.
+site_name: ConcordKV
+docs_dir: pages
+site_dir: site
+extra_css: [assets/site.css]
+
+# The site must work from a folder, without a web server or other hosts.
+plugins: [search, offline]
+extra:
+  generator: false
+  polyfills: [assets/iframe-worker.js]
+
+theme:
+  font: false
+  logo: assets/logo.svg
+  favicon: assets/logo.svg
+  features:
+    - content.code.copy
+    - content.tabs.link
+    - navigation.footer
+    - navigation.indexes
+    - navigation.prune
+    - navigation.tabs
+    - search.highlight
+  palette:
+    - media: "(prefers-color-scheme: light)"
+      scheme: default
+      toggle: { icon: lucide/sun, name: Switch to dark mode }
+    - media: "(prefers-color-scheme: dark)"
+      scheme: slate
+      toggle: { icon: lucide/moon, name: Switch to light mode }
+
+validation:
+  invalid_links: true
+  invalid_link_anchors: true
+
+# Only the syntax that Git browsers know, and the tabs of tabs.py.
+markdown_extensions:
+  - tables
+  - toc:
+      permalink: true
+      slugify: !!python/object/apply:pymdownx.slugs.slugify { kwds: { case: lower } }
+  - pymdownx.highlight
+  - pymdownx.superfences:
+      custom_fences:
+        - { name: mermaid, class: mermaid, format: !!python/name:pymdownx.superfences.fence_code_format "" }
+  - pymdownx.tabbed:
+      alternate_style: true
