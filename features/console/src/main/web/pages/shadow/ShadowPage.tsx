@@ -13,10 +13,10 @@ registerPage({
   component: ShadowPage,
 });
 
-/** The names of each phase: for a keyspace that follows etcd, and for the way back. */
+/** The names of each phase: for a keyspace that follows etcd, and for reverse replication. */
 const PHASES: Record<v1.ShadowReport["phase"], [string, string]> = {
   LOADING: ["Loading", "Loading"],
-  FOLLOWING: ["Following", "Way back"],
+  FOLLOWING: ["Following", "Reverse replication"],
   COMPARING: ["Comparing", "Comparing"],
   FENCING: ["Switching", "Returning"],
   ABORTING: ["Aborting", "Aborting"],

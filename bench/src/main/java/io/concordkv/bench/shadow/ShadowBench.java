@@ -201,9 +201,9 @@ public final class ShadowBench {
     long startNanos = System.nanoTime();
     pair.await(follower, () -> revision(pair.etcd) == last);
     row(
-        "the way back, with a backlog | %,.0f writes a second",
+        "reverse replication, with a backlog | %,.0f writes a second",
         (last - first) * 1e9 / (System.nanoTime() - startNanos));
-    measureLag("lag of the way back", pair.keyspace, pair.etcd);
+    measureLag("lag of reverse replication", pair.keyspace, pair.etcd);
     var _ = pair.requireEqual();
   }
 

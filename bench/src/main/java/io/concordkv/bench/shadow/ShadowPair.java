@@ -81,7 +81,7 @@ final class ShadowPair implements AutoCloseable {
     return follower;
   }
 
-  /// Starts the way back, and does not wait for it.
+  /// Starts reverse replication, and does not wait for it.
   Process reverse() {
     return command("reverse", "--yes", "--etcd=" + etcdMembers.endpoints());
   }

@@ -1,4 +1,5 @@
-/// Measures a shadow of etcd: its lag, its cost for etcd, the pause of a switch, and the way back.
+/// Measures a shadow of etcd: its lag, its cost for etcd, the pause of a switch, and reverse
+/// replication.
 @NullMarked
 package io.concordkv.bench.shadow;
 

@@ -8,7 +8,8 @@ import java.util.List;
 /// Measures the write rate of the source, and detects a copy that cannot catch up. One thread calls
 /// it.
 final class CopyRates {
-  /// The writes per second that the way back sustains with small values. See docs/benchmarks.md.
+  /// The writes per second that reverse replication sustains with small values. See
+  /// docs/benchmarks.md.
   static final long WAY_BACK_LIMIT = 300;
 
   private static final Duration WINDOW = Duration.ofSeconds(10);
@@ -65,11 +66,11 @@ final class CopyRates {
     return lagMillis > MAX_LAG.toMillis() ? "the copy lags by more than a minute" : "";
   }
 
-  /// On the way back, the lag shows the real limit, so there is no warning.
+  /// During reverse replication, the lag shows the real limit, so there is no warning.
   static String warning(ShadowReport report) {
     return report.getReversed() || report.getPeakWriteRate() <= WAY_BACK_LIMIT
         ? ""
-        : "etcd has had up to %d writes per second, and the way back copies about %d. At that rate, a rollback needs a snapshot and a longer pause"
+        : "etcd has had up to %d writes per second, and reverse replication copies about %d. At that rate, a rollback needs a snapshot and a longer pause"
             .formatted(report.getPeakWriteRate(), WAY_BACK_LIMIT);
   }
 }

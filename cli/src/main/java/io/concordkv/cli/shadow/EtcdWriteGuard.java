@@ -2,7 +2,7 @@ package io.concordkv.cli.shadow;
 
 import java.util.concurrent.locks.ReentrantLock;
 
-/// Serializes the changes of the way back, and allows them only while etcd is an exact copy.
+/// Serializes the changes of reverse replication, and allows them only while etcd is an exact copy.
 final class EtcdWriteGuard {
   private final ShadowParts parts;
   private final ReentrantLock lock = new ReentrantLock(true);

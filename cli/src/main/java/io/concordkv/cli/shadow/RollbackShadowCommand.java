@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "rollback",
     description = {
-      "Return to etcd: close the keyspace, and wait until the way back has its last revision",
+      "Return to etcd: close the keyspace, and wait until reverse replication has copied its last revision",
       "With --force and --etcd, it works without ConcordKV, and may lose the last writes."
     })
 final class RollbackShadowCommand extends ShadowCommands.Moving {

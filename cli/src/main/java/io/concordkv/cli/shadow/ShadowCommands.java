@@ -11,7 +11,7 @@ import io.concordkv.shadow.SwitchRequest;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/// Runs a keyspace beside a live etcd, switches the clients to it, and keeps a way back.
+/// Runs a keyspace beside a live etcd, switches the clients to it, and allows a rollback.
 @Command(
     name = "shadow",
     description = "Replicate a running etcd with identical revisions, cut over, and roll back",

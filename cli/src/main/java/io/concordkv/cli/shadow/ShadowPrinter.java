@@ -95,7 +95,7 @@ record ShadowPrinter(ResultOutput out, OutputFormat format) {
         fact("Lag", status.getLagMillis() + " ms");
         fact(
             "Writes",
-            "%d per second, at most %d; the way back copies about %d"
+            "%d per second, at most %d; reverse replication copies about %d"
                 .formatted(
                     report.getWriteRate(), report.getPeakWriteRate(), CopyRates.WAY_BACK_LIMIT));
       }
@@ -113,7 +113,7 @@ record ShadowPrinter(ResultOutput out, OutputFormat format) {
         open == report.getDifferences()
             ? Long.toString(open)
             : (report.getReversed()
-                    ? "%d, and %d outside this way back"
+                    ? "%d, and %d outside this reverse replication"
                     : "%d, and %d before the last snapshot")
                 .formatted(open, report.getDifferences() - open));
     if (!report.getReversed()) {

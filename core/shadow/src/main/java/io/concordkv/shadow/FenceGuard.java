@@ -87,7 +87,8 @@ final class FenceGuard {
     return marked;
   }
 
-  /// Unfences the way back, which may be the old etcd or a restored snapshot of it.
+  /// Unfences the target of reverse replication, which may be the old etcd or a restored snapshot
+  /// of it.
   void lift() throws InterruptedException {
     var report = term.figures();
     var alarms = EtcdFence.active(etcd.any(), report.getOldEtcd().getFence());

@@ -3,7 +3,8 @@ package io.concordkv.shadow;
 import java.time.Duration;
 import java.util.concurrent.CancellationException;
 
-/// Restores the fence of the old etcd while a follower of the way back waits for its own etcd.
+/// Restores the fence of the old etcd while a follower of reverse replication waits for its own
+/// etcd.
 ///
 /// It owns the shadow only for each repair. A command with a wrong address waits forever, and must
 /// not exclude a follower that could copy.

@@ -204,7 +204,7 @@ public final class FollowerTerm {
       report.addLosses(note(host, subject + extent));
       difference(subject + extent);
       if (report.getReversed()) {
-        // The way back is still a copy of the keyspace.
+        // The target of reverse replication is still a copy of the keyspace.
         report.setOpenDifferences(report.getOpenDifferences() - 1);
       }
     });

@@ -12,7 +12,8 @@ import java.util.stream.Stream;
 /// Returns the clients to etcd although it may lack revisions. It needs neither ConcordKV nor a
 /// follower, and may be repeated.
 ///
-/// @param liftsFence whether the operator means the old etcd, and not the way back
+/// @param liftsFence whether the operator means the old etcd, and not the target of reverse
+///   replication
 public record ForcedRollback(
     ShadowOperator operator, EtcdAccess etcd, boolean liftsFence, Comparison comparison) {
   public interface Comparison {
@@ -115,7 +116,7 @@ public record ForcedRollback(
     }
   }
 
-  /// Beside a way back, the old etcd must be an explicit choice.
+  /// During reverse replication, the old etcd must be an explicit choice.
   private void requireTarget(ShadowReport report, long cluster) {
     if (!ShadowReports.hasClients(report) && !ShadowReports.hasReturned(report)) {
       throw ShadowObstacle.unchanged(

@@ -143,8 +143,8 @@ public final class ShadowEdit {
     return enter(phase() == Phase.ABORTING, Phase.FOLLOWING, mode);
   }
 
-  /// Begins a way back to the etcd with `header`. The report keeps all that it has about the old
-  /// etcd, and the earlier differences.
+  /// Begins reverse replication to the etcd with `header`. The report keeps all that it has about
+  /// the old etcd, and the earlier differences.
   boolean reverse(ShadowHost host, EtcdAccess etcd, ResponseHeader header) {
     FollowerTerm.closeDifferences(report);
     if (report.getRunningMembersCount() > 0) {
@@ -172,7 +172,8 @@ public final class ShadowEdit {
     return enter(isOpen(), Phase.FOLLOWING, mode);
   }
 
-  /// Closes the keyspace, whatever `cluster` lacks. That is the way back or the old etcd.
+  /// Closes the keyspace, whatever `cluster` lacks. That is the target of reverse replication, or
+  /// the old etcd.
   ///
   /// @param limit its highest possible copied revision. An older copy may have the same cluster id
   boolean force(long cluster, long limit, long nowMillis) {

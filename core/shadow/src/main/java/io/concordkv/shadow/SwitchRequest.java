@@ -28,8 +28,8 @@ public final class SwitchRequest {
     terminal = operator.terminal();
   }
 
-  /// With a way back, this is the deprecated form of [#rollBack], unless it may be the repetition
-  /// of a command that has not reported a complete switch.
+  /// During reverse replication, this is the deprecated form of [#rollBack], unless it may be the
+  /// repetition of a command that has not reported a complete switch.
   ///
   /// @param wait how long to wait for the old etcd to stop; null: the command has no such option
   /// @param probe as [EtcdAccess#probe], from the machine of the command
@@ -267,7 +267,7 @@ public final class SwitchRequest {
       throw new ShadowObstacle(
           "another command has rolled the switch back, so the clients must use etcd");
     } else if (report.getReversed()) {
-      // A rollback to the way back may have been forced, which the keyspace learns later.
+      // A rollback may have been forced, which the keyspace learns later.
       throw ShadowObstacle.incomplete(
           "the follower of `concord shadow reverse` continues the check of the old etcd. See `concord shadow status`");
     } else if (!isSame(report, shadow)) {

@@ -372,7 +372,7 @@ public final class ShadowRun {
   }
 
   private void disarmWithoutWayBack(EtcdModel wayBack) {
-    world.story.accept("operator: stops the way back, and disarms the old etcd");
+    world.story.accept("operator: stops reverse replication, and disarms the old etcd");
     commands.killAll();
     wayBack.members.forEach(EtcdModel.Server::stop);
     changeAlarms(Mishap.DISARM, world.old());

@@ -13,6 +13,7 @@ import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,21 +46,41 @@ public final class ProductionClusters implements AutoCloseable {
     var _ = LoggerFactory.getILoggerFactory();
     this.directory = directory;
     steps = BLOCK.matcher(Files.readString(PAGE)).results().map(each -> each.group(1)).toList();
-    assertThat(steps).hasSize(5);
+    assertThat(steps).hasSize(7);
   }
 
   /// Follows the steps 1 to 4.
   public void setUpPrimary() throws IOException {
-    var script = "cd \"$1\"\n" + local(steps.get(0));
-    Ran.program(Map.of(), "", List.of("sh", "-ec", script, "sh", directory.toString())).succeeded();
+    shell(steps.get(0));
     bootstrap(steps.get(1), "e");
     steps.get(3).lines().forEach(this::follow);
   }
 
-  /// Follows step 5.
+  /// Follows "Adding a standby" up to the restart of the primary.
+  void preparePrimary() throws IOException {
+    var definitions = steps.get(0).substring(0, steps.get(0).indexOf("\nopenssl") + 1);
+    int commands = steps.get(4).indexOf("concord ");
+    shell(definitions + steps.get(4).substring(0, commands));
+    steps.get(4).substring(commands).lines().forEach(this::follow);
+    for (var name : List.of("e3", "e2", "e1")) {
+      follow("concord member can-stop " + name);
+      stop(name);
+      Files.writeString(configuration(name), local(steps.get(5)), StandardOpenOption.APPEND);
+      start(name);
+      var _ = await(name);
+    }
+  }
+
+  /// Follows "Adding a standby".
   public void setUpStandby() throws IOException {
-    bootstrap(exchanged(steps.get(1)) + "standby-of: east\n", "w");
-    steps.get(4).lines().forEach(this::follow);
+    preparePrimary();
+    bootstrap(exchanged(steps.get(1) + steps.get(5)) + "standby-of: east\n", "w");
+    steps.get(6).lines().forEach(this::follow);
+  }
+
+  private void shell(String commands) {
+    var script = "cd \"$1\"\n" + local(commands);
+    Ran.program(Map.of(), "", List.of("sh", "-ec", script, "sh", directory.toString())).succeeded();
   }
 
   /// Starts the three members of a cluster, with the settings of its first one as their model.

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -19,13 +20,25 @@ import java.util.stream.Stream;
 ///
 /// The output of a command must equal the lines below it, in which `…` stands for any text.
 final class ReaderTerminal implements AutoCloseable {
-  private static final Path ROOT =
+  static final Path ROOT =
       Path.of(System.getProperty("concord.root", "../..")).toAbsolutePath().normalize();
   private static final Duration PATIENCE = Duration.ofMinutes(3);
   private static final Pattern BLOCK = Pattern.compile("(?s)```console\n[$] (.*?)```");
-  private static final Pattern ADDRESS = Pattern.compile("127\\.0\\.0\\.1:([23]?2379)");
-  private static final List<String> PAGE_PORTS = List.of("2379", "22379", "32379");
-  private static final int PORTS = 2 * PAGE_PORTS.size();
+
+  /// The client ports of `concord cluster start`. Its peer ports follow them.
+  private static final List<String> CLUSTER_PORTS = List.of("2379", "22379", "32379");
+
+  /// Also matches the ports of servers that a page starts itself: 2400 to 2406, and 2500 to 2506.
+  private static final Pattern PORT =
+      Pattern.compile(
+          "(?<=127\\.0\\.0\\.1:|127\\.0\\.0\\.1:[$][(][(])(?:[23]?2379|2([45])0([0-6]))\\b");
+
+  private static final int OWN_PORTS = 7;
+  private static final int PORTS = 2 * CLUSTER_PORTS.size() + 2 * OWN_PORTS;
+
+  /// The commands that show the result of work in the background, and change nothing.
+  private static final Pattern REPEATABLE =
+      Pattern.compile("(cat|tail) .*|concord (doctor|node list.*|\\S+ shadow status)");
 
   private final int firstPort = consecutivePorts();
   private final Path output;
@@ -44,7 +57,7 @@ final class ReaderTerminal implements AutoCloseable {
     var environment = builder.environment();
     environment.put("TMPDIR", directory.toString());
     environment.put("SERVER_CLIENT_PORT_BASE", Integer.toString(firstPort));
-    environment.put("SERVER_PEER_PORT_BASE", Integer.toString(firstPort + PAGE_PORTS.size()));
+    environment.put("SERVER_PEER_PORT_BASE", Integer.toString(firstPort + CLUSTER_PORTS.size()));
     environment.put("CONCORD_COMMAND_TIMEOUT", "60s");
     environment.put("no_proxy", "127.0.0.1");
     environment.putIfAbsent("CONCORD_JAVA_OPTS", "-Xmx256m -XX:TieredStopAtLevel=1");
@@ -54,6 +67,15 @@ final class ReaderTerminal implements AutoCloseable {
   private static int consecutivePorts() {
     var ports = LoopbackPorts.free(PORTS);
     return ports.getLast() - ports.getFirst() == PORTS - 1 ? ports.getFirst() : consecutivePorts();
+  }
+
+  /// Prepares the shell as `make cluster` does, with `members` members.
+  void startCluster(int members) {
+    expect("export PATH=\"$PWD/bin:$PATH\" CONCORD_ENDPOINTS=127.0.0.1:2379", "");
+    expect("cd \"$(mktemp -d)\"", "");
+    expect(
+        "concord cluster start --dir=trial --node-count=" + members,
+        "… cluster stop --dir=…/trial");
   }
 
   /// Runs all commands of `page`, a path below `docs`.
@@ -77,8 +99,7 @@ final class ReaderTerminal implements AutoCloseable {
                 .map(Pattern::quote)
                 .collect(Collectors.joining(".*")),
             Pattern.DOTALL);
-    // These commands show the result of work in the background, and change nothing.
-    if (command.startsWith("cat ") || command.equals("concord doctor")) {
+    if (REPEATABLE.matcher(command).matches()) {
       Eventually.holds(command, PATIENCE, () -> expected.matcher(run(command)).matches());
     } else {
       assertThat(run(command)).as(command).matches(expected);
@@ -87,9 +108,15 @@ final class ReaderTerminal implements AutoCloseable {
   }
 
   private String withOwnPorts(String text) {
-    return ADDRESS
-        .matcher(text)
-        .replaceAll(port -> "127.0.0.1:" + (firstPort + PAGE_PORTS.indexOf(port.group(1))));
+    return PORT.matcher(text).replaceAll(port -> Integer.toString(firstPort + offset(port)));
+  }
+
+  private static int offset(MatchResult port) {
+    if (port.group(1) == null) {
+      return CLUSTER_PORTS.indexOf(port.group());
+    }
+    int first = 2 * CLUSTER_PORTS.size() + (port.group(1).equals("4") ? 0 : OWN_PORTS);
+    return first + Integer.parseInt(port.group(2));
   }
 
   private String run(String command) {

@@ -65,6 +65,7 @@ final class RunbookIT {
       throws IOException {
     try (var east = new ProductionClusters(directory)) {
       east.setUpPrimary();
+      east.preparePrimary();
       east.follow("concord keyspace create shop");
       east.follow("concord --keyspace=shop put order/1 paid");
       east.environment.put("REPOSITORY", repository().resolve("east").toString());

@@ -24,10 +24,7 @@ final class TutorialIT {
   @Test
   void the_examples_of_the_data_model_and_of_http_work() throws IOException {
     try (var terminal = new ReaderTerminal(directory)) {
-      terminal.expect("export PATH=\"$PWD/bin:$PATH\" CONCORD_ENDPOINTS=127.0.0.1:2379", "");
-      terminal.expect("cd \"$(mktemp -d)\"", "");
-      terminal.expect(
-          "concord cluster start --dir=trial --node-count=1", "… cluster stop --dir=…/trial");
+      terminal.startCluster(1);
       terminal.expect(
           "concord cluster start --dir=trial --node-count=3",
           "Error: … cluster delete --dir=…/trial…");

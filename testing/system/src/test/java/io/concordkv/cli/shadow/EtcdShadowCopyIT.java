@@ -186,7 +186,7 @@ final class EtcdShadowCopyIT {
         Stores.awaitShadow(
             keyspace,
             now -> now.getReport().getPeakWriteRate() > 0 || Stores.put(etcd, "a", 0) == 0);
-    assertThat(target.run("shadow status").out()).contains("the way back copies about");
+    assertThat(target.run("shadow status").out()).contains("reverse replication copies about");
   }
 
   @Test

@@ -1,0 +1,110 @@
+// The application of the tutorial docs/shop.md.
+
+import io.concordkv.client.ClientException;
+import io.concordkv.client.ClientOptions;
+import io.concordkv.client.ConcordClient;
+import io.concordkv.client.kv.PrefixRange;
+
+void main(String[] arguments) throws Exception {
+  var endpoints = ClientOptions.of(System.getenv("CONCORD_ENDPOINTS").split(",")).endpoints();
+  // Six members and the shop may share a small machine.
+  var timeout = Duration.ofSeconds(30);
+  var options =
+      new ClientOptions(endpoints, timeout, timeout)
+          .withKeyspace("shop")
+          .withMemberRefresh(Duration.ofSeconds(5));
+  try (var client = ConcordClient.open(options)) {
+    switch (arguments.length + " " + (arguments.length == 0 ? "" : arguments[0])) {
+      case "3 order" -> IO.println(order(client, arguments[1], Integer.parseInt(arguments[2])));
+      case "3 rush" -> rush(client, arguments[1], Integer.parseInt(arguments[2]));
+      case "1 board" -> board(client);
+      case "1 audit" -> audit(client);
+      default ->
+          throw new NotPossible("use: order ITEM COUNT, rush ITEM CUSTOMERS, board or audit");
+    }
+  } catch (NotPossible refused) {
+    System.err.println("Error: " + refused.getMessage());
+    System.exit(1);
+  }
+}
+
+/// A request that the shop refuses. It has changed nothing.
+static final class NotPossible extends RuntimeException {
+  NotPossible(String reason) {
+    super(reason);
+  }
+}
+
+/// Takes the items from the stock, and records the order.
+String order(ConcordClient client, String item, int count) {
+  if (count < 1) {
+    throw new NotPossible("order at least one item");
+  }
+  long id = client.kv().add("last-order", 1);
+  try {
+    return client.transact(tx -> {
+      var price =
+          tx.get("price/" + item).orElseThrow(() -> new NotPossible(item + " are not for sale"));
+      long cents = Long.parseLong(price) * count;
+      tx.add("stock/" + item, -count, 0, Long.MAX_VALUE);
+      tx.add("revenue", cents);
+      tx.put("order/" + item + "/" + id, Integer.toString(count));
+      return "order %d: %d %s for %d cents".formatted(id, count, item, cents);
+    });
+  } catch (ClientException.Rejected rejected) {
+    throw rejected.errorName().equals("OUT_OF_BOUNDS")
+        ? new NotPossible("too few " + item)
+        : rejected;
+  }
+}
+
+/// Lets several customers order single items, until the shop refuses.
+void rush(ConcordClient client, String item, int customers) throws Exception {
+  Callable<Integer> customer =
+      () -> {
+        for (int orders = 0; ; orders++) {
+          try {
+            order(client, item, 1);
+          } catch (NotPossible _) {
+            return orders;
+          }
+        }
+      };
+  int sold = 0;
+  try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+    for (var orders : threads.invokeAll(Collections.nCopies(customers, customer))) {
+      sold += orders.get();
+    }
+  }
+  IO.println("sold " + sold + " " + item);
+}
+
+/// Keeps the stock in memory, and prints it after each change.
+void board(ConcordClient client) throws InterruptedException {
+  var snapshot = client.kv().scanSnapshot(PrefixRange.of("stock/"));
+  var cache = new TreeMap<>(snapshot.texts());
+  try (var watcher = client.watch().after(snapshot)) {
+    while (true) {
+      IO.println(cache);
+      for (var event : watcher.next().getEventsList()) {
+        var key = event.getKv().getKey().toStringUtf8();
+        switch (event.getType()) {
+          case DELETE -> cache.remove(key);
+          default -> cache.put(key, event.getKv().getValue().toStringUtf8());
+        }
+      }
+    }
+  }
+}
+
+/// Prints the stock plus the orders of each item. The sum must equal the deliveries.
+void audit(ConcordClient client) {
+  var totals = new TreeMap<String, Long>();
+  for (var pair : client.kv().scanSnapshot(PrefixRange.of(""))) {
+    var path = pair.getKey().toStringUtf8().split("/");
+    if (path[0].equals("stock") || path[0].equals("order")) {
+      totals.merge(path[1], Long.parseLong(pair.getValue().toStringUtf8()), Long::sum);
+    }
+  }
+  IO.println("stock plus orders: " + totals);
+}
