@@ -23,7 +23,7 @@ def navigation(manual: Manual) -> list[Entry]:
         return found
 
     start, *parts = re.split(r"(?m)^## (.*)$", manual.text(HOME))
-    sections = {"Start": [{"Contents": "index.md"}, *entries(start)]}
+    sections: dict[str, list[Entry]] = {"Start": [{"Contents": "index.md"}, *entries(start)]}
     sections |= {name: entries(text) for name, text in zip(parts[::2], parts[1::2], strict=True)}
     sections["Reference"].append({"Javadoc": "javadoc/index.html"})
     return [{name: pages} for name, pages in sections.items()]
