@@ -34,7 +34,11 @@ cp "$modules/iframe-worker/shim/index.js" "$assets/iframe-worker.js"
 cp "$modules/iframe-worker/LICENSE" "$assets/iframe-worker-licence.txt"
 cp -R "$2" "$work/pages/javadoc"
 
-(cd "$work" && "$tools/bin/zensical" build --strict) >"$work/log" 2>&1 || { cat "$work/log" >&2 && exit 1; }
+(cd "$work" && "$tools/bin/zensical" build --strict) >"$work/log" 2>&1 || {
+  # The log has colors, which would split the names in it.
+  sed "s/$(printf '\033')\[[0-9;]*m//g" "$work/log" >&2
+  exit 1
+}
 mkdir "$1"
 cp -R "$work/site/." "$1/"
 chmod -R u=rwX,go=rX "$1"

@@ -23,6 +23,27 @@ def replace_links(text: str, replace: Callable[[str], str]) -> str:
     return _LINK.sub(replaced, text)
 
 
+def with_classic_lists(text: str) -> str:
+    """Gives lists the form that the generator needs: a blank line before them, and an indentation of four spaces."""
+    lines = [""]
+    in_code = False
+    # The width of the current item's marker; 0 outside of a list.
+    marker = 0
+    for line in text.split("\n"):
+        item = None if in_code else re.match(r"(-|\d+\.) ", line)
+        if item:
+            if not marker and lines[-1]:
+                lines.append("")
+            marker = item.end()
+        elif marker and line.startswith(" " * marker):
+            line = "    " + line[marker:]
+        elif line.startswith("```") or (line and not lines[-1]):
+            marker = 0
+        in_code ^= line.startswith("```")
+        lines.append(line)
+    return "\n".join(lines[1:])
+
+
 def title(text: str) -> str | None:
     """Returns the first heading."""
     return next((part["title"] for part in _PART.finditer(text) if part["title"]), None)

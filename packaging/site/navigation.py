@@ -34,4 +34,4 @@ def _entry(manual: Manual, label: str, source: PurePosixPath) -> Entry:
     if not manual.is_folder(source):
         return {label.replace("`", ""): place}
     files = (_entry(manual, name, file) for name, file in manual.entries(source))
-    return {label: [place, *files]}
+    return {label: [{"Index": place}, *files]}

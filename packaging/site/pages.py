@@ -4,7 +4,7 @@ import os
 from collections import deque
 from pathlib import Path, PurePosixPath
 
-from markup import ManualError, fenced, replace_links, title
+from markup import ManualError, fenced, replace_links, title, with_classic_lists
 from tabs import with_tabs
 
 HOME = PurePosixPath("docs/README.md")
@@ -22,12 +22,16 @@ class Manual:
     def convert(self) -> dict[PurePosixPath, bytes]:
         """Returns the content of each page and image by its place in the site's sources."""
         converted: dict[PurePosixPath, bytes] = {}
+        sources: dict[PurePosixPath, PurePosixPath] = {}
         waiting = deque([HOME])
         while waiting:
             source = waiting.popleft()
-            if self.place(source) not in converted:
+            place = self.place(source)
+            if sources.setdefault(place, source) != source:
+                raise ManualError(f"{source} and {sources[place]} would be the same page: rename one")
+            if place not in converted:
                 try:
-                    converted[self.place(source)] = self._content(source, waiting)
+                    converted[place] = self._content(source, waiting)
                 except ManualError as error:
                     raise ManualError(f"{source}: {error}") from None
         return converted
@@ -38,7 +42,7 @@ class Manual:
             return PurePosixPath("overview.md")
         place = source.relative_to("docs") if source.is_relative_to("docs") else source
         if self.is_folder(source):
-            return place / "index.md"
+            return place.with_suffix(".md")
         if source.name == "README.md":
             return place.with_name("index.md") if source == HOME else place.parent.with_suffix(".md")
         return place if source.suffix in {".md", *IMAGES} else place.with_name(place.name + ".md")
@@ -68,7 +72,7 @@ class Manual:
         if self.is_folder(source):
             text = self._index(source)
         elif source.suffix == ".md":
-            text = with_tabs(self.text(source), self._root / source)
+            text = with_tabs(with_classic_lists(self.text(source)), self._root / source)
         else:
             language = _LEXERS.get(source.suffix, source.suffix[1:])
             return f"{_UNSEARCHED}# {source.name}\n\n`{source}`\n\n{fenced(self.text(source), language)}".encode()

@@ -13,6 +13,7 @@ def build(directory, page):
         "docs/a.page.md": f"# Page\n\n{page}\n",
         "client/README.md": "# Client\n\n## Add\n\n```go\nadd()\n```\n\n## Prose\n",
         "client/notes.txt": "```\n<script>alert(1)</script>\n",
+        "client.md": "# Another client\n",
         "javadoc/index.html": "",
     }.items():
         (directory / name).parent.mkdir(exist_ok=True)
@@ -35,6 +36,7 @@ def test_linked_files_become_pages_and_code_has_no_links(tmp_path):
         ("[a](../..)", "../.."),
         ("[a](../client/README.md#missing)", "missing"),
         ("[a](#absent)", "absent"),
+        ("[a](../client/README.md) [b](../client.md)", "same page"),
         ("[Go](../client/README.md#add) · [Go](../client/README.md#prose)", "#prose"),
     ],
 )

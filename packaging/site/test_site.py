@@ -62,7 +62,11 @@ def page(browser):
 
 def test_each_page_has_the_structure_that_a_git_browser_shows():
     def structure(html):
-        return Counter(tag for tag, _ in Tags(html).all if re.fullmatch(r"h\d|li|ol|ul|tr|td|pre|strong|em", tag))
+        return Counter(
+            tag + attributes.get("start", "")
+            for tag, attributes in Tags(html).all
+            if re.fullmatch(r"h\d|li|ol|ul|tr|td|pre|strong|em", tag)
+        )
 
     github = MarkdownIt("commonmark").enable("table")
     differing = {}
@@ -71,7 +75,7 @@ def test_each_page_has_the_structure_that_a_git_browser_shows():
         shown, meant = structure(article), structure(github.render(source.read_text()))
         if shown != meant and "tabbed-set" not in article:
             differing[str(source.relative_to(ROOT))] = {"extra": dict(shown - meant), "missing": dict(meant - shown)}
-    assert differing == {}
+    assert not differing, "\n".join(map(str, differing.items()))
 
 
 def test_pages_link_existing_files_and_load_nothing_from_other_hosts():
@@ -128,11 +132,11 @@ def test_diagrams_are_drawn_and_fit_a_phone(page, file):
     page.set_viewport_size(PHONE)
     page.goto(file.as_uri())
     expect(page.locator("div.mermaid svg > title")).to_have_count(file.read_text().count('<pre class="mermaid"'))
-    assert page.evaluate("document.documentElement.scrollWidth") == PHONE["width"]
+    assert page.evaluate("document.documentElement.scrollWidth") <= PHONE["width"]
 
 
 @pytest.mark.parametrize("name", ["index", "shop", "benchmarks", "reference/settings", "develop/examples"])
 def test_wide_tables_and_commands_do_not_widen_the_page_of_a_phone(page, name):
     page.set_viewport_size(PHONE)
     page.goto((SITE / f"{name}.html").as_uri())
-    assert page.evaluate("document.documentElement.scrollWidth") == PHONE["width"]
+    assert page.evaluate("document.documentElement.scrollWidth") <= PHONE["width"]

@@ -18,7 +18,6 @@ theme:
     - content.code.copy
     - content.tabs.link
     - navigation.footer
-    - navigation.indexes
     - navigation.prune
     - navigation.tabs
     - search.highlight
@@ -36,6 +35,7 @@ validation:
 
 # Only the syntax that Git browsers know, and the tabs of tabs.py.
 markdown_extensions:
+  - sane_lists
   - tables
   - toc:
       permalink: true

@@ -219,6 +219,7 @@ final class WalRecoveryTest {
     synced("c");
     acknowledge(end);
     disk.corrupt(path, WalFormat.SEGMENT_HEADER_BYTES + GROUP + 4, 1);
+    disk.corrupt(path, WalFormat.SEGMENT_HEADER_BYTES + 2 * GROUP + 4, 1);
     assertThat(open()).isEqualTo(new Found("ac", gap(GROUP, 2 * GROUP), WalTail.CLEAN));
   }
 

@@ -153,9 +153,10 @@ final class RunbookIT {
   void the_production_configuration_fails_over_to_its_standby() throws IOException {
     try (var clusters = new ProductionClusters(directory)) {
       clusters.setUpPrimary();
+      clusters.setUpStandby();
       clusters.follow("concord keyspace create shop");
       clusters.follow("concord --keyspace=shop put order/1 paid");
-      clusters.setUpStandby();
+      clusters.follow("concord standby verify --endpoints=https://10.0.2.1:2379");
       Stream.of("e1", "e2", "e3").forEach(clusters::stop);
       clusters.follow("export CONCORD_ENDPOINTS=https://10.0.2.1:2379");
       try (var runbook = new Runbook("Lost site", clusters.environment)) {
