@@ -103,14 +103,16 @@ final class EtcdFenceTest {
     var own = List.of(alarm(NOSPACE, fence.id()), alarm(CORRUPT, fence.id()));
     fence.raise(BEFORE_3_6);
     assertThat(EtcdFence.hasOtherAlarm(etcd, CORRUPT, SHADOW)).isFalse();
-    etcd.active.addAll(others);
+    etcd.active.add(others.getLast());
+    assertThat(EtcdFence.hasOtherAlarm(etcd, CORRUPT, SHADOW)).isFalse();
+    etcd.active.addAll(others.subList(0, 2));
 
     assertThat(EtcdFence.active(etcd, SHADOW)).isEqualTo(own);
     assertThat(EtcdFence.active(etcd, 0)).isEmpty();
     assertThat(EtcdFence.possible(etcd)).isEqualTo(own);
     assertThat(EtcdFence.hasOtherAlarm(etcd, CORRUPT, SHADOW)).isTrue();
     fence.lift();
-    assertThat(etcd.active).isEqualTo(others);
+    assertThat(etcd.active).containsExactlyInAnyOrderElementsOf(others);
   }
 
   @Test

@@ -75,6 +75,7 @@ final class CoordinatorOutcomesTest {
         arguments(REFUSED, new AttemptResult.Refused(ErrorCode.NO_SPACE)),
         arguments(new StepResult.Failed(0), new AttemptResult.Failed(2, 0)),
         arguments(new StepResult.Moved(), new AttemptResult.Interrupted()),
+        arguments(new StepResult.Locked(new TransactionId(9, 1, 1)), new AttemptResult.Again()),
         arguments(new StepResult.Unknown(), new AttemptResult.Interrupted()));
   }
 

@@ -101,4 +101,33 @@ final class ForcedRollbackTest {
     migration.await(() -> world.report().getLossesCount() > 0);
     assertThat(isFenced(old)).as("the clients may use this etcd").isFalse();
   }
+
+  @Test
+  void it_asks_first_and_lifts_the_fence_only_when_no_follower_can_write() {
+    migration.switchOver();
+    migration.consents = false;
+    assertThat(force(old, true, false)).contains("declined", "which is at revision");
+    assertThat(old.roles).isEmpty();
+    assertThat(world.isOpen()).isTrue();
+
+    migration.consents = true;
+    long startNanos = world.simulation.nanos();
+    var _ = force(old, true, false);
+    assertThat(Duration.ofNanos(world.simulation.nanos() - startNanos))
+        .isGreaterThanOrEqualTo(Duration.ofSeconds(5));
+  }
+
+  @Test
+  void a_return_to_the_old_etcd_that_the_keyspace_has_missed_is_a_loss_and_stays_unfenced() {
+    migration.switchOver();
+    migration.reverse();
+    world.site.stop();
+    old.members.forEach(EtcdModel.Server::start);
+    assertThat(force(old, true, false)).startsWith("INCOMPLETE");
+
+    world.site.start();
+    migration.await(() -> world.report().toString().contains("both could accept writes"));
+    world.simulation.runFor(Duration.ofSeconds(5));
+    assertThat(isFenced(old)).isFalse();
+  }
 }

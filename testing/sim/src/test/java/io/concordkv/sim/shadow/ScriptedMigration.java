@@ -44,6 +44,9 @@ final class ScriptedMigration implements AutoCloseable {
   /// Changes the status that the follower sees.
   UnaryOperator<ShadowStatus.Builder> shown = status -> status;
 
+  /// Whether the operator confirms each question.
+  boolean consents = true;
+
   private final MigrationCommands commands = new MigrationCommands(world);
   private final List<SimProcess> processes = new ArrayList<>();
   private Step chosen = Step.COMPARISON;
@@ -112,7 +115,11 @@ final class ScriptedMigration implements AutoCloseable {
           }
 
           @Override
-          public void confirm(String effect) {}
+          public void confirm(String effect) {
+            if (!consents) {
+              throw new ShadowObstacle("declined: " + effect);
+            }
+          }
         };
     var operator = new ShadowOperator(process, keyspace(process), terminal);
     var result = new ArrayList<String>();
@@ -210,7 +217,7 @@ final class ScriptedMigration implements AutoCloseable {
 
     @Override
     public ShadowStatus apply(ShadowCommand command) {
-      return keyspace.apply(command);
+      return shown.apply(keyspace.apply(command).toBuilder()).build();
     }
 
     @Override

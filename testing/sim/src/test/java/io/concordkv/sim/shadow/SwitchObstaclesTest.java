@@ -139,4 +139,16 @@ final class SwitchObstaclesTest {
     assertThat(world.isOpen()).isEqualTo(completed);
     assertThat(isFenced(etcd)).isEqualTo(completed);
   }
+
+  @Test
+  void a_change_of_the_copied_users_after_the_switch_is_a_loss() {
+    migration.shown = status -> status.setCopiesUsers(true);
+    migration.at(Step.COUNTS, term -> term.edit(report -> report.setEtcdUsers("[]")));
+    migration.switchOver();
+    world.simulation.runFor(Duration.ofSeconds(20));
+    assertThat(world.report().getLossesList()).isEmpty();
+
+    etcd.roles.add("new");
+    migration.await(() -> world.report().toString().contains("the users of etcd have changed"));
+  }
 }
