@@ -9,11 +9,13 @@ import io.concordkv.shadow.ForcedRollback;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// A forced rollback loses writes, so it must reach only the etcd that the operator means.
+@Tag("heavy")
 final class ForcedRollbackTest {
   @AutoClose private final ScriptedMigration migration = new ScriptedMigration();
   private final MigrationWorld world = migration.world;
@@ -129,5 +131,19 @@ final class ForcedRollbackTest {
     migration.await(() -> world.report().toString().contains("both could accept writes"));
     world.simulation.runFor(Duration.ofSeconds(5));
     assertThat(isFenced(old)).isFalse();
+  }
+
+  @Test
+  void it_does_not_close_a_shadow_that_has_changed_while_the_operator_was_asked() {
+    migration.switchOver();
+    migration.whileAsked =
+        keyspace ->
+            keyspace.update(edit -> {
+              edit.report.setId(edit.report.getId() + 1);
+              return true;
+            });
+    assertThat(force(old, true, false)).doesNotStartWith("OK").doesNotStartWith("INCOMPLETE");
+    assertThat(world.isOpen()).isTrue();
+    assertThat(isFenced(old)).isTrue();
   }
 }

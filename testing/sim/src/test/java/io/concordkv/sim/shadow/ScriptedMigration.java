@@ -47,6 +47,9 @@ final class ScriptedMigration implements AutoCloseable {
   /// Whether the operator confirms each question.
   boolean consents = true;
 
+  /// Runs before the operator confirms a question.
+  Consumer<ShadowStore> whileAsked = _ -> {};
+
   private final MigrationCommands commands = new MigrationCommands(world);
   private final List<SimProcess> processes = new ArrayList<>();
   private Step chosen = Step.COMPARISON;
@@ -116,6 +119,7 @@ final class ScriptedMigration implements AutoCloseable {
 
           @Override
           public void confirm(String effect) {
+            whileAsked.accept(keyspace(process));
             if (!consents) {
               throw new ShadowObstacle("declined: " + effect);
             }

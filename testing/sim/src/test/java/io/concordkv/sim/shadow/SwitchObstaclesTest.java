@@ -12,12 +12,14 @@ import io.concordkv.sim.shadow.ScriptedMigration.Step;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// Each reason for which a switch must leave the clients where they are.
+@Tag("heavy")
 final class SwitchObstaclesTest {
   private static final Duration MAX_PAUSE = Duration.ofSeconds(30);
 
@@ -150,5 +152,18 @@ final class SwitchObstaclesTest {
 
     etcd.roles.add("new");
     migration.await(() -> world.report().toString().contains("the users of etcd have changed"));
+  }
+
+  @Test
+  void a_switch_succeeds_if_the_fence_was_proven_until_etcd_stopped() {
+    migration.switchOver();
+    world.simulation.runFor(Duration.ofSeconds(10));
+    etcd.members.forEach(EtcdModel.Server::stop);
+    assertThat(
+            migration.run(
+                etcd,
+                (operator, old) ->
+                    new SwitchRequest(operator, MAX_PAUSE, false).switchOver(null, old::probe)))
+        .isEqualTo("OK");
   }
 }
