@@ -28,7 +28,8 @@ final class HistoryReadsTest {
   private final Simulation simulation = new Simulation(1).withoutFaultSites();
   private final SimEnv env = simulation.env("node");
   private final MapEngine engine = new MapEngine();
-  private final MvccStore store = MvccStore.open(engine, new MvccOptions(1, 1, 7, 4).withSizes(4, 2, 500));
+  private final MvccStore store =
+      MvccStore.open(engine, new MvccOptions(1, 1, 7, 4).withSizes(4, 2, 500));
   private final List<CorruptionError> damages = new ArrayList<>();
   private final WatchHub hub = new WatchHub(store, env, WatchOptions.DEFAULT, damages::add);
 
