@@ -30,7 +30,7 @@ final class OutcomeWindowTest {
       long seconds = TimeUnit.NANOSECONDS.toSeconds(window.nanos(outcomes, nowNanos));
       long age = second - outcomes.oldest();
       // Samples begin when the table is half full.
-      long sampled = second - 1 - CommitOutcomes.MAX_KEYS / 2 / KEYS_PER_SECOND;
+      long sampled = second - 1L - CommitOutcomes.MAX_KEYS / 2 / KEYS_PER_SECOND;
       assertThat(seconds).isBetween(Math.min(age - 4, sampled), age);
       assertThat(beforeSample).isLessThanOrEqualTo(TimeUnit.SECONDS.toNanos(age));
     }
