@@ -6,7 +6,8 @@ import io.concordkv.client.ConcordClient;
 import io.concordkv.client.kv.PrefixRange;
 
 void main(String[] arguments) throws Exception {
-  var endpoints = ClientOptions.of(System.getenv("CONCORD_ENDPOINTS").split(",")).endpoints();
+  var addresses = System.getenv().getOrDefault("CONCORD_ENDPOINTS", "127.0.0.1:2401");
+  var endpoints = ClientOptions.of(addresses.split(",")).endpoints();
   // Six members and the shop may share a small machine.
   var timeout = Duration.ofSeconds(30);
   var options =
@@ -22,10 +23,16 @@ void main(String[] arguments) throws Exception {
       default ->
           throw new NotPossible("use: order ITEM COUNT, rush ITEM CUSTOMERS, board or audit");
     }
-  } catch (NotPossible refused) {
-    System.err.println("Error: " + refused.getMessage());
-    System.exit(1);
+  } catch (NotPossible | ClientException failure) {
+    fail(failure.getMessage());
+  } catch (NumberFormatException wrong) {
+    fail("counts and prices must be whole numbers. " + wrong.getMessage());
   }
+}
+
+void fail(String reason) {
+  System.err.println("Error: " + reason);
+  System.exit(1);
 }
 
 /// A request that the shop refuses. It has changed nothing.
