@@ -19,7 +19,8 @@ def build(directory, page):
         (directory / name).parent.mkdir(exist_ok=True)
         (directory / name).write_text(text)
     command = [Path(__file__).with_name("build.sh"), directory / "site", directory / "javadoc"]
-    return subprocess.run(command, env=os.environ | {"MANUAL_ROOT": str(directory)}, capture_output=True, text=True)
+    environment = os.environ | {"MANUAL_ROOT": str(directory)}
+    return subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
 
 
 def test_linked_files_become_pages_and_code_has_no_links(tmp_path):

@@ -178,7 +178,7 @@ final class CoordinatorOutcomesTest {
     shard.hasOutcomes = true;
     shard.nanos = Long.MAX_VALUE / 4;
     for (int minute = 0; minute < 20; minute++) {
-      shard.applied = 100 + minute;
+      shard.applied = 100L + minute;
       shard.pass(MINUTE_MILLIS);
       assertThat(shard.proposed)
           .isEqualTo(
