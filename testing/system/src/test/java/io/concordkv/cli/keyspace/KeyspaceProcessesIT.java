@@ -140,7 +140,8 @@ final class KeyspaceProcessesIT {
     keyspaces.create("full", small);
     keyspaces.createSharded("full-shard", small, 2, Partitioning.getDefaultInstance());
     for (var name : List.of("full", "full-shard")) {
-      assertThat(http(0, name, "/health")).startsWith("200");
+      // A call waits for the first election of a new shard, but a probe does not.
+      Eventually.until(() -> http(0, name, "/health"), health -> health.startsWith("200"));
       try (var client = client(0, name)) {
         client.kv().put("k", "v".repeat(19_000));
         assertThatThrownBy(() -> client.kv().put("k", "v".repeat(30_000)))
