@@ -155,6 +155,11 @@ with_records() {
   python3 "$root/packaging/check_bom.py" "$home" || fail "the bill of materials differs from the jars"
   [ -s "$home/javadoc/io/concordkv/client/KvClient.html" ] || fail "the archive has no Javadoc"
   [ -s "$home/site/shop.html" ] || fail "the archive has no website"
+  for library in "$home"/maven/io/concordkv/*/*/*-"$version".jar; do
+    "${java%java}jar" --list --file "${library%.jar}-sources.jar" >sources
+    lacking=$("${java%java}jar" --list --file "$library" | sed -n '/[$]/!s/[.]class$/.java/p' | grep -vxFf sources | xargs)
+    [ -z "$lacking" ] || fail "the sources of ${library##*/} lack $lacking"
+  done
 
   echo changed >>"$(echo "$home"/lib/guava-*.jar)"
   rm "$home"/lib/gson-*.jar
