@@ -1,6 +1,7 @@
 package io.concordkv.sim.liveness;
 
 import io.concordkv.node.Node;
+import io.concordkv.raft.RaftStatus;
 import io.concordkv.sim.cluster.SimCluster;
 import io.concordkv.sim.cluster.SimNode;
 import io.concordkv.sim.cluster.SwarmConfig;
@@ -14,8 +15,10 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 
 /// Checks both bounds of the time of leases while all logs are slow and always have a write.
 final class SlowDiskLeases {
@@ -24,7 +27,7 @@ final class SlowDiskLeases {
 
   private static final int SYNC_TIMEOUTS = 2;
 
-  /// The syncs that the revocation may wait for.
+  /// The syncs that the commit of one entry may take.
   private static final int COMMIT_SYNCS = 4;
 
   private final Simulation simulation;
@@ -59,14 +62,23 @@ final class SlowDiskLeases {
     var sync = electionTimeout.multipliedBy(SYNC_TIMEOUTS);
     long driftNanos = 2 * ttl.toMillis() * swarm.maxClockRate();
     long earliestNanos = startNanos + ttl.toNanos() - driftNanos;
-    long latestNanos =
-        simulation.nanos() + ttl.toNanos() / 4 * 5 + driftNanos + COMMIT_SYNCS * sync.toNanos();
+    long dueNanos = simulation.nanos() + ttl.toNanos() / 4 * 5 + driftNanos;
+    Consumer<BooleanSupplier> runWhile =
+        condition -> {
+          while (!abandoned.hasEnded() && condition.getAsBoolean()) {
+            EmptyWrites.sendIfIdle(leader, new TreeSet<>(Set.of(Node.GROUP)));
+            renewed.renew(leader);
+            simulation.runFor(electionTimeout.dividedBy(4));
+          }
+        };
     slowLogs(sync);
-    while (!abandoned.hasEnded() && simulation.nanos() < latestNanos) {
-      EmptyWrites.sendIfIdle(leader, new TreeSet<>(Set.of(Node.GROUP)));
-      renewed.renew(leader);
-      simulation.runFor(electionTimeout.dividedBy(4));
-    }
+    runWhile.accept(() -> simulation.nanos() < dueNanos);
+    // The revocation is in the log now, but a small window passes the entries before it one by one.
+    long dueIndex = read(leader, status -> status.last().index());
+    runWhile.accept(() -> simulation.nanos() < dueNanos + COMMIT_SYNCS * sync.toNanos());
+    long waiting = dueIndex - committed(leader);
+    long latestNanos = simulation.nanos() + waiting * COMMIT_SYNCS * sync.toNanos();
+    runWhile.accept(() -> committed(leader) < dueIndex && simulation.nanos() < latestNanos);
     slowLogs(Duration.ZERO);
     Supplier<String> state =
         () ->
@@ -94,7 +106,16 @@ final class SlowDiskLeases {
   }
 
   private static long term(SimNode member) {
+    return read(member, status -> status.hardState().term());
+  }
+
+  private static long committed(SimNode member) {
+    return read(member, status -> status.hardState().committed());
+  }
+
+  /// Returns a number of the default shard's status, or -1 if the member is down.
+  private static long read(SimNode member, ToLongFunction<RaftStatus> number) {
     var node = member.up();
-    return node == null ? -1 : node.defaultShard().replica().status().hardState().term();
+    return node == null ? -1 : number.applyAsLong(node.defaultShard().replica().status());
   }
 }
