@@ -1,6 +1,7 @@
 package io.concordkv.bench;
 
 import io.concordkv.bench.process.ServerCpu;
+import io.concordkv.bench.report.TablePrinter;
 import io.concordkv.embedded.ConcordDb;
 import io.concordkv.embedded.Durability;
 import io.concordkv.embedded.Options;
@@ -9,6 +10,7 @@ import io.concordkv.embedded.map.StoredMap;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.stream.IntStream;
 
@@ -21,25 +23,26 @@ final class QueueBench {
   private QueueBench() {}
 
   public static void main(String[] arguments) throws IOException {
-    System.out.println("CPU microseconds for a set and a poll, in rounds of " + REMOVALS_PER_ROUND);
+    var table = new TablePrinter(System.out);
     var directory = BenchCluster.directory("queues");
     var options = Options.DEFAULT.withDurability(Durability.interval(Duration.ofSeconds(1)));
     for (var engine : List.of("lsm", "bplustree")) {
       for (int queues : List.of(1, 1000)) {
         BenchCluster.deleteTree(directory);
-        System.out.printf("%-10s %5d queues", engine, queues);
+        table.text("engine", engine).count("queues", queues);
         try (var db = ConcordDb.open(directory, options.withEngine(engine))) {
           measure(
+              table,
               IntStream.range(0, queues)
                   .mapToObj(i -> StoredMap.of(db, "queue" + i, Codec.LONG, Codec.LONG))
                   .toList());
         }
-        System.out.println();
+        table.endRow();
       }
     }
   }
 
-  private static void measure(List<StoredMap<Long, Long>> queues) {
+  private static void measure(TablePrinter table, List<StoredMap<Long, Long>> queues) {
     for (long job = 0; job < LENGTH; job++) {
       for (var queue : queues) {
         queue.set(job, job);
@@ -55,7 +58,8 @@ final class QueueBench {
           throw new IllegalStateException("a queue has lost the job " + head);
         }
       }
-      System.out.printf("%6d", (cpuMicros() - start) / REMOVALS_PER_ROUND);
+      var removals = String.format(Locale.ROOT, "%,d", (round + 1) * REMOVALS_PER_ROUND);
+      table.count(removals, (cpuMicros() - start) / REMOVALS_PER_ROUND);
     }
   }
 
