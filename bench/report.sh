@@ -52,6 +52,8 @@ commands() {
 unset MAKEFLAGS MAKELEVEL PARTS
 export ETCD JSON=/dev/null
 commit=$(bin/concord version | sed -n 's/^Git commit: //p')
+# The results of earlier parts do not change the measured program.
+! git diff --quiet HEAD -- . ':!docs' 2>/dev/null || commit=${commit%-dirty}
 etcd_version=$("$ETCD" --version | sed -n 's/^etcd Version: //p')
 processor=$(sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -n 1)
 mkdir -p target/bench

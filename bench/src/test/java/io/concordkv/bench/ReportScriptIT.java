@@ -42,8 +42,9 @@ final class ReportScriptIT {
     Files.writeString(root.resolve("docs/benchmarks.md"), "A page without parts.\n");
     var page = folder.resolve("engine-benchmarks.md");
     Files.writeString(page, text);
-    Files.createSymbolicLink(
-        Files.createDirectory(root.resolve("bin")).resolve("concord"), Path.of("/bin/echo"));
+    var concord = Files.createDirectory(root.resolve("bin")).resolve("concord");
+    Files.writeString(concord, "#!/bin/sh\necho 'Git commit: abc-dirty'\n");
+    assertThat(concord.toFile().setExecutable(true)).isTrue();
     var command = new ProcessBuilder("sh", script.toString()).redirectErrorStream(true);
     var etcd = Files.writeString(root.resolve("etcd"), "#!/bin/sh\necho 'etcd Version: 3.7.1'\n");
     assertThat(etcd.toFile().setExecutable(true)).isTrue();
@@ -62,6 +63,20 @@ final class ReportScriptIT {
         .startsWith(PAGE.substring(0, PAGE.indexOf("earlier")))
         .doesNotContain("earlier figures", "etcd")
         .endsWith("|---|---:|\n| put | 0 |\n\n<!-- end -->\nThe method.\n");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"docs/other.md, abc", "pom.xml, abc-dirty"})
+  void only_changes_outside_the_manual_mark_the_commit(String changed, String name)
+      throws Exception {
+    var setup =
+        "git init -q && mkdir docs && : >$0 && git add $0"
+            + " && git -c user.name=a -c user.email=a@example.com -c commit.gpgsign=false commit -qm a"
+            + " && echo changed >$0";
+    var git = new ProcessBuilder("sh", "-c", setup, changed).directory(root.toFile());
+    assertThat(git.start().waitFor()).isZero();
+
+    assertThat(report(PAGE).page()).contains("Measured with commit " + name + " on ");
   }
 
   @Test
