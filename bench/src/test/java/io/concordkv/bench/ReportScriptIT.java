@@ -66,7 +66,7 @@ final class ReportScriptIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"docs/other.md, abc", "pom.xml, abc-dirty"})
+  @CsvSource({"docs/README.md, abc", "pom.xml, abc-dirty"})
   void only_changes_outside_the_manual_mark_the_commit(String changed, String name)
       throws Exception {
     var setup =
