@@ -40,6 +40,10 @@ final class ReaderTerminal implements AutoCloseable {
   private static final Pattern REPEATABLE =
       Pattern.compile("(cat|tail) .*|concord (doctor|node list.*|\\S+ shadow status)");
 
+  /// The lines that a backup command adds when it takes longer than 5 s.
+  private static final Pattern PROGRESS =
+      Pattern.compile("(?m)^(saving|restoring|verifying|pruning|reading)\\b.*, \\d+\\.\\d s\n");
+
   private final int firstPort = consecutivePorts();
   private final Path output;
   private final Path status;
@@ -133,7 +137,7 @@ final class ReaderTerminal implements AutoCloseable {
     Eventually.holds(command + " ends", PATIENCE, () -> !read(status).isEmpty());
     var printed = read(output);
     System.out.println("$ " + command + "\n" + printed);
-    return printed;
+    return PROGRESS.matcher(printed).replaceAll("");
   }
 
   private static String read(Path file) {
