@@ -1,4 +1,4 @@
-"""The chart and the image of the last release, from the Git history."""
+"""Released charts, and the image of the last release, from the Git history."""
 
 import functools
 import shutil
@@ -6,11 +6,15 @@ import shutil
 from standin.control_plane import fresh
 from standin.support import RELEASED, ROOT, WORK, run
 
+# The last chart without the certificate hook. Its generated Secrets are part of the Helm release.
+WITHOUT_HOOK = "5f34d748"
+VERSION_1_0 = "a57910af"
+
 
 @functools.cache
-def released_chart():
-    directory = fresh(WORK / RELEASED / "source")
-    run("git", "-C", ROOT, "archive", f"--output={directory}/deploy.tar", RELEASED, "deploy")
+def released_chart(commit):
+    directory = fresh(WORK / commit / "source")
+    run("git", "-C", ROOT, "archive", f"--output={directory}/deploy.tar", commit, "deploy")
     run("tar", "--extract", "--no-same-owner", f"--file={directory}/deploy.tar", f"--directory={directory}")
     return directory / "deploy/helm/concordkv"
 

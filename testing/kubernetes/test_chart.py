@@ -41,7 +41,7 @@ def release(kubernetes):
 def writers(release):
     """Installs the last release. The writers write as a user to `default`, and as root to `shop`."""
     policy = release.values.pop("networkPolicy", {})
-    release.apply("install", f"--set=image.tag={RELEASED}", "--wait", chart=released_chart())
+    release.apply("install", f"--set=image.tag={RELEASED}", "--wait", chart=released_chart(RELEASED))
     release.values["networkPolicy"] = policy
     release.concord("keyspace create shop --replicas=3")
     both = [Writer(lambda: release.client("user-app")), Writer(lambda: release.client("root", keyspace="shop"))]

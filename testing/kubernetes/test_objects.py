@@ -8,7 +8,7 @@ import pytest
 
 from charts import CHART, parent_chart
 from release import NAME, Release
-from released import released_chart
+from released import VERSION_1_0, WITHOUT_HOOK, released_chart
 from standin.api import CORE
 from standin.support import WORK, run, until
 
@@ -27,8 +27,9 @@ def outcomes(kubernetes, tmp_path_factory, request):
     """The scenarios mostly wait for controllers, so they run concurrently, each in its own namespace."""
     api, kubelet = kubernetes
     numbers = itertools.count()
-    # The threads must not extract it concurrently.
-    released_chart()
+    # The threads must not extract them concurrently.
+    for commit in (WITHOUT_HOOK, VERSION_1_0):
+        released_chart(commit)
 
     def play(function, directory):
         release = Release(api, kubelet, f"objects-{next(numbers)}", {})
@@ -152,7 +153,7 @@ def a_missing_permission_for_roles_fails_the_upgrade(release, _):
     kinds = "secrets,configmaps,services,serviceaccounts,pods,pvc,statefulsets,jobs,pdb,networkpolicies"
     release.kubectl("create", "role", "dev", "--verb=*", f"--resource={kinds}")
     release.kubectl("create", "rolebinding", "dev", "--role=dev", "--user=dev")
-    release.apply("install", chart=released_chart(), replicas=1)
+    release.apply("install", chart=released_chart(WITHOUT_HOOK), replicas=1)
     with pytest.raises(AssertionError, match="concord-shrink.* is forbidden"):
         release.apply("upgrade", "--kube-as-user=dev")
     release.apply("upgrade", "--kube-as-user=dev", rbac={"create": False})
@@ -171,8 +172,23 @@ def the_quota_follows_a_volume_expansion(release, _):
 
 
 @scenario
-def a_rollback_does_not_restore_a_ca_of_the_last_release(release, directory):
-    release.apply("install", chart=released_chart(), users={"app": GRANTS})
+def an_upgrade_from_1_0_keeps_the_secrets_and_settings(release, _):
+    def settings():
+        variables = specification(release)["template"]["spec"]["containers"][0]["env"]
+        return {each["name"]: each.get("value") for each in variables}
+
+    release.apply("install", chart=released_chart(VERSION_1_0), users={"app": GRANTS})
+    secrets, before = release.secrets(), settings()
+    release.helm("upgrade", NAME, CHART, "--reuse-values")
+    release.apply("upgrade")
+    assert settings() == before | {"CONCORD_TLS_PROVIDER_FALLBACK": "true"}
+    release.helm("rollback", NAME, "1")
+    assert (release.secrets(), settings()) == (secrets, before)
+
+
+@scenario
+def a_rollback_does_not_restore_a_ca_of_a_chart_without_the_hook(release, directory):
+    release.apply("install", chart=released_chart(WITHOUT_HOOK), users={"app": GRANTS})
     first, volumes = release.secrets(), specification(release)["volumeClaimTemplates"]
     release.helm("upgrade", NAME, CHART, "--reuse-values")
     release.apply("upgrade")
@@ -215,8 +231,8 @@ def only_a_deleted_secret_changes(release, directory):
 
 
 @scenario
-def another_source_keeps_the_secrets_of_the_last_release(release, _):
-    release.apply("install", chart=released_chart())
+def another_source_keeps_the_secrets_of_a_chart_without_the_hook(release, _):
+    release.apply("install", chart=released_chart(WITHOUT_HOOK))
     first = release.secrets()
     release.kubectl("delete", "secret", f"{NAME}-root")
     own = {"metadata": {"name": f"{NAME}-root"}, "data": first[f"{NAME}-root"]}
@@ -239,8 +255,8 @@ def repeated_renderings_keep_the_certificates(release, directory):
 
 
 @scenario
-def a_rendering_continues_one_of_the_last_release(release, directory):
-    release.sync(chart=released_chart())
+def a_rendering_continues_one_of_a_chart_without_the_hook(release, directory):
+    release.sync(chart=released_chart(WITHOUT_HOOK))
     first = release.secrets()
     release.sync(users={"app": GRANTS})
     assert first.items() <= release.secrets().items()
@@ -248,8 +264,8 @@ def a_rendering_continues_one_of_the_last_release(release, directory):
 
 
 @scenario
-def a_dependency_of_the_last_release_keeps_its_name(release, directory):
-    release.apply("install", chart=parent_chart(directory / "old", "kv", chart=released_chart()))
+def a_dependency_of_a_chart_without_the_hook_keeps_its_name(release, directory):
+    release.apply("install", chart=parent_chart(directory / "old", "kv", chart=released_chart(WITHOUT_HOOK)))
     first = release.secrets()
     parent = parent_chart(directory / "new", "kv", "locks")
     with pytest.raises(AssertionError, match="two dependencies have the name concord"):
