@@ -64,6 +64,8 @@ final class ToEtcd implements ShadowDirection {
     if (!synchronize()) {
       throw new ShadowObstacle(
           "replication has stopped, because etcd differs from the keyspace: restore a new snapshot into etcd, and run `concord shadow reverse` again");
+    } else if (term.phase() == ShadowReport.Phase.SWITCHED) {
+      return;
     }
     renewal.suspend(false);
     var waiting = new ArrayDeque<RevisionQueue.Change>();
@@ -115,7 +117,10 @@ final class ToEtcd implements ShadowDirection {
   private boolean synchronize() throws InterruptedException {
     var header = etcd.header();
     long confirmed = progress.position();
-    if (term.figures().getOpenDifferences() > 0) {
+    // Clients may write to etcd after a rollback, so the phase must be newer than the header.
+    if (term.update(_ -> false).getReport().getPhase() == ShadowReport.Phase.SWITCHED) {
+      return true;
+    } else if (term.figures().getOpenDifferences() > 0) {
       return false;
     } else if (header.getClusterId() != term.figures().getEtcdCluster()) {
       throw new ShadowObstacle("a different etcd cluster responds at the recorded addresses");

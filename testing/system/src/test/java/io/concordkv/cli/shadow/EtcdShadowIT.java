@@ -276,6 +276,31 @@ final class EtcdShadowIT {
   }
 
   @Test
+  void a_write_to_etcd_just_after_a_rollback_is_no_difference() {
+    var target = open(TestCluster.inProcess("etcd-shadow", 1));
+    var into = target.client(TestCluster.READY);
+    var _ = into.kv().put("a", "1");
+    var snapshot = target.dataDirectory(0).resolveSibling("early.db");
+    target.ok("snapshot save " + snapshot);
+    var etcd = open(new EtcdProcesses(program, 1));
+    etcd.restore(snapshot);
+    var back = client(etcd.start().options());
+    var follower =
+        open(new RunningCommand(target, "shadow reverse --yes --etcd=" + etcd.endpoints()))
+            .says("etcd follows the keyspace");
+
+    open(new RunningCommand(target, "shadow rollback --yes"));
+    var _ = Stores.awaitShadow(into, now -> now.getReport().getPhase() == Phase.SWITCHED);
+    // The copy restarts within 500 ms, and the follower ends its jobs after about 1 s.
+    long dueNanos = System.nanoTime() + Duration.ofMillis(550).toNanos();
+    Eventually.holds("the restart", TestCluster.READY, () -> System.nanoTime() - dueNanos > 0);
+    var _ = back.kv().put("a", "2");
+
+    follower.endsWith(0, "switched to etcd");
+    assertThat(into.shadow().status().getReport().getDifferenceNotesList()).isEmpty();
+  }
+
+  @Test
   void a_tenant_returns_only_if_its_certificate_keeps_its_roles_in_etcd() {
     var target = open(TestCluster.of("etcd-shadow", 1, "--bcrypt-cost=4").withTls().withUsers());
     var files = target.found().certificates();
