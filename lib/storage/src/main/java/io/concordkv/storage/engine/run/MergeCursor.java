@@ -55,12 +55,11 @@ public final class MergeCursor implements Cursor {
     if (ended) {
       return false;
     }
-    if (started) {
-      merge.step();
-    } else {
-      start(range.from(), range.to());
+    if (!started) {
+      return start(range.from(), range.to());
     }
-    return settle();
+    merge.step();
+    return settle(null);
   }
 
   @Override
@@ -71,13 +70,13 @@ public final class MergeCursor implements Cursor {
     if (!started) {
       var to = range.to();
       boolean late = to != null && key.compareTo(to) >= 0;
-      start(key.compareTo(range.from()) < 0 ? range.from() : key, late ? to : key.successor());
-      return settle();
+      return start(
+          key.compareTo(range.from()) < 0 ? range.from() : key, late ? to : key.successor());
     }
     int ahead = key.compareTo(merge.key());
     Check.that(ascending ? ahead >= 0 : ahead <= 0, "a cursor never goes back");
     merge.advance(key);
-    return settle();
+    return settle(null);
   }
 
   @Override
@@ -115,23 +114,27 @@ public final class MergeCursor implements Cursor {
     }
   }
 
-  private void start(Bytes from, @Nullable Bytes to) {
+  private boolean start(Bytes from, @Nullable Bytes to) {
     started = true;
     if (ascending) {
       merge.toCeiling(from);
     } else {
       merge.toLower(to);
     }
+    return settle(ascending ? from : to);
   }
 
-  private boolean settle() {
+  private boolean settle(@Nullable Bytes bound) {
     value = null;
-    ended = !atEntry() || (merge.deletes() && !passTombstones());
+    ended = !atEntry() || (merge.deletes() && !passTombstones(bound));
     return !ended;
   }
 
   /// Moves from a tombstone to the next key with a value. Returns whether there is one.
-  private boolean passTombstones() {
+  ///
+  /// @param bound where the scan has just started, or null. A range from there joins those whose
+  ///   tombstones a compaction has dropped, which would otherwise fill the cache.
+  private boolean passTombstones(@Nullable Bytes bound) {
     var first = merge.key();
     Bytes last;
     long steps = 0;
@@ -148,7 +151,10 @@ public final class MergeCursor implements Cursor {
       tombstones += gap == null ? 1 : gap.tombstones();
     } while (atEntry() && merge.deletes());
     if (steps >= MIN_REPORTED_STEPS) {
-      known.report(ascending ? first : last, (ascending ? last : first).successor(), tombstones);
+      // The caller may reuse the array of the bound.
+      var start =
+          bound != null ? Bytes.wrap(bound.toArray()) : ascending ? first : first.successor();
+      known.report(ascending ? start : last, ascending ? last.successor() : start, tombstones);
     }
     return atEntry();
   }

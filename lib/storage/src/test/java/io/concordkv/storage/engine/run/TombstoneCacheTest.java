@@ -22,6 +22,7 @@ final class TombstoneCacheTest {
   private final TombstoneCache cache = new TombstoneCache();
   private final Memtable memtable = new Memtable(MemtableLayout.DEFAULT, 0, 0, 1 << 20);
   private final Memtable newer = new Memtable(MemtableLayout.DEFAULT, 0, 0, 1 << 20);
+  private KeyRange range = KeyRange.ALL;
   private long sequence;
   private int visits;
 
@@ -52,11 +53,7 @@ final class TombstoneCacheTest {
       visits = 0;
       try (var cursor =
           new MergeCursor(
-              new MergingIterator(List.of(deleting, counted), order),
-              KeyRange.ALL,
-              order,
-              null,
-              known)) {
+              new MergingIterator(List.of(deleting, counted), order), range, order, null, known)) {
         assertThat(cursor.next()).isTrue();
         return cursor.key();
       }
@@ -90,6 +87,35 @@ final class TombstoneCacheTest {
       assertThat(visits).isBetween(1, 50);
     }
     assertThat(cache.snapshot().around(key(sign * 250))).isNotNull();
+  }
+
+  /// Outdated ranges would fill the cache, because they count more tombstones than new ones.
+  @ParameterizedTest
+  @CsvSource({"ASCENDING,1", "DESCENDING,-1"})
+  void a_queue_keeps_one_range_when_a_compaction_has_dropped_its_tombstones(Order order, int sign) {
+    range = new KeyRange(key(-1000), key(1000));
+    cache.snapshot().report(key(Math.min(0, sign * 300)), key(Math.max(0, sign * 300)), 300);
+    for (int i = 400; i < 500; i++) {
+      write(new WriteBatch().put(key(sign * i), Bytes.EMPTY).delete(key(sign * (i - 1))));
+    }
+    assertThat(view(order).get()).isEqualTo(key(sign * 499));
+    var known = cache.snapshot();
+    assertThat(known.around(key(sign * 450))).isNotNull().isEqualTo(known.around(key(sign * 100)));
+    assertThat(known.around(key(-1001))).as("outside the scan").isNull();
+    assertThat(known.around(key(1000))).as("outside the scan").isNull();
+  }
+
+  @Test
+  void a_caller_may_reuse_the_array_of_a_bound() {
+    write(new WriteBatch().put(key(1), Bytes.EMPTY).put(key(99), Bytes.EMPTY));
+    for (int i = 10; i < 50; i++) {
+      write(new WriteBatch().delete(key(i)));
+    }
+    var from = key(5).toArray();
+    range = new KeyRange(Bytes.wrap(from), null);
+    assertThat(view(Order.ASCENDING).get()).isEqualTo(key(99));
+    from[0] = -1;
+    assertThat(cache.snapshot().around(key(5))).isNotNull();
   }
 
   @Test
