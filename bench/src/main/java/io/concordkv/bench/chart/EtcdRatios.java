@@ -112,10 +112,20 @@ final class EtcdRatios {
           var label = new ArrayList<>(name);
           label.addAll(variant.subList(1, variant.size()));
           label.add(figure);
-          add(String.join(", ", label), row.get(i), etcd.get(i));
+          add(String.join(", ", label), cell(header, row, i), cell(header, etcd, i));
         }
       }
     }
+  }
+
+  /// An operation can end before the delays that it causes, so `max ms` includes `max after`.
+  private static String cell(List<String> header, List<String> row, int column) {
+    var cell = row.get(column);
+    int after = header.indexOf("max after");
+    if (after < 0 || !header.get(column).equals("max ms")) {
+      return cell;
+    }
+    return number(row.get(after)) > number(cell) ? row.get(after) : cell;
   }
 
   private static List<String> caseOf(List<String> header, List<String> row) {

@@ -51,6 +51,18 @@ class RatioChartTest {
   }
 
   @Test
+  void the_slowest_call_includes_the_delays_after_an_operation() {
+    var run =
+        """
+        ## Stalls
+        | operation | system | max ms | max after |
+        | delete | concordkv | 1 | 25 |
+        | delete | etcd | 1,000 | 10 |
+        """;
+    assertThat(ratios(run)).containsExactly(new Ratio("Stalls", "delete, slowest call", 40));
+  }
+
+  @Test
   void a_run_with_errors_or_without_etcd_gives_no_chart() {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> ratios(RUN.replace("500 | 0 |", "500 | 3 |")));
