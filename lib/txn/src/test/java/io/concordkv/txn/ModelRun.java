@@ -118,9 +118,10 @@ final class ModelRun {
     return random.nextLong(fromNanos, toNanos);
   }
 
-  /// Delivers a message at most once, in any order, or never.
+  /// Delivers a message at most once, and in any order. A loss counts as a fault: without a vote,
+  /// an attempt keeps its locks until it times out.
   void send(Runnable delivery) {
-    if (random.nextInt(100) != 0) {
+    if (random.nextInt(100) != 0 || rests()) {
       after(delay(), delivery);
     }
   }
