@@ -107,7 +107,8 @@ final class RawCalls implements AutoCloseable {
     var headers = new Metadata();
     headers.put(KEYSPACE, keyspace);
     var outcome = new CompletableFuture<Outcome>();
-    boolean endless = method.getFullMethodName().matches(".*/(Watch|Observe|LeaseKeepAlive)");
+    boolean endless =
+        method.getFullMethodName().matches(".*/(Watch|Watches|Observe|LeaseKeepAlive)");
     var unsent = requests.iterator();
     call.start(
         new ClientCall.Listener<>() {
