@@ -21,13 +21,11 @@ import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -55,23 +53,6 @@ final class PublicApi {
             .filter(PublicApi::visible)
             .sorted(Comparator.comparing(Class::getName))
             .toList());
-  }
-
-  /// Returns the types that a program can reach: those that `entry` accepts, the types in their
-  /// signatures, and their nested types.
-  PublicApi reachableFrom(Predicate<Class<?>> entry) {
-    var known = new HashSet<Class<?>>();
-    var next = new ArrayDeque<>(types.stream().filter(entry).toList());
-    while (!next.isEmpty()) {
-      var type = next.remove();
-      if (known.add(type)) {
-        var named = Set.copyOf(List.of(String.join(" ", signatures(type)).split("[^\\w.$]+")));
-        types.stream()
-            .filter(other -> named.contains(other.getName()) || type == other.getEnclosingClass())
-            .forEach(next::add);
-      }
-    }
-    return new PublicApi(types.stream().filter(known::contains).toList());
   }
 
   /// Returns the sorted signatures by type name.

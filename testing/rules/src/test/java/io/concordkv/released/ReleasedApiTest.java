@@ -5,11 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.env.Env;
 import io.concordkv.client.ConcordClient;
-import io.concordkv.embedded.Backups;
 import io.concordkv.embedded.ConcordDb;
-import io.concordkv.embedded.PreparedTable;
-import io.concordkv.embedded.Salvage;
-import io.concordkv.embedded.Verification;
 import io.concordkv.embedded.map.StoredMap;
 import io.concordkv.junit.ConcordTest;
 import io.concordkv.plugin.PluginSettings;
@@ -27,30 +23,17 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /// Programs that were compiled against a released version must still work: every signature in
 /// `api.txt` must exist. New signatures are always permitted.
 ///
-/// The API consists of all public types of `base`, `plugin` and `storage.engine`, of those of
-/// [#WHOLE] with their subpackages, and of the reachable types of `embedded`: [#ENTRY_POINTS] and
-/// exceptions. Types in their signatures belong to it, too, such as those of `base.env`, which
-/// engines receive, and `TableBuilder`.
-///
-/// With `-Dgolden=write`, `make release` adds the new signatures to the file, unless there is a
-/// break. It never removes one.
+/// With `-Dgolden=write`, `make release` adds the new signatures of the supported API to the file,
+/// unless there is a break. It never removes one, so the file also has internal ones of 1.0.0.
 class ReleasedApiTest {
   private static final Path FILE = Path.of("src", "test", "resources", "released", "api.txt");
-
-  private static final Set<Class<?>> ENTRY_POINTS =
-      Set.of(
-          ConcordDb.class,
-          Backups.class,
-          PreparedTable.class,
-          Salvage.class,
-          StoredMap.class,
-          Verification.class);
 
   /// A type in the top package of each library for clients.
   private static final List<Class<?>> WHOLE =
@@ -68,9 +51,9 @@ class ReleasedApiTest {
               TableBuilder.class),
           WHOLE);
 
-  /// Signatures with these types are usable only inside the project.
-  private static final Pattern INTERNAL =
-      Pattern.compile("io\\.concordkv\\.embedded\\.(?!map\\.)[a-z]");
+  /// A type of the project, except for the generated messages.
+  private static final Pattern OWN_TYPE =
+      Pattern.compile("io\\.concordkv\\.(?!proto\\.)[\\w.$]*\\w");
 
   @Test
   void every_released_signature_still_exists() throws IOException {
@@ -81,7 +64,7 @@ class ReleasedApiTest {
         .isEmpty();
     if (System.getProperty("golden", "check").equals("write")) {
       var all = new TreeMap<String, Set<String>>(released);
-      reachable()
+      supported()
           .forEach((type, lines) -> all.computeIfAbsent(type, _ -> new TreeSet<>()).addAll(lines));
       Files.write(FILE, write(all));
     }
@@ -115,19 +98,31 @@ class ReleasedApiTest {
         .isEmpty();
   }
 
-  private static SortedMap<String, Set<String>> reachable() {
-    var packages =
-        Set.of(
-            Bytes.class.getPackage(), PluginSettings.class.getPackage(), Engine.class.getPackage());
-    var api =
-        TYPES.reachableFrom(type ->
-            packages.contains(type.getPackage())
-                || WHOLE.stream()
-                    .anyMatch(top -> type.getName().startsWith(top.getPackageName() + "."))
-                || ENTRY_POINTS.contains(type)
-                || Throwable.class.isAssignableFrom(type));
-    var all = api.signatures();
-    all.values().forEach(lines -> lines.removeIf(line -> INTERNAL.matcher(line).find()));
+  @Test
+  void a_release_records_no_internal_type() throws IOException {
+    var recorded = supported();
+    assertThat(recorded)
+        .containsKeys(
+            "io.concordkv.client.ClientException$Rejected", "io.concordkv.client.kv.KeyScan")
+        .doesNotContainKeys(
+            "io.concordkv.client.thread.WakeUp", "io.concordkv.client.kv.TransactionLoop$Route");
+    assertThat(recorded.values().stream().flatMap(Set::stream))
+        .anyMatch(line -> line.contains("io.concordkv.proto."))
+        .noneMatch(line -> line.contains("io.concordkv.client.kv.ScannedShard"));
+  }
+
+  /// Returns the signatures that name only supported types. Others are usable only in the project.
+  private static SortedMap<String, Set<String>> supported() throws IOException {
+    var api = ApiPackage.all();
+    Predicate<String> internal =
+        text ->
+            OWN_TYPE
+                .matcher(text)
+                .results()
+                .anyMatch(type -> api.stream().noneMatch(each -> each.contains(type.group())));
+    var all = TYPES.signatures();
+    all.keySet().removeIf(internal);
+    all.values().forEach(lines -> lines.removeIf(internal));
     return all;
   }
 

@@ -1,5 +1,6 @@
 package io.concordkv.released;
 
+import static io.concordkv.released.ApiPackage.ROOT;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -17,43 +18,14 @@ import org.junit.jupiter.api.io.TempDir;
 /// The API in `packaging/java-api.txt` is documented, and all other shipped packages are marked as
 /// internal. [ReleasedApiTest] protects released signatures, whether or not they are listed there.
 class SupportedApiTest {
-  private static final Path ROOT = Path.of(System.getProperty("concord.root", "../.."));
   private static final String SOURCES = "src/main/java/io/concordkv";
   private static final String INTERNAL = "This package is internal";
-
-  /// One line of the list.
-  ///
-  /// @param types the supported types, or empty for all public ones
-  private record ApiPackage(String module, String name, List<String> types) {
-    Path folder() {
-      return ROOT.resolve(module).resolve(SOURCES).resolve(name.replace('.', '/'));
-    }
-
-    List<Path> sources() throws IOException {
-      return types.isEmpty()
-          ? javaFiles(folder(), 1)
-          : types.stream().map(type -> folder().resolve(type + ".java")).toList();
-    }
-
-    String row() {
-      return "| `io.concordkv.%s` | %s |".formatted(name, types.isEmpty() ? "all" : quotedTypes());
-    }
-
-    String quotedTypes() {
-      return types.stream().collect(joining("`, `", "`", "`"));
-    }
-
-    Stream<String> patterns() {
-      return (types.isEmpty() ? Stream.of("*") : types.stream())
-          .map(type -> "io/concordkv/" + name.replace('.', '/') + "/" + type + ".java");
-    }
-  }
 
   @Test
   void every_api_type_method_and_constructor_is_documented() throws IOException {
     var sources = new ArrayList<Path>();
-    for (var each : api()) {
-      sources.addAll(each.sources());
+    for (var each : ApiPackage.all()) {
+      sources.addAll(sources(each));
     }
     assertThat(sources).isNotEmpty().allMatch(Files::exists);
     assertThat(DocComments.missingIn(sources))
@@ -90,7 +62,7 @@ class SupportedApiTest {
   @Test
   void exactly_the_internal_packages_say_that_they_are_internal() throws IOException {
     var listed = new HashMap<Path, ApiPackage>();
-    api().forEach(each -> listed.put(each.folder(), each));
+    ApiPackage.all().forEach(each -> listed.put(folder(each), each));
     var shipped = shippedPackages();
     assertThat(shipped).containsAll(listed.keySet());
     assertThat(shipped)
@@ -102,7 +74,7 @@ class SupportedApiTest {
           } else if (supported.types().isEmpty()) {
             assertThat(text).doesNotContain(INTERNAL);
           } else {
-            assertThat(text).contains(INTERNAL + ", except for " + supported.quotedTypes() + ".");
+            assertThat(text).contains(INTERNAL + ", except for " + quotedTypes(supported) + ".");
           }
         });
   }
@@ -110,23 +82,41 @@ class SupportedApiTest {
   @Test
   void the_manual_lists_the_api() throws IOException {
     assertThat(matches("docs/reference/compatibility.md", "(?m)^(\\| `io\\.concordkv\\..*)"))
-        .containsExactlyElementsOf(api().stream().map(ApiPackage::row).toList());
+        .containsExactlyElementsOf(ApiPackage.all().stream().map(SupportedApiTest::row).toList());
   }
 
   @Test
   void the_javadoc_jars_have_only_the_api_and_the_generated_messages() throws IOException {
     var expected =
         Stream.concat(
-            api().stream().flatMap(ApiPackage::patterns), Stream.of("io/concordkv/proto/*/*.java"));
+            ApiPackage.all().stream().flatMap(SupportedApiTest::patterns),
+            Stream.of("io/concordkv/proto/*/*.java"));
     assertThat(matches("pom.xml", "<sourceFileInclude>(.*)</"))
         .containsExactlyElementsOf(expected.toList());
   }
 
-  private static List<ApiPackage> api() throws IOException {
-    return matches("packaging/java-api.txt", "(?m)^(\\w.*)").stream()
-        .map(line -> List.of(line.strip().split(" +", -1)))
-        .map(words -> new ApiPackage(words.get(0), words.get(1), words.subList(2, words.size())))
-        .toList();
+  private static Path folder(ApiPackage api) {
+    return ROOT.resolve(api.module()).resolve(SOURCES).resolve(api.name().replace('.', '/'));
+  }
+
+  private static List<Path> sources(ApiPackage api) throws IOException {
+    return api.types().isEmpty()
+        ? javaFiles(folder(api), 1)
+        : api.types().stream().map(type -> folder(api).resolve(type + ".java")).toList();
+  }
+
+  private static String row(ApiPackage api) {
+    return "| `io.concordkv.%s` | %s |"
+        .formatted(api.name(), api.types().isEmpty() ? "all" : quotedTypes(api));
+  }
+
+  private static String quotedTypes(ApiPackage api) {
+    return api.types().stream().collect(joining("`, `", "`", "`"));
+  }
+
+  private static Stream<String> patterns(ApiPackage api) {
+    return (api.types().isEmpty() ? Stream.of("*") : api.types().stream())
+        .map(type -> "io/concordkv/" + api.name().replace('.', '/') + "/" + type + ".java");
   }
 
   /// Returns the source folders of all modules except the benchmarks and the test tools.
