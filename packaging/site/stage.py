@@ -20,7 +20,7 @@ def stage(checkout: Path, directory: Path, version: str) -> None:
         file.write_bytes(content)
     settings = Path(__file__).with_name("zensical.yml").read_text(encoding="utf-8")
     # JSON is valid YAML.
-    generated = f"copyright: ConcordKV {version}, MIT License\nnav: {json.dumps(navigation(manual))}\n"
+    generated = f"site_name: ConcordKV {version}\ncopyright: MIT License\nnav: {json.dumps(navigation(manual))}\n"
     (directory / "mkdocs.yml").write_text(settings + generated, encoding="utf-8")
 
 

@@ -95,7 +95,14 @@ def test_pages_link_existing_files_and_load_nothing_from_other_hosts():
 @pytest.mark.parametrize("size", [PHONE, None], ids=["phone", "desktop"])
 @pytest.mark.parametrize(
     ("words", "answer"),
-    [("reverse replication", "operate/shadow.html"), ("lost quorum", "operate/recovery.html")],
+    [
+        ("reverse replication", "operate/shadow.html"),
+        ("lost quorum", "operate/recovery.html"),
+        ("disk full", "reference/limits.html"),
+        ("increment counter", "develop/transactions.html"),
+        ("rotate TLS certificates", "operate/security.html"),
+        ("changelog", "CHANGELOG.html"),
+    ],
 )
 def test_the_search_finds_an_answer(page, size, words, answer):
     if size:
@@ -105,6 +112,15 @@ def test_the_search_finds_an_answer(page, size, words, answer):
     page.get_by_placeholder("Search").fill(words)
     page.locator(f"ol a[href*='{answer}']").first.click()
     expect(page).to_have_url(re.compile(re.escape(answer)))
+
+
+def test_the_copy_button_takes_only_the_commands(page):
+    page.context.grant_permissions(["clipboard-read", "clipboard-write"])
+    page.goto((SITE / "shop.html").as_uri())
+    page.locator(".highlight", has_text="concord cluster init").locator("[data-md-type=copy]").click()
+    lines = page.evaluate("navigator.clipboard.readText()").splitlines()
+    assert "concord cluster init" in lines
+    assert not [line for line in lines if line.startswith(("$", "Created", "…"))]
 
 
 def test_a_chosen_language_applies_to_all_examples(page):

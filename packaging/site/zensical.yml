@@ -1,5 +1,4 @@
-# The settings of the site. stage.py adds the version and the navigation.
-site_name: ConcordKV
+# The settings of the site. stage.py adds the name with the version, and the navigation.
 docs_dir: pages
 site_dir: site
 extra_css: [assets/site.css]
