@@ -14,7 +14,6 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.MaxMessagesRecvByteBufAllocator;
 import io.netty.handler.codec.http2.AbstractHttp2ConnectionHandlerBuilder;
-import io.netty.handler.codec.http2.DefaultHttp2Connection;
 import io.netty.handler.codec.http2.DefaultHttp2LocalFlowController;
 import io.netty.handler.codec.http2.DefaultHttp2RemoteFlowController;
 import io.netty.handler.codec.http2.Http2CodecUtil;
@@ -144,7 +143,8 @@ public final class GrpcConnection extends ClientHttp2Handler {
     }
 
     GrpcConnection handler() {
-      var streams = new DefaultHttp2Connection(true);
+      var unopened = new UnopenedStreams();
+      var streams = unopened.connection();
       var turns = new UniformStreamByteDistributor(streams);
       turns.minAllocationChunk(FRAME_BYTES);
       streams.remote().flowController(new DefaultHttp2RemoteFlowController(streams, turns));
@@ -152,6 +152,7 @@ public final class GrpcConnection extends ClientHttp2Handler {
       float ratio = DefaultHttp2LocalFlowController.DEFAULT_WINDOW_UPDATE_RATIO;
       streams.local().flowController(new DefaultHttp2LocalFlowController(streams, ratio, true));
       return connection(streams)
+          .frameLogger(unopened)
           .initialSettings(
               new Http2Settings()
                   .initialWindowSize(NetworkLimits.GRPC_WINDOW_BYTES)

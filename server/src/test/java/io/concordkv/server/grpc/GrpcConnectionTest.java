@@ -98,6 +98,41 @@ class GrpcConnectionTest {
   }
 
   @Test
+  void the_reset_of_a_stream_without_headers_leaves_the_other_calls() {
+    var earlier = client.start(1, headers("Stream"), 1);
+    // The C core of gRPC writes its resets before the headers of lower streams.
+    client.reset(5);
+    client.reset(9);
+    var lower = client.start(3, headers("Stream"), 1);
+    var between = client.start(7, headers("Stream"), 1);
+
+    assertThat(client.frames()).isEmpty();
+    assertThat(client.calls).containsExactly(earlier, lower, between);
+    assertThat(earlier.events).isEmpty();
+  }
+
+  @Test
+  void the_frames_of_a_refused_stream_leave_the_other_calls() {
+    client.handler.connection().remote().maxActiveStreams(1);
+    var served = client.start(1, headers("Stream"), 1);
+    client.headers(3, headers("Stream"), false);
+    client.headers(5, headers("Stream"), false);
+    client.data(3, new byte[5], true);
+    client.data(5, new byte[5], true);
+
+    assertThat(client.frames()).containsExactly("3 reset REFUSED_STREAM", "5 reset REFUSED_STREAM");
+    assertThat(served.events).isEmpty();
+  }
+
+  @Test
+  void data_on_a_stream_without_headers_ends_the_connection() {
+    client.reset(3);
+    client.data(1, new byte[5], true);
+
+    assertThat(client.frames()).singleElement().asString().endsWith("PROTOCOL_ERROR");
+  }
+
+  @Test
   void a_closing_connection_serves_the_calls_that_were_on_their_way() {
     var closed = client.server.pipeline().close();
     var frames = client.frames();

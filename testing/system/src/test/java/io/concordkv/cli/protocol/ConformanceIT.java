@@ -33,6 +33,9 @@ final class ConformanceIT {
       Set.of(
           // The port also serves HTTP/1.1, so it answers with the status 400 before it closes.
           "http2/3.5 Sends invalid connection preface",
+          // The C core of gRPC sends such frames, so they are ignored, as in etcd.
+          "http2/5.1 idle: Sends a RST_STREAM frame",
+          "http2/6.4 Sends a RST_STREAM frame on a idle stream",
           // Netty resets the stream with the code PROTOCOL_ERROR instead of STREAM_CLOSED.
           "http2/5.1 half closed (remote): Sends a HEADERS frame",
           // Netty forgets closed streams. It resets the stream, but does not end the connection.
