@@ -97,5 +97,6 @@ export TSAN_OPTIONS="suppressions=$PWD/tests/tsan.supp"
 run thread "${etcd:-$root/bin/etcd}"
 if [ -n "$etcd" ]; then
   step "the contract with $etcd"
-  CONCORD_TEST_SERVER=$etcd ../contract/check.sh "'$out/thread/tests/concordkv_driver'"
+  # This sanitizer cannot keep up with the 2,000 threads of 1,000 locks. The run above has the full sizes.
+  AMOUNT=sample CONCORD_TEST_SERVER=$etcd ../contract/check.sh "'$out/thread/tests/concordkv_driver'"
 fi
