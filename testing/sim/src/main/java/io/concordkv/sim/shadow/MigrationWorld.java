@@ -211,7 +211,7 @@ final class MigrationWorld {
     var key = "e" + writes++;
     member.cluster().put(key);
     acknowledged.put(key, simulation.nanos());
-    if (member.cluster().tampered
+    if ((member.cluster().tampered || isForcedToOldEtcd())
         && (ShadowReports.hasClients(report()) || report().getPhase() == Phase.FENCING)) {
       story.accept(member.address() + " accepts " + key);
       lost.put(key, simulation.nanos());
@@ -251,13 +251,21 @@ final class MigrationWorld {
   }
 
   void checkStopped() {
+    var known = report().getMemberAddressesList();
     for (var member : old().members) {
       Violation.unless(
           simulation.nanos() - startedNanos < RESTART_BLIND_NANOS
               || !exposed.contains(member.address())
+              || (isForcedToOldEtcd() && !known.contains(member.address()))
               || !(member.running || member.restarting),
           "shadow.stopped",
           "the switch has exited with 0, but " + member.address() + " runs or restarts");
     }
+  }
+
+  /// While ConcordKV is down, such a rollback leaves no record there. Other commands then see no
+  /// more of it than of a fence that was lifted by hand, and only at the addresses that they know.
+  private boolean isForcedToOldEtcd() {
+    return forced && !report().getReversed();
   }
 }

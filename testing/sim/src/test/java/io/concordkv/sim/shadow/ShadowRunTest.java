@@ -34,6 +34,11 @@ class ShadowRunTest {
   }
 
   @Test
+  void a_switch_need_not_find_an_etcd_that_has_moved_before_a_forced_rollback() {
+    assertThat(ShadowRun.run(16031, _ -> {}).violation()).isNull();
+  }
+
+  @Test
   void a_follower_that_cannot_resume_the_way_back_still_fences_the_old_etcd() {
     var story = new ArrayList<String>();
     assertThat(ShadowRun.run(7089, story::add).violation()).isNull();
