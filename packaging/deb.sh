@@ -42,13 +42,13 @@ cp packaging/debian/concordkv.service "$package/usr/lib/systemd/system/"
 cp packaging/debian/lintian-overrides "$package/usr/share/lintian/overrides/concordkv"
 gzip -9n <packaging/debian/concord.1 >"$package/usr/share/man/man1/concord.1.gz"
 
-mv "$tree/docs" "$tree/examples" "$tree/SECURITY.md" "$tree/deploy" "$tree/licences" "$documents/"
+mv "$tree/docs" "$tree/examples" "$tree/CHANGELOG.md" "$tree/SECURITY.md" "$tree/deploy" "$tree/licences" "$documents/"
 # The pages of both folders link to each other.
 ln -s ../../concordkv/clients ../../concordkv/proto "$documents/"
 ln -s ../doc/concordkv/docs "$program/"
 rm -f "$documents/licences/Apache-2.0.txt" # Debian has it in /usr/share/common-licenses
 sed -i 's#(Apache-2.0.txt)#(/usr/share/common-licenses/Apache-2.0)#g' "$documents/licences/README.md"
-gzip -9n <"$tree/CHANGELOG.md" >"$documents/changelog.gz"
+gzip -9n <"$documents/CHANGELOG.md" >"$documents/changelog.gz"
 gzip -9n >"$documents/changelog.Debian.gz" <<END
 concordkv ($version) unstable; urgency=medium
 
