@@ -93,7 +93,10 @@ step "the contract with $root/bin/etcd"
 ../contract/check.sh "'$out/address/tests/concordkv_driver'"
 
 [ "${AMOUNT:-full}" = full ] || exit 0
-export TSAN_OPTIONS="suppressions=$PWD/tests/tsan.supp"
+# A report does not stop the driver, and pytest discards the output of a test that passes.
+rm -f "$out"/race.*
+trap 'find "$out" -maxdepth 1 -name "race.*" -exec cat {} + >&2' EXIT
+export TSAN_OPTIONS="suppressions=$PWD/tests/tsan.supp log_path=$out/race"
 run thread "${etcd:-$root/bin/etcd}"
 if [ -n "$etcd" ]; then
   step "the contract with $etcd"
