@@ -102,6 +102,8 @@ def test_pages_link_existing_files_and_load_nothing_from_other_hosts():
         ("increment counter", "develop/transactions.html"),
         ("rotate TLS certificates", "operate/security.html"),
         ("changelog", "CHANGELOG.html"),
+        ("how do I replace a failed member?", "operate/members.html"),
+        ("What is the maximum value size?", "reference/limits.html"),
     ],
 )
 def test_the_search_finds_an_answer(page, size, words, answer):
