@@ -21,6 +21,11 @@ _BARE = {
     "haproxy": "defaults\n mode http\n timeout connect 5s\n timeout client 50s\n timeout server 50s\n"
     "listen concord\n bind :2379 proto h2\n server n1 10.0.0.1:2379 proto h2\n",
 }
+# The signal for a reload, and what a completed one has logged.
+_RELOAD = {
+    "nginx": (signal.SIGHUP, ["gracefully shutting down"]),
+    "haproxy": (signal.SIGUSR2, ["Proxy concord stopped", "Loading success"]),
+}
 _TEMPORARY = "".join(f"{each}_temp_path .;" for each in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
 
 
@@ -30,8 +35,8 @@ def documented(kind: str) -> str:
 
 
 class Proxy:
-    def __init__(self, kind: str, targets: str, directory: Path, bare: bool = True) -> None:
-        """`targets` has one endpoint, or three with commas."""
+    def __init__(self, kind: str, targets: str, directory: Path, bare: bool = True, retires: bool = True) -> None:
+        """`targets` has one endpoint, or three with commas. `retires` keeps nginx's limit of 1,000 requests."""
         program = shutil.which(kind, path=f"{os.environ['PATH']}:/usr/sbin")
         if not program:
             pytest.skip(f"{kind} is not installed")
@@ -41,13 +46,15 @@ class Proxy:
         text = re.sub(r"(listen|bind) :?2379", rf"\1 {self.endpoint}", text)
         file = directory / f"{kind}.conf"
         if kind == "nginx":
-            text = f"daemon off; pid pid; events {{ }} http {{ access_log off; {_TEMPORARY} {text} }}"
+            text = f"access_log off; {_TEMPORARY} {'' if retires else 'keepalive_requests 1000000;'} {text}"
+            text = f"daemon off; pid pid; error_log stderr notice; events {{ }} http {{ {text} }}"
             command = [program, "-p", str(directory), "-e", "stderr", "-c", str(file)]
         else:
             command = [program, "-W", "-db", "-f", str(file)]
         file.write_text(text + "\n")
-        self._reload = signal.SIGHUP if kind == "nginx" else signal.SIGUSR2
-        with (directory / f"{kind}.log").open("a") as log:
+        self._reload, self._reloaded = _RELOAD[kind]
+        self._log = directory / f"{kind}.log"
+        with self._log.open("a") as log:
             self._process = subprocess.Popen(command, stdout=log, stderr=log, start_new_session=True)
         eventually(self._listens)
 
@@ -57,15 +64,11 @@ class Proxy:
             return True
         return False
 
-    def _workers(self) -> set[str]:
-        pid = self._process.pid
-        return set(Path(f"/proc/{pid}/task/{pid}/children").read_text().split())
-
     def reload(self) -> None:
-        """Returns when a new worker runs. The old ones finish their streams."""
-        old = self._workers()
+        """Returns when only the new worker accepts connections. The old one finishes its streams."""
+        start = len(self._log.read_text())
         self._process.send_signal(self._reload)
-        eventually(lambda: bool(self._workers() - old))
+        eventually(lambda: all(each in self._log.read_text()[start:] for each in self._reloaded))
 
     def close(self) -> None:
         with suppress(ProcessLookupError):

@@ -1,7 +1,6 @@
 """The routine limits and reloads of reverse proxies cost no write, event or lock."""
 
-import threading
-import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -16,11 +15,11 @@ TTL = 10
 @pytest.fixture(
     params=[(kind, bare) for bare in (True, False) for kind in KINDS], ids=lambda each: f"{each[0]}-{each[1]}"
 )
-def proxy(request, server, stop_later, tmp_path):
+def start_proxy(request, server, stop_later, tmp_path):
     kind, bare = request.param
     if ETCD and kind == "haproxy" and not bare:
         pytest.skip("etcd 3.4 fails the manual's health check over HTTP/2")
-    return stop_later(Proxy(kind, server.endpoint, tmp_path, bare))
+    return lambda **options: stop_later(Proxy(kind, server.endpoint, tmp_path, bare, **options))
 
 
 def put_all(do, client, name, count):
@@ -29,33 +28,27 @@ def put_all(do, client, name, count):
         assert [each for each in results if not each.isdecimal()] == []
 
 
-def test_no_write_fails_when_the_proxy_retires_a_connection(do, server, proxy, name):
+def test_no_write_fails_when_the_proxy_retires_a_connection(do, server, start_proxy, name):
     """nginx sends GOAWAY after 1,000 requests."""
     before = server.revision()
-    put_all(do, do.open(proxy.endpoint), name, 2500)
+    put_all(do, do.open(start_proxy().endpoint), name, 2500)
     assert server.revision() - before == 2500
 
 
-def test_watches_locks_and_writes_continue_across_reloads(do, server, proxy, name):
+def test_watches_locks_and_writes_continue_across_reloads(do, start_proxy, name):
+    """No write may meet two GOAWAY frames: the C core of gRPC sends it again only once."""
+    proxy = start_proxy(retires=False)
     client = do.open(proxy.endpoint)
     watches = [do.new("watch_key", client, f"{name}/{number}") for number in range(140)]
     lock = do.new("lock", client, f"{name}-lock", TTL, 0)
-    done = threading.Event()
-
-    def reload():
-        while not done.wait(1):
-            proxy.reload()
-
-    reloads = threading.Thread(target=reload)
-    reloads.start()
-    try:
-        proxy_time = time.monotonic() + 2.5
-        put_all(do, client, name, 500)
-        while time.monotonic() < proxy_time:
+    with ThreadPoolExecutor(1) as background:
+        for prefix in (f"{name}-before", name, f"{name}-after"):
+            reload = background.submit(proxy.reload)
+            put_all(do, client, prefix, 500)
+            while not reload.done():
+                put_all(do, client, f"{name}-more", 500)
+            reload.result()
             put_all(do, client, f"{name}-more", 500)
-    finally:
-        done.set()
-        reloads.join()
     for number, watch in enumerate(watches):
         assert do.events(watch, 1) == [f"put:{name}/{number}=1"]
     assert do.holds("guarded", client, lock, f"{name}-guarded", 1)
