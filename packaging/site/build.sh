@@ -14,11 +14,8 @@ fi
 
 tools=$root/target/site-tools
 install_tools "$tools" "$here/requirements.txt"
+install_modules "$here"
 modules=$here/node_modules
-if ! cmp -s "$here/package-lock.json" "$modules/installed-lock.json"; then
-  (cd "$here" && npm ci --ignore-scripts --no-audit --no-fund --loglevel=error >/dev/null)
-  cp "$here/package-lock.json" "$modules/installed-lock.json"
-fi
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -32,6 +29,7 @@ cp "$modules/@mermaid-js/tiny/dist/mermaid.tiny.js" "$assets/mermaid.js"
 cat "$modules/@mermaid-js/tiny/LICENSE" "$modules/@mermaid-js/tiny/THIRD_PARTY_NOTICES" >"$assets/mermaid-licence.txt"
 cp "$modules/iframe-worker/shim/index.js" "$assets/iframe-worker.js"
 cp "$modules/iframe-worker/LICENSE" "$assets/iframe-worker-licence.txt"
+cat "$modules/minisearch/LICENSE.txt" "$modules/stemmer/license" >"$assets/search-licence.txt"
 cp -R "$2" "$work/pages/javadoc"
 
 (cd "$work" && "$tools/bin/zensical" build --strict) >"$work/log" 2>&1 || {
@@ -39,6 +37,9 @@ cp -R "$2" "$work/pages/javadoc"
   sed "s/$(printf '\033')\[[0-9;]*m//g" "$work/log" >&2
   exit 1
 }
+# No setting names the worker of the search, so its file is replaced.
+worker=$(ls "$work"/site/assets/javascripts/workers/search.*.js)
+"$modules/.bin/esbuild" "$here/search/worker.ts" --bundle --minify --log-level=warning --outfile="$worker"
 mkdir "$1"
 cp -R "$work/site/." "$1/"
 chmod -R u=rwX,go=rX "$1"

@@ -6,9 +6,12 @@ cd "$(dirname -- "$0")"
 . ./tools.sh
 tools=$(cd ../.. && pwd)/target/site-test-tools
 install_tools "$tools" requirements-test.txt
-PATH=$tools/bin:$PATH
+install_modules "$PWD"
+PATH=$tools/bin:$PWD/node_modules/.bin:$PATH
 ruff format --quiet --check --no-cache .
 ruff check --quiet --no-cache .
 mypy --no-error-summary
+tsc
+biome ci --error-on-warnings --colors=off
 [ "${1:-}" != --lint ] || exit 0
 python -B -m pytest "$@"

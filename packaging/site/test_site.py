@@ -92,7 +92,13 @@ def test_pages_link_existing_files_and_load_nothing_from_other_hosts():
     assert broken == set()
 
 
-@pytest.mark.parametrize("size", [PHONE, None], ids=["phone", "desktop"])
+def search(page, words):
+    page.goto((SITE / "concepts/cluster.html").as_uri())
+    page.locator("header button[class*=search]:visible, [data-md-component=search-toggle]:visible").first.click()
+    page.get_by_placeholder("Search").fill(words)
+    return page.get_by_role("option")
+
+
 @pytest.mark.parametrize(
     ("words", "answer"),
     [
@@ -104,16 +110,36 @@ def test_pages_link_existing_files_and_load_nothing_from_other_hosts():
         ("changelog", "CHANGELOG.html"),
         ("how do I replace a failed member?", "operate/members.html"),
         ("What is the maximum value size?", "reference/limits.html"),
+        ("How can I upgrade the cluster without downtime?", "operate/upgrades.html"),
+        ("Which ports do I need to open in the firewall?", "operate/production.html"),
+        ("how do I back up?", "operate/backups.html"),
+        ("upgrade from 1.0", "operate/upgrades.html"),
+        ("<kuberntes>", "operate/kubernetes.html"),
+        ("troublesh", "operate/troubleshooting.html"),
     ],
 )
-def test_the_search_finds_an_answer(page, size, words, answer):
+def test_an_answer_is_among_the_first_five_results(page, words, answer):
+    results = search(page, words)
+    expect(results.first).to_be_visible()
+    first = [result.get_attribute("href") for result in results.all()[:5]]
+    assert [each for each in first if answer in each], first
+
+
+@pytest.mark.parametrize("size", [PHONE, None], ids=["phone", "desktop"])
+def test_a_result_marks_the_words_and_opens_its_section(page, size):
     if size:
         page.set_viewport_size(size)
-    page.goto((SITE / "concepts/cluster.html").as_uri())
-    page.locator("header button[class*=search]:visible, [data-md-component=search-toggle]:visible").first.click()
+    first = search(page, "rotating a certificate").first
+    expect(first.locator("h2 mark")).to_have_text("Rotate certificates")
+    first.click()
+    expect(page).to_have_url((SITE / "operate/security.html").as_uri() + "#rotate-certificates")
+
+
+@pytest.mark.parametrize("words", ["zzzzqqqq", "?!"])
+def test_the_search_says_when_nothing_matches(page, words):
+    expect(search(page, "quorum").first).to_be_visible()
     page.get_by_placeholder("Search").fill(words)
-    page.locator(f"ol a[href*='{answer}']").first.click()
-    expect(page).to_have_url(re.compile(re.escape(answer)))
+    expect(page.get_by_text("No results")).to_be_visible()
 
 
 def test_the_copy_button_takes_only_the_commands(page):

@@ -4,12 +4,7 @@ site_dir: site
 extra_css: [assets/site.css]
 
 # The site must work from a folder, without a web server or other hosts.
-plugins:
-  - offline
-  - search:
-      # A result must contain each word of the query, and the search has no stop words.
-      # So the default separator is extended by the question mark and the function words of questions.
-      separator: '[\s\-_,:!?=\[\]()\\"`/]+|\.(?!\d)|(?<!\S)(?:[Hh]ow|[Ww]h(?:at|ere|ich|y)|[Cc]an|[Ss]hould|[Dd]o(?:es)?|[Ii]s?|[Aa](?:n|re)?|[Tt]he|it|my|we)(?=\s)'
+plugins: [search, offline]
 extra:
   generator: false
   polyfills: [assets/iframe-worker.js]
@@ -24,7 +19,6 @@ theme:
     - navigation.footer
     - navigation.prune
     - navigation.tabs
-    - search.highlight
   palette:
     - media: "(prefers-color-scheme: light)"
       scheme: default
