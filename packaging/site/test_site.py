@@ -115,6 +115,7 @@ def search(page, words):
         ("how do I back up?", "operate/backups.html"),
         ("upgrade from 1.0", "operate/upgrades.html"),
         ("<kuberntes>", "operate/kubernetes.html"),
+        ("C++", "clients/cpp.html"),
         ("troublesh", "operate/troubleshooting.html"),
     ],
 )
@@ -132,7 +133,15 @@ def test_a_result_marks_the_words_and_opens_its_section(page, size):
     first = search(page, "rotating a certificate").first
     expect(first.locator("h2 mark")).to_have_text("Rotate certificates")
     first.click()
-    expect(page).to_have_url((SITE / "operate/security.html").as_uri() + "#rotate-certificates")
+    expect(page).to_have_url(re.compile(r"operate/security\.html\?.*#rotate-certificates"))
+    marks = page.locator("article mark")
+    expect(marks.first).to_be_attached()
+    assert {mark.lower() for mark in marks.all_text_contents()} - {"rotating"} == {"certificate"}
+
+
+def test_an_excerpt_shows_the_matching_row_of_a_long_table(page):
+    results = search(page, "required revision has been compacted")
+    expect(results.and_(page.locator("[href*='reference/errors.html']")).first).to_contain_text("has been compacted")
 
 
 @pytest.mark.parametrize("words", ["zzzzqqqq", "?!"])

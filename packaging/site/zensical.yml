@@ -4,7 +4,12 @@ site_dir: site
 extra_css: [assets/site.css]
 
 # The site must work from a folder, without a web server or other hosts.
-plugins: [search, offline]
+plugins:
+  - offline
+  - search:
+      # The page of a result highlights each part of the query between separators, also within words.
+      # So the default separator is extended by the question mark and the function words of questions.
+      separator: '[\s\-_,:!?=\[\]()\\"`/]+|\.(?!\d)|(?<!\S)(?:[Hh]ow|[Ww]h(?:at|ere|ich|y)|[Cc]an|[Ss]hould|[Dd]o(?:es)?|[Ii]s?|[Aa](?:n|re)?|[Tt]he|i[nt]|o[fnr]|to|and|for|my|we)(?=\s)'
 extra:
   generator: false
   polyfills: [assets/iframe-worker.js]
@@ -19,6 +24,7 @@ theme:
     - navigation.footer
     - navigation.prune
     - navigation.tabs
+    - search.highlight
   palette:
     - media: "(prefers-color-scheme: light)"
       scheme: default

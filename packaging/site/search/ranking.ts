@@ -27,7 +27,7 @@ const MAX_TERMS = 20;
 /** Most readers use the product, so pages on its implementation or its past count less. */
 function weightOf({ path, location }: Section): number {
   const background = /\/(CHANGELOG|upgrade-notes|benchmarks|contract)\.html|\/javadoc\/legal\//.test(location);
-  return background || path[0] === "Internals" ? 0.4 : 1;
+  return background || path[0] === "Internals" ? 0.25 : 1;
 }
 
 function pairsOf(terms: string[]): string[] {
@@ -61,7 +61,7 @@ export class Ranking {
       .search(query, {
         tokenize: () => terms,
         // The reader may still be typing the last word.
-        prefix: (_, i) => i === terms.length - 1,
+        prefix: (term, i) => i === terms.length - 1 && isUnknown(term),
         fuzzy: (term) => term.length > 4 && isUnknown(term) && 0.2,
         boost: { title: 2, page: 1.5 },
         // Long sections often have the table with the answer, so length counts less than by default.

@@ -9,7 +9,7 @@ export interface Word {
   end: number;
 }
 
-const TOKEN = /<[^>]*>|&\w+;|([\p{L}\p{N}]+(?:\.\p{N}+)*)/gu;
+const TOKEN = /<[^>]*>|&\w+;|([Cc]\+\+|[\p{L}\p{N}]+(?:\.\p{N}+)*)/gu;
 const stems = new Map<string, string>();
 
 function stem(word: string): string {
