@@ -116,6 +116,7 @@ def search(page, words):
         ("upgrade from 1.0", "operate/upgrades.html"),
         ("<kuberntes>", "operate/kubernetes.html"),
         ("C++", "clients/cpp.html"),
+        ("upgrade notes", "reference/upgrade-notes.html"),
         ("troublesh", "operate/troubleshooting.html"),
     ],
 )
@@ -130,13 +131,21 @@ def test_an_answer_is_among_the_first_five_results(page, words, answer):
 def test_a_result_marks_the_words_and_opens_its_section(page, size):
     if size:
         page.set_viewport_size(size)
-    first = search(page, "rotating a certificate").first
+    first = search(page, "how do I rotate the certificate?").first
     expect(first.locator("h2 mark")).to_have_text("Rotate certificates")
     first.click()
     expect(page).to_have_url(re.compile(r"operate/security\.html\?.*#rotate-certificates"))
     marks = page.locator("article mark")
     expect(marks.first).to_be_attached()
-    assert {mark.lower() for mark in marks.all_text_contents()} - {"rotating"} == {"certificate"}
+    assert set(" ".join(marks.all_text_contents()).lower().split()) == {"rotate", "certificate"}
+
+
+def test_the_plus_signs_of_a_language_are_part_of_its_name(page):
+    expect(search(page, "C++").first.locator("mark").first).to_have_text("C++")
+
+
+def test_the_internals_follow_the_pages_for_users(page):
+    expect(search(page, "no leader").first).not_to_contain_text("Internals")
 
 
 def test_an_excerpt_shows_the_matching_row_of_a_long_table(page):

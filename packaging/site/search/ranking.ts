@@ -74,7 +74,7 @@ export class Ranking {
         // Words that are adjacent in the query and in the section count more, as in a pasted error message.
         const adjacent = new Set(pairsOf(significant(termsOf(`${section.title} ${section.text}`))));
         const shared = [...pairs].filter((pair) => adjacent.has(pair)).length;
-        // So does each further word, or a common word in a title would beat a section with all of them.
+        // The number of matching terms is a factor, so that one common word in a title does not beat a full match.
         return { id, section, terms: new Set(matched), score: score * (1 + shared) * queryTerms.length };
       });
     return spread(hits);

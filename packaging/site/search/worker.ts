@@ -1,4 +1,4 @@
-// Replaces the worker behind Zensical's search dialog, which requires every word of a query and has no stemming.
+// The worker behind the search dialog. Zensical's own one requires every word of a query, and has no stemming.
 // The messages are not a public interface of Zensical, so run the browser tests after an update.
 
 import { type Hit, Ranking, type Section } from "./ranking.ts";
