@@ -240,7 +240,8 @@ final class IsolationTest {
     db.close();
     db = open(Options.DEFAULT.withAttempts(1));
     assertThatThrownBy(() -> db.transact(Isolation.SNAPSHOT, disturbed))
-        .isInstanceOf(ConflictException.class);
+        .isInstanceOf(ConflictException.class)
+        .hasMessageContainingAll("attempt 1", "Options.withAttempts");
     assertThat(db.get(X)).isEqualTo(TWO);
   }
 

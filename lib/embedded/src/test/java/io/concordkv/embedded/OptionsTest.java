@@ -1,13 +1,25 @@
 package io.concordkv.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.concordkv.base.ConcordException;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class OptionsTest {
+  @ParameterizedTest
+  @ValueSource(strings = {"much", "", "-1", "1048575", "2 TiB"})
+  void a_bad_memory_limit_is_refused_with_its_name_and_range(String text) {
+    assertThatThrownBy(() -> Options.DEFAULT.withSetting("memory-limit", text))
+        .isInstanceOf(ConcordException.class)
+        .hasMessageContainingAll("memory-limit", "1 MiB", "'" + text + "'");
+  }
+
   /// Each class is loaded first, in a class loader of its own.
   @Test
   void the_defaults_do_not_depend_on_the_first_class_used() throws Exception {

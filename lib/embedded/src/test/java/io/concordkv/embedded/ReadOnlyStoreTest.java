@@ -166,7 +166,28 @@ final class ReadOnlyStoreTest {
     assertThatThrownBy(
             () -> ConcordDb.openReadOnly(directory, Options.DEFAULT.withMemoryLimit(1 << 20)))
         .isInstanceOf(ConcordException.class)
-        .hasMessageContaining("withMemoryLimit");
+        .hasMessageContainingAll("withMemoryLimit", "compact(progress)");
+    try (var db = ConcordDb.open(directory)) {
+      db.compact(_ -> {});
+    }
+    try (var db = ConcordDb.openReadOnly(directory, Options.DEFAULT.withMemoryLimit(1 << 20))) {
+      assertThat(db.get(key(1))).isEqualTo(Bytes.wrap(new byte[2 << 20]));
+    }
+  }
+
+  @Test
+  void a_lock_file_that_cannot_be_created_fails_the_call() throws IOException {
     ConcordDb.open(directory).close();
+    var lock = directory.resolve("LOCK");
+    Files.delete(lock);
+    Files.createSymbolicLink(lock, directory.resolve("missing/LOCK"));
+    assertThatThrownBy(() -> ConcordDb.openReadOnly(directory).close())
+        .isInstanceOf(FileException.class)
+        .hasMessageContaining("cannot create " + lock);
+
+    Files.delete(lock);
+    try (var _ = ConcordDb.openReadOnly(directory)) {
+      assertThatThrownBy(() -> ConcordDb.open(directory)).hasMessageContaining("open already");
+    }
   }
 }

@@ -57,7 +57,7 @@ final class ReaderMemoryTest {
   @Tag("heavy")
   @Timeout(120)
   @ValueSource(strings = {"cursor", "snapshot", "transaction"})
-  void the_garbage_collector_closes_forgotten_readers(String kind) throws InterruptedException {
+  void the_garbage_collector_closes_forgotten_readers(String kind) {
     try (var db = open("lsm")) {
       var reader = new ArrayList<Object>();
       reader.add(
@@ -72,7 +72,6 @@ final class ReaderMemoryTest {
       reader.clear();
       while (db.metrics().sizes().memory() > 100_000) {
         System.gc();
-        Thread.sleep(50);
       }
     }
   }

@@ -12,6 +12,7 @@ import io.concordkv.base.env.FileSystem.Mode;
 import io.concordkv.base.env.StoredFile;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.SplittableRandom;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 
@@ -33,6 +34,22 @@ abstract class FileSystemContract {
     }
     try (var file = files().open("f", Mode.READ)) {
       assertThat(read(file, 3, 6)).isEqualTo("abXYef");
+    }
+  }
+
+  @Test
+  void large_buffers_are_written_and_read_whole() {
+    var data = new byte[600_001];
+    new SplittableRandom(1).nextBytes(data);
+    try (var file = files().open("f", Mode.WRITE)) {
+      var source = ByteBuffer.wrap(data).position(1);
+      file.write(7, source, text("end"));
+      assertThat(source.remaining()).isZero();
+      var target = ByteBuffer.allocate(data.length + 100).position(1);
+      assertThat(file.read(7, target)).isEqualTo(data.length + 2);
+      assertThat(target.position()).isEqualTo(data.length + 3);
+      assertThat(target.slice(1, data.length - 1)).isEqualTo(source.position(1));
+      assertThat(target.slice(data.length, 3)).isEqualTo(text("end"));
     }
   }
 

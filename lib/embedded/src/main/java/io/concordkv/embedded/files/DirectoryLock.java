@@ -55,12 +55,15 @@ public final class DirectoryLock implements AutoCloseable {
   }
 
   /// Creates the empty lock file in `directory` if it is missing, so that [#forReading] keeps
-  /// writers out. Does nothing without permission: a writer then has none either.
+  /// writers out. Does nothing if the directory is read-only for this process.
   public static void prepare(Path directory) {
+    var lock = directory.resolve(NAME);
     try {
-      Files.createFile(directory.resolve(NAME));
-    } catch (IOException _) {
-      // The file exists, or the directory is read-only.
+      Files.createFile(lock);
+    } catch (IOException failed) {
+      if (!Files.exists(lock) && Files.isWritable(directory)) {
+        throw new FileException(FileException.Kind.FAILED, "create", lock.toString(), failed);
+      }
     }
   }
 

@@ -6,8 +6,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Reads `files`, and silently discards every change. The recovery of a log or an engine can then
-/// run unchanged on a store that must stay as it is. It must not read back what it has written.
+/// A file system that reads `files`, and silently discards every change. It lets the normal
+/// recovery of a log or an engine run on a read-only store. The caller cannot read its own writes.
 public final class DiscardingFileSystem implements FileSystem {
   private final FileSystem files;
 

@@ -17,13 +17,18 @@ final class EngineMemory {
   private long bufferLimit;
   private long cacheLimit;
 
-  /// Starts with limits for an engine beside the open stores, such as that of a restore.
-  EngineMemory(Env env, Engine engine, Map<String, String> settings) {
+  private EngineMemory(Engine engine, Map<String, String> settings) {
     this.engine = engine instanceof ResizableEngine resizable ? resizable : null;
     fixedBuffers = settings.containsKey("memtable-bytes") || settings.containsKey("delta-bytes");
     fixedCache = settings.containsKey("block-cache-bytes") || settings.containsKey("cache-bytes");
+  }
+
+  /// Gives `engine` the limits for use beside the open stores, as in a restore or a repair.
+  static EngineMemory limitByDefault(Env env, Engine engine, Map<String, String> settings) {
+    var memory = new EngineMemory(engine, settings);
     long bytes = Math.min(SharedMemory.defaultBytes(env), SharedMemory.MAX_BUFFER_BYTES);
-    limit(bytes / 2, bytes / 8);
+    memory.limit(bytes / 2, bytes / 8);
+    return memory;
   }
 
   void limit(long bufferBytes, long cacheBytes) {

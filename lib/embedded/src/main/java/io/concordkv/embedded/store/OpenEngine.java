@@ -68,7 +68,7 @@ public final class OpenEngine {
     var engineEnv = new EngineEnv(env);
     var engine = engines.open(engineEnv, directory.engine(), directory.path(), settings);
     return new OpenEngine(
-        directory, provider, engine, engineEnv, new EngineMemory(env, engine, settings));
+        directory, provider, engine, engineEnv, EngineMemory.limitByDefault(env, engine, settings));
   }
 
   /// Removes the engine in `directory`, complete or not. Does nothing if there is none. Blocks.

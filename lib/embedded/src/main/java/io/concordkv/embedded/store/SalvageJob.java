@@ -63,7 +63,7 @@ public final class SalvageJob implements OfflineStore.LogVisitor {
     env.files().createDirectories(directory);
     var made = Engines.installed().open(env, source.engine().name(), directory, settings);
     engine = made;
-    var _ = new EngineMemory(env, made, settings);
+    EngineMemory.limitByDefault(env, made, settings);
     var replacement = made.replacement();
     mark =
         source

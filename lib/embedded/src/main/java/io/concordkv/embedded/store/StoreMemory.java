@@ -43,7 +43,9 @@ final class StoreMemory {
     resize();
   }
 
+  /// Readers may keep the previous engine open, so it gives up its cache.
   void switchTo(OpenEngine next) {
+    current.memory.limit(0, 0);
     current = next;
     resize();
   }

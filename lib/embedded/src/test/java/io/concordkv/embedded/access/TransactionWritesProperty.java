@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// Each cursor of a transaction returns the content of its start, whatever is written meanwhile.
+/// A transaction's cursor returns the writes made before its creation, and no later ones.
 final class TransactionWritesProperty {
   private static final int KEYS = 14;
 

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// A commit conflicts exactly if a later commit has written what it has read, or is forgotten.
+/// A transaction conflicts if a later commit wrote a key that it read, or is no longer recorded.
 final class RecentWritesProperty {
   @Test
   void conflicts_are_those_of_the_whole_history() {

@@ -14,7 +14,9 @@ import io.concordkv.storage.engine.lsm.LsmEngine;
 import io.concordkv.testkit.Gen;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -95,6 +97,57 @@ final class StoreMemoryTest {
     long misses = engine.metrics().cacheMisses();
     assertThat(engine.get(absent)).isNull();
     assertThat(engine.metrics().cacheMisses()).isEqualTo(misses);
+  }
+
+  @Test
+  void a_full_cache_loads_a_filter_after_many_gets() {
+    var world = open(Options.DEFAULT.withSetting("block-cache-bytes", "1 MiB"));
+    writeSmallPairs(world);
+    write(world, 2 * LIMIT);
+    var engine = world.store().engine();
+    engine.sync();
+    IntStream.range(0, written).forEach(i -> engine.get(Bytes.of("%08d".formatted(i))));
+    long before = engine.metrics().cacheMisses() + engine.metrics().cacheHits();
+    IntStream.range(0, 1000).forEach(i -> engine.get(Bytes.of("1%05d-absent".formatted(i * 49))));
+    long blocks = engine.metrics().cacheMisses() + engine.metrics().cacheHits() - before;
+    assertThat(blocks).isBetween(1L, 200L);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lsm", "bplustree"})
+  void an_idle_store_flushes_when_its_share_shrinks(String engine) {
+    var shared = new SharedMemory();
+    var world = new StoreWorld(1, Options.DEFAULT.withEngine(engine).withMemoryLimit(64 * LIMIT));
+    world.simulation.withoutFaultSites();
+    world.memory = shared;
+    assertThat(world.open(_ -> {})).isTrue();
+    write(world, LIMIT);
+    assertThat(memory(world)).isGreaterThan(LIMIT);
+
+    var _ = shared.join(LIMIT, LIMIT, () -> {});
+    world.runFor(Duration.ofSeconds(3));
+    assertThat(memory(world)).isLessThan(LIMIT / 4);
+  }
+
+  @Test
+  void the_previous_engine_of_a_migration_keeps_no_cache() {
+    var world = open(Options.DEFAULT);
+    write(world, LIMIT);
+    var previous = world.store().engine();
+    previous.sync();
+    world.runFor(Duration.ofSeconds(2));
+    assertThat(cached(world)).isPositive();
+    var reader = world.keepView();
+
+    world
+        .store()
+        .migrate(
+            new EngineMigration.Request(
+                "bplustree", Map.of(), (_, _, _) -> {}, () -> {}, world.failures::add));
+    world.runFor(Duration.ofSeconds(10));
+    assertThat(world.store().engine()).isNotSameAs(previous);
+    assertThat(reader.content()).hasSize(written);
+    assertThat(((ResizableEngine) previous).cachedBytes()).isZero();
   }
 
   private static void writeSmallPairs(StoreWorld world) {

@@ -61,6 +61,10 @@ public final class StoreWorld implements ViewPublisher {
   private @Nullable Store store;
   private @Nullable View view;
   private Runnable whenClosed = () -> {};
+
+  /// The memory that the store shares with others; null if it has its own.
+  @Nullable SharedMemory memory;
+
   public long published;
   public long acknowledged;
 
@@ -161,7 +165,8 @@ public final class StoreWorld implements ViewPublisher {
               next,
               StoreConfigs.of(options),
               archive == null ? null : folder(archive.toString()),
-              this);
+              this,
+              Objects.requireNonNullElseGet(memory, SharedMemory::new));
       return true;
     } catch (PowerCut _) {
       next.kill();
