@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
@@ -16,7 +17,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// The workloads of [StoresBench] for one store, in a process of its own. Each prints a line with
-/// its name, a tab and its figure. Every read is compared with the written value.
+/// its name, a tab and its figure. Every get is compared with the written value, and a sample of
+/// scans with gets.
 final class StoreWorkloads {
   private static final int BATCH = 1000;
   private static final long BUFFER_BYTES = 32 << 20;
@@ -39,6 +41,9 @@ final class StoreWorkloads {
   private final int count;
   private final Path directory;
   private final Way way;
+
+  /// The sum of all scans, which keeps the JVM from eliminating their reads.
+  long scanned;
 
   StoreWorkloads(TargetFactory store, int count, Path directory) {
     Check.that(count % STRIDE != 0 && count >= ACCOUNTS, "COUNT is at least " + ACCOUNTS);
@@ -122,10 +127,8 @@ final class StoreWorkloads {
     warm(
         "scan of 20",
         reads / 4,
-        () ->
-            Check.that(
-                target.scan(pairs.ascending(random.nextInt(count)), 20) != Long.MIN_VALUE,
-                "it is read"));
+        () -> scanned += target.scan(pairs.ascending(random.nextInt(count)), 20));
+    repeat(100, () -> compareScan(target, random.nextInt(count - 20)));
     // Each range is a quarter of the cache, and its first reads count.
     int hot = count / DATA_PER_CACHE / 4;
     measure(
@@ -137,6 +140,15 @@ final class StoreWorkloads {
             repeat(HOT_READS_PER_KEY * hot, () -> get(target, first + random.nextInt(hot)));
           }
         });
+  }
+
+  private void compareScan(BenchTarget target, int first) {
+    long expected = 0;
+    for (int number = first; number < first + 20; number++) {
+      var key = pairs.ascending(number);
+      expected += key.length() + Objects.requireNonNull(target.get(key)).at(0);
+    }
+    Check.that(target.scan(pairs.ascending(first), 20) == expected, "a scan equals its gets");
   }
 
   private void get(BenchTarget target, int number) {
