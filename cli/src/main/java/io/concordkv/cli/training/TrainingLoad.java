@@ -16,8 +16,10 @@ import io.concordkv.proto.v1.Partitioning;
 import io.concordkv.tls.TlsSettings;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 
@@ -120,18 +122,21 @@ public final class TrainingLoad {
     }
     // The other load needs most of the time.
     long end = deadline - LIMIT.toNanos() * 2 / 3;
+    var callers = new ArrayList<CompletableFuture<Void>>();
     try (var client = ConcordClient.open(options.withKeyspace(SHARDED));
         var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (int i = 0; i < CLIENTS; i++) {
         var random = new SplittableRandom(i);
-        var _ =
-            threads.submit(() -> {
+        Runnable transfers =
+            () -> {
               for (int n = 0; n < CALLS / CLIENTS / 10 && System.nanoTime() - end < 0; n++) {
                 transfer(
                     client, "a" + random.nextInt(CALLS), "b" + random.nextInt(CALLS), n % 3 == 0);
               }
-            });
+            };
+        callers.add(CompletableFuture.runAsync(transfers, threads));
       }
+      callers.forEach(CompletableFuture::join);
     }
   }
 
