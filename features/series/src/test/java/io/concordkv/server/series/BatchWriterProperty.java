@@ -1,4 +1,7 @@
 package io.concordkv.server.series;
+import java.util.stream.Gatherers;
+import io.concordkv.server.points.BlockKey;
+import io.concordkv.testkit.Gen;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -290,6 +293,37 @@ final class BatchWriterProperty {
       assertThat(run.store.keys(Span.prefix(Bytes.EMPTY), 0).pairs())
           .allMatch(pair -> pair.key().toUtf8().matches("[efn]/.*"));
     }
+  }
+
+  /// With few times, new points often fall on the first or the last time of a block.
+  @Test
+  void points_at_the_bounds_of_blocks_replace_earlier_ones() {
+    Gen.check(Repetitions.of(40, 1000), gen -> {
+      var store = new MemorySeriesStore();
+      var writer = writer(store, 1);
+      var model = new HashMap<SeriesName, Map<Long, Double>>();
+      for (int step = 0; step < 40; step++) {
+        var name = name(gen.below(2));
+        var added = new HashMap<Long, Double>();
+        for (int left = gen.between(1, 3); left > 0; left--) {
+          added.put((long) gen.below(4 + step), (double) step);
+        }
+        writer.append(Map.of(name, points(added)), () -> false);
+        model.computeIfAbsent(name, _ -> new HashMap<>()).putAll(added);
+        if (!gen.oneIn(3)) {
+          writer.packAll();
+        }
+        if (gen.oneIn(4)) {
+          writer.merge(0, gen.between(2, 50));
+        }
+        assertThat(read(store, 0, 50, () -> {})).isEqualTo(model);
+        assertThat(store.keys(SeriesPartition.all(1).getFirst().blocks(), 0).pairs().stream()
+                .map(pair -> BlockKey.parse(pair.key()))
+                .gather(Gatherers.windowSliding(2)))
+            .as("the periods of blocks do not overlap")
+            .allMatch(two -> two.size() < 2 || two.getFirst().lastMillis() < two.getLast().firstMillis());
+      }
+    });
   }
 
   @Test

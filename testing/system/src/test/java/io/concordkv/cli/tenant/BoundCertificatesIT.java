@@ -389,6 +389,29 @@ final class BoundCertificatesIT {
         .contains("user grant-role reader root");
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void a_binding_to_another_user_ends_the_watches(int member) throws Exception {
+    var name = "demoted" + member;
+    client(0, "api-a").ok("user add " + name + " --no-password");
+    NODES.ok("tenant bind a --certificate-name=" + name);
+    var demoted = client(member, name);
+    var channel = demoted.channel(HOST);
+    try {
+      var watch = WatchGrpc.newBlockingV2Stub(channel).watch();
+      var create = WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8("k"));
+      var _ = watch.write(WatchRequest.newBuilder().setCreateRequest(create).build());
+      assertThat(watch.read(60, TimeUnit.SECONDS))
+          .matches(first -> first.getCreated() && !first.getCanceled());
+      NODES.ok("tenant bind a --certificate-name=" + name + " --as-user=" + name);
+      assertThatThrownBy(() -> watch.read(60, TimeUnit.SECONDS))
+          .isInstanceOf(StatusException.class);
+    } finally {
+      channel.shutdownNow();
+    }
+    Eventually.until(demoted::owner, error -> error.contains("permission denied"));
+  }
+
   @Test
   void the_command_can_be_repeated_and_refuses_bindings_that_harm_others() {
     assertThat(NODES.ok("tenant create b --certificate-name=api-b --quota-bytes=50000000"))
