@@ -28,7 +28,7 @@ public final class AuthStore {
 
   private final RightsCache rights = new RightsCache(roles);
   private final RoleChanges roleChanges = new RoleChanges(this, users, roles);
-  private final DeletedUsers deleted = new DeletedUsers();
+  private final DeletedUsers deleted = new DeletedUsers(DeletedUsers.MAX_USERS);
 
   /// The number of users with [AuthUser#logins].
   private int enrolled;

@@ -22,6 +22,12 @@ final class DeletedUsers {
   private static final String ALL = "";
 
   final TreeMap<String, Long> millis = new TreeMap<>();
+  private final int maxUsers;
+
+  /// @param maxUsers equal on all replicas; [#MAX_USERS] outside of tests
+  DeletedUsers(int maxUsers) {
+    this.maxUsers = maxUsers;
+  }
 
   void load(Engine engine) {
     millis.clear();
@@ -45,7 +51,7 @@ final class DeletedUsers {
   void add(String user, long atMillis, WriteBatch batch) {
     put(user, atMillis, batch);
     var named = millis.tailMap(ALL, false);
-    if (named.size() > MAX_USERS) {
+    if (named.size() > maxUsers) {
       var oldest = Collections.min(named.entrySet(), Map.Entry.comparingByValue()).getKey();
       batch.delete(key(oldest));
       put(ALL, Objects.requireNonNull(millis.remove(oldest)), batch);

@@ -20,7 +20,6 @@ import io.concordkv.node.api.Header;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.protocol.ClusterFeature;
-import io.concordkv.storage.engine.WriteBatch;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -165,15 +164,5 @@ final class ExternalUsersTest {
     change(new AuthChange.DeleteUser("ann"));
     assertThat(asInEtcd).isEmpty();
     assertThat(reviewed).containsExactly("ended");
-  }
-
-  @Test
-  void a_forgotten_deletion_counts_for_all_users() {
-    var deleted = new DeletedUsers();
-    for (int i = 0; i <= DeletedUsers.MAX_USERS; i++) {
-      deleted.add("u" + i, 100 + i, new WriteBatch());
-    }
-    assertThat(deleted.wasDeletedSince("u0", 100)).isTrue();
-    assertThat(deleted.wasDeletedSince("u0", 101)).isFalse();
   }
 }

@@ -1,6 +1,7 @@
 package io.concordkv.node.intent;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.testkit.Gen;

@@ -1,7 +1,4 @@
 package io.concordkv.server.series;
-import java.util.stream.Gatherers;
-import io.concordkv.server.points.BlockKey;
-import io.concordkv.testkit.Gen;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -22,6 +19,7 @@ import io.concordkv.node.table.SpaceCost;
 import io.concordkv.proto.etcdserverpb.TxnResponse;
 import io.concordkv.proto.v1.SeriesPoints;
 import io.concordkv.server.memory.AssembledAnswer;
+import io.concordkv.server.points.BlockKey;
 import io.concordkv.server.points.ColumnCodec;
 import io.concordkv.server.points.GroupPoints;
 import io.concordkv.server.points.SeriesKeys;
@@ -29,6 +27,7 @@ import io.concordkv.server.points.SeriesName;
 import io.concordkv.server.points.SeriesPartition;
 import io.concordkv.server.points.SortedPoints;
 import io.concordkv.server.wire.ByteStrings;
+import io.concordkv.testkit.Gen;
 import io.concordkv.testkit.Repetitions;
 import io.grpc.StatusException;
 import java.util.ArrayList;
@@ -43,6 +42,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -298,32 +298,36 @@ final class BatchWriterProperty {
   /// With few times, new points often fall on the first or the last time of a block.
   @Test
   void points_at_the_bounds_of_blocks_replace_earlier_ones() {
-    Gen.check(Repetitions.of(40, 1000), gen -> {
-      var store = new MemorySeriesStore();
-      var writer = writer(store, 1);
-      var model = new HashMap<SeriesName, Map<Long, Double>>();
-      for (int step = 0; step < 40; step++) {
-        var name = name(gen.below(2));
-        var added = new HashMap<Long, Double>();
-        for (int left = gen.between(1, 3); left > 0; left--) {
-          added.put((long) gen.below(4 + step), (double) step);
-        }
-        writer.append(Map.of(name, points(added)), () -> false);
-        model.computeIfAbsent(name, _ -> new HashMap<>()).putAll(added);
-        if (!gen.oneIn(3)) {
-          writer.packAll();
-        }
-        if (gen.oneIn(4)) {
-          writer.merge(0, gen.between(2, 50));
-        }
-        assertThat(read(store, 0, 50, () -> {})).isEqualTo(model);
-        assertThat(store.keys(SeriesPartition.all(1).getFirst().blocks(), 0).pairs().stream()
-                .map(pair -> BlockKey.parse(pair.key()))
-                .gather(Gatherers.windowSliding(2)))
-            .as("the periods of blocks do not overlap")
-            .allMatch(two -> two.size() < 2 || two.getFirst().lastMillis() < two.getLast().firstMillis());
-      }
-    });
+    Gen.check(
+        Repetitions.of(40, 1000),
+        gen -> {
+          var store = new MemorySeriesStore();
+          var writer = writer(store, 1);
+          var model = new HashMap<SeriesName, Map<Long, Double>>();
+          for (int step = 0; step < 40; step++) {
+            var name = name(gen.below(2));
+            var added = new HashMap<Long, Double>();
+            for (int left = gen.between(1, 3); left > 0; left--) {
+              added.put((long) gen.below(4 + step), (double) step);
+            }
+            writer.append(Map.of(name, points(added)), () -> false);
+            model.computeIfAbsent(name, _ -> new HashMap<>()).putAll(added);
+            if (!gen.oneIn(3)) {
+              writer.packAll();
+            }
+            if (gen.oneIn(4)) {
+              writer.merge(0, gen.between(2, 50));
+            }
+            assertThat(read(store, 0, 50, () -> {})).isEqualTo(model);
+            assertThat(
+                    store.keys(SeriesPartition.all(1).getFirst().blocks(), 0).pairs().stream()
+                        .map(pair -> BlockKey.parse(pair.key()))
+                        .gather(Gatherers.windowSliding(2)))
+                .as("the periods of blocks do not overlap")
+                .allMatch(two ->
+                    two.size() < 2 || two.getFirst().lastMillis() < two.getLast().firstMillis());
+          }
+        });
   }
 
   @Test

@@ -20,7 +20,9 @@ final class RecentWritesProperty {
   }
 
   private static void once(Gen gen) {
-    var recent = new RecentWrites(1000, 0);
+    // With a small limit, a transaction may conflict because its start is no longer recorded.
+    int maxKeys = gen.oneOf(1, 2, 3, 1000);
+    var recent = new RecentWrites(maxKeys, 0);
     var history = new ArrayList<KeyRange>();
     int oldest = 0;
     for (int step = 0; step < 60; step++) {
@@ -44,8 +46,12 @@ final class RecentWritesProperty {
               .anyMatch(later ->
                   keys.stream().anyMatch(later::contains)
                       || ranges.stream().anyMatch(later::overlaps));
-      assertThat(recent.findConflict(new ValidationSet(since, keys, ranges)) != null)
-          .isEqualTo(expected);
+      var conflict = recent.findConflict(new ValidationSet(since, keys, ranges));
+      if (conflict != null && conflict.contains("too old")) {
+        assertThat(history.size() - since).isGreaterThan(maxKeys);
+      } else {
+        assertThat(conflict != null).isEqualTo(expected);
+      }
     }
   }
 
@@ -57,6 +63,17 @@ final class RecentWritesProperty {
     recent.forgetBefore(1);
     assertThat(recent.findConflict(new ValidationSet(0, List.of(Bytes.of("a")), List.of())))
         .contains("too old", "withRecentKeys");
+  }
+
+  @Test
+  void a_transaction_that_is_older_than_the_recorded_range_deletions_conflicts() {
+    var recent = new RecentWrites(1000, 0);
+    for (int i = 1; i <= 1025; i++) {
+      recent.add(new WriteBatch().deleteRange(KeyRange.prefix(Bytes.of(i + "/"))), i);
+    }
+    var read = List.of(Bytes.of("1/key"));
+    assertThat(recent.findConflict(new ValidationSet(0, read, List.of()))).contains("too old");
+    assertThat(recent.findConflict(new ValidationSet(1, read, List.of()))).isNull();
   }
 
   @Test

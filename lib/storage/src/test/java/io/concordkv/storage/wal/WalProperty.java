@@ -3,6 +3,7 @@ package io.concordkv.storage.wal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.testkit.Gen;
+import io.concordkv.testkit.RareCases;
 import io.concordkv.testkit.Repetitions;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
@@ -13,6 +14,40 @@ class WalProperty {
   @Test
   void the_log_agrees_with_a_list_after_any_crash() {
     Gen.check(Repetitions.seeds(100, 300), gen -> run(gen, new WalWorld(gen.seed(), options(gen))));
+  }
+
+  @Test
+  void records_that_the_operating_system_has_survive_a_kill() {
+    RareCases.check(
+        Repetitions.of(50, 500),
+        (gen, cases) -> {
+          var world = new WalWorld(gen.seed(), options(gen));
+          assertThat(world.open()).isTrue();
+          for (int i = 0; i < 200; i++) {
+            switch (gen.weighted(50, 30, 3, 10, 2)) {
+              case 0 -> world.append(gen.oneIn(8) ? gen.below(2000) : gen.below(60));
+              case 1 -> {
+                boolean written = world.tryWrite();
+                cases.cover("a write", written);
+                cases.cover("a refusal", !written);
+                if (!written) {
+                  world.sync();
+                }
+              }
+              case 2 -> world.sync();
+              case 3 -> world.simulation.runFor(Duration.ofNanos(gen.below(3_000_000)));
+              default -> {
+                world.kill();
+                assertThat(world.open()).isTrue();
+              }
+            }
+          }
+          world.sync();
+          world.settle();
+          world.powerCut();
+          assertThat(world.open()).isTrue();
+          assertThat(world.failures()).isEmpty();
+        });
   }
 
   private static WalOptions options(Gen gen) {

@@ -174,6 +174,14 @@ final class WalWorld {
     return simulation.runUntil(() -> acknowledged >= count || !alive(), LONG) && alive();
   }
 
+  /// Hands all records to the operating system if that is possible at once. They count as
+  /// acknowledged then, so no power cut may follow.
+  boolean tryWrite() {
+    boolean written = wal().tryWrite();
+    acknowledged = written ? model.size() : acknowledged;
+    return written;
+  }
+
   /// Requests a new segment, which also syncs all appended records.
   void rotate() {
     int count = model.size();

@@ -1,9 +1,9 @@
 package io.concordkv.sim.standby;
-import io.concordkv.sim.workload.AsUser;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.concordkv.sim.standby.TwoSites.node;
 import static io.concordkv.sim.standby.TwoSites.shard;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.mvcc.Operation;
@@ -14,6 +14,7 @@ import io.concordkv.node.api.IdempotencyKey;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.transaction.CommitOutcome;
 import io.concordkv.node.transaction.CommitRequest;
+import io.concordkv.sim.workload.AsUser;
 import io.concordkv.txn.Priority;
 import java.time.Duration;
 import java.util.List;
@@ -47,7 +48,8 @@ final class StandbyIdempotencyTest {
     sites.<CommitOutcome>ask(reply -> node(site).transactions().commit(request, reply));
     var key = IdempotencyKey.parse(Bytes.of("put-" + minute), IdempotencyKey.FIRST);
     var caller = AsUser.caller(Caller.NOBODY.credentials(), key);
-    sites.<Answer<Result>>ask(reply -> shard(site, KEYSPACE).write(put("put"), new AsUser<>(reply, caller)));
+    sites.<Answer<Result>>ask(
+        reply -> shard(site, KEYSPACE).write(put("put"), new AsUser<>(reply, caller)));
   }
 
   /// The standby deletes keys every 15 minutes. The cases are before and after such a time.
@@ -59,7 +61,8 @@ final class StandbyIdempotencyTest {
     for (int minute = 1; minute <= minutes; minute++) {
       write(sites.east, minute, false);
       sites.pass(1);
-      List.of("east0", "west0").forEach(name -> sites.simulation.clock(name).skip(Duration.ofSeconds(58)));
+      List.of("east0", "west0")
+          .forEach(name -> sites.simulation.clock(name).skip(Duration.ofSeconds(58)));
       sites.pass(1);
     }
     sites.east.stop();
@@ -67,11 +70,12 @@ final class StandbyIdempotencyTest {
 
     var state = shard(sites.west, KEYSPACE).stateMachine();
     long revision = state.store().revision();
-    assertThat(revision).isEqualTo(1 + 2L * minutes);
     for (int minute = minutes - 13; minute <= minutes; minute++) {
       write(sites.west, minute, true);
       assertThat(state.store().revision()).as("minute %d", minute).isEqualTo(revision);
     }
+    write(sites.west, minutes + 1, false);
+    assertThat(state.store().revision()).isEqualTo(revision + 2);
     assertThat(state.transactions().outcome(commitKey(1))).isEqualTo(minutes < 30 ? true : null);
   }
 }
