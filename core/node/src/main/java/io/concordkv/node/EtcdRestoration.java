@@ -93,7 +93,7 @@ public final class EtcdRestoration {
   private Part read() {
     var batch = new WriteBatch();
     boolean more = true;
-    while (batch.bytes() < STEP_BYTES && more) {
+    while (batch.bytes() < env.limit("etcd-file/restore-bytes", STEP_BYTES, 2000) && more) {
       more = versions.next();
       if (more) {
         var pair = versions.pair();

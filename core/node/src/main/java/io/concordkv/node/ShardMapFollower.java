@@ -175,7 +175,7 @@ final class ShardMapFollower {
     if (defaultShard.replica().status().leader() == 0 && sweeps < MAX_WAITING_SWEEPS) {
       return;
     }
-    while (opening.size() < MAX_OPENING && !unopened.isEmpty()) {
+    while (opening.size() < env.limit("shards/opening", MAX_OPENING, 2) && !unopened.isEmpty()) {
       var shard = map.shard(unopened.removeFirst());
       if (shard != null && isMissing(shard)) {
         open(shard);

@@ -81,12 +81,12 @@ final class RestorePointTest {
 
   @Test
   void many_small_objects_are_sent_in_groups() {
+    world.simulation.withoutFaultSites();
     world.schedule = new BackupSchedule("test", 1_000_000, 1_000_000, 100, 1);
     world.run(45_000, () -> world.cluster.put(1));
     var point = world.at(RestorePoint.LATEST);
     var calls = new AtomicInteger();
     var sink = new ModelSink(() -> calls.incrementAndGet() < 0);
-    world.simulation.withoutFaultSites();
     ClusterRestore.run(world.worker, point, sink, _ -> {}, Completion.of(_ -> {}, _ -> {}));
     assertThat(world.simulation.runUntil(() -> sink.promoted != null, Duration.ofMinutes(1)))
         .isTrue();

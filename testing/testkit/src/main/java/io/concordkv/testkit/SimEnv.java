@@ -20,7 +20,7 @@ import java.util.random.RandomGenerator;
 /// The environment of a simulated node during one life, from its start to its crash.
 ///
 /// For each seed, a quarter of all fault sites is active. An active site fires every fourth time on
-/// average (the numbers of FoundationDB).
+/// average (the numbers of FoundationDB). Half of all [limits][Env#limit] are small.
 public final class SimEnv implements Env {
   private static final long MAX_START_NANOS = Duration.ofHours(1).toNanos();
 
@@ -176,6 +176,12 @@ public final class SimEnv implements Env {
   private RandomGenerator site(String name) {
     boolean live = (simulation.derive("fault/" + name) & 3) == 0;
     return live ? simulation.random(life + "/random/fault/" + name) : () -> -1L;
+  }
+
+  @Override
+  public int limit(String name, int normal, int small) {
+    long drawn = simulation.derive("limit/" + name);
+    return simulation.faultSites() && drawn < 0 ? 1 + Math.floorMod(drawn, small) : normal;
   }
 
   @Override

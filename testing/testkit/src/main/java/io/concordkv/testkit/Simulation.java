@@ -50,7 +50,7 @@ public final class Simulation {
     world = newLoop("world");
   }
 
-  /// Disables [io.concordkv.base.env.Env#fault(String)], for runs without random faults.
+  /// Disables [io.concordkv.base.env.Env#fault] and small limits, for runs without random faults.
   public Simulation withoutFaultSites() {
     faults = false;
     return this;

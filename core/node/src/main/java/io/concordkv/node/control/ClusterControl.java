@@ -34,8 +34,7 @@ public final class ClusterControl {
     var datacenters = new DatacenterSurvey(env, transport, shards, survey);
     placement = new ClusterPlacement(env, shards, keyspaces, survey, witnesses, datacenters);
     driver =
-        new PlacementDriver(
-            env.clock(), config.members(), shards, survey, placement, keyspaces.removal());
+        new PlacementDriver(env, config.members(), shards, survey, placement, keyspaces.removal());
     members.requests().explainWith(survey::stranded);
     members.changes().checkWith(driver::refusal);
   }

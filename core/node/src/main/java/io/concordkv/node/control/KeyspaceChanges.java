@@ -57,7 +57,7 @@ public final class KeyspaceChanges {
     this.survey = survey;
     this.env = env;
     this.shards = shards;
-    changes = new ShardMapChanges(shards);
+    changes = new ShardMapChanges(env, shards);
   }
 
   /// The shard map with all changes that were acknowledged before the call.

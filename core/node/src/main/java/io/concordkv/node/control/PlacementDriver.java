@@ -2,6 +2,7 @@ package io.concordkv.node.control;
 
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Clock;
+import io.concordkv.base.env.Env;
 import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.ShardMap;
@@ -48,6 +49,7 @@ final class PlacementDriver {
   private static final int MAX_CHANGES = 32;
 
   private final Clock clock;
+  private final int maxChanges;
   private final MemberRules rules;
   private final ControlledShards shards;
   private final LoadSurvey survey;
@@ -75,14 +77,15 @@ final class PlacementDriver {
   private boolean changing;
 
   PlacementDriver(
-      Clock clock,
+      Env env,
       MemberRules rules,
       ControlledShards shards,
       LoadSurvey survey,
       ClusterPlacement placement,
       KeyspaceRemoval removal) {
+    maxChanges = env.limit("placement/changes", MAX_CHANGES, 2);
     this.removal = removal;
-    this.clock = clock;
+    clock = env.clock();
     this.rules = rules;
     this.shards = shards;
     this.survey = survey;
@@ -193,7 +196,7 @@ final class PlacementDriver {
     leaderless = false;
     var changes =
         new PlacementRules(map, nodes, survey.reports()::voters, survey.capacity()::maxReplicas)
-            .changes(map, MAX_CHANGES, this::isMovable);
+            .changes(map, maxChanges, this::isMovable);
     settledMap = changes.isEmpty() && !leaderless ? map : null;
     settledNodes = nodes;
     return map.place(changes);

@@ -3,6 +3,7 @@ package io.concordkv.node.control;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.env.Env;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardMapUpdate;
@@ -32,6 +33,8 @@ final class ShardMapChanges {
   private static final int MAX_ROWS = 1024;
 
   private final ControlledShards shards;
+  private final int maxRows;
+  private final int maxShared;
   private final ArrayDeque<Change> waiting = new ArrayDeque<>();
   private boolean busy;
 
@@ -49,7 +52,9 @@ final class ShardMapChanges {
     }
   }
 
-  ShardMapChanges(ControlledShards shards) {
+  ShardMapChanges(Env env, ControlledShards shards) {
+    maxRows = env.limit("map/shared-rows", MAX_ROWS, 4);
+    maxShared = env.limit("map/shared-changes", MAX_SHARED, 2);
     this.shards = shards;
   }
 
@@ -74,7 +79,7 @@ final class ShardMapChanges {
 
   /// The first changes that wait, all with the same refusal.
   private List<Outcome> refused(ConcordException why) {
-    return waiting.stream().limit(MAX_SHARED).map(change -> new Outcome(change, why)).toList();
+    return waiting.stream().limit(maxShared).map(change -> new Outcome(change, why)).toList();
   }
 
   private void propose(ShardMap map, int left) {
@@ -102,7 +107,7 @@ final class ShardMapChanges {
     var outcomes = new ArrayList<Outcome>();
     var next = map;
     for (var change : waiting) {
-      if (outcomes.size() == MAX_SHARED || rows.size() > MAX_ROWS) {
+      if (outcomes.size() == maxShared || rows.size() > maxRows) {
         return outcomes;
       }
       try {

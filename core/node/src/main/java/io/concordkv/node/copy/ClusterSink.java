@@ -149,7 +149,7 @@ public final class ClusterSink implements RestoreSink {
     var all = catalog.keyspaces();
     int count =
         Math.min(
-            CALL_KEYSPACES,
+            env.limit("copy/keyspaces", CALL_KEYSPACES, 2),
             fitting(all, each -> each.settings().length() + 256 * each.shards().size()));
     call(
         ClusterCall.ADOPT,

@@ -152,7 +152,9 @@ public final class JournalKeeper implements ShardComponent {
   private void settle(
       long stamp, Set<TransactionId> committed, Completion<Map<TransactionId, Boolean>> reply) {
     FanOut.all(
-        state.transactions().intents().stream().limit(MAX_SETTLED).toList(),
+        state.transactions().intents().stream()
+            .limit(shard.env().limit("copy/settled", MAX_SETTLED, 2))
+            .toList(),
         (id, each) ->
             submit(
                 new JournalCommand.Settle(stamp, id, committed.contains(id)),

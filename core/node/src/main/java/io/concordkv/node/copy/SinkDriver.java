@@ -122,7 +122,7 @@ public final class SinkDriver {
             .filter(
                 each -> each.isLive() && !hasReplayed(each) && !replaying.contains(each.local()))
             .filter(each -> sink.plan() == null || each.local() != ShardMap.DEFAULT_SHARD)
-            .limit(MAX_REPLAYS - replaying.size())
+            .limit(context.env().limit("copy/replays", MAX_REPLAYS, 2) - replaying.size())
             .toList();
     for (var shard : due) {
       lastSource = shard.source();

@@ -92,7 +92,7 @@ final class StagedReplay {
     }
     this.<Integer>read(
         seen,
-        reply -> reads.countPieces(range, MAX_PIECES, reply),
+        reply -> reads.countPieces(range, shard.env().limit("copy/pieces", MAX_PIECES, 2), reply),
         pieces -> {
           if (pieces == 0) {
             withItems.run();
@@ -141,7 +141,9 @@ final class StagedReplay {
 
   private List<JournalCommand> commands(long first, List<JournalItem> items) {
     var commands = new ArrayList<JournalCommand>();
-    for (int from = 0; from < items.size() && commands.size() < MAX_COMMANDS; ) {
+    for (int from = 0;
+        from < items.size()
+            && commands.size() < shard.env().limit("copy/commands", MAX_COMMANDS, 3); ) {
       int to = from;
       while (to < items.size() && isSmall(items.get(to))) {
         to++;

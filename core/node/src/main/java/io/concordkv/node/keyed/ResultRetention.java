@@ -16,9 +16,10 @@ public final class ResultRetention implements ShardComponent {
   private static final long EXPIRY_PERIOD_NANOS = Duration.ofMinutes(1).toNanos();
 
   /// Limit of the results that one log entry deletes, about 20,000.
-  private static final long MAX_FORGOTTEN_BYTES = 4 << 20;
+  private static final int MAX_FORGOTTEN_BYTES = 4 << 20;
 
   private final ShardContext shard;
+  private final int maxForgottenBytes;
   private final ResultBudget budget;
   private final LongSupplier roomBytes;
   private final IndexAges ages = new IndexAges(WINDOW);
@@ -28,6 +29,7 @@ public final class ResultRetention implements ShardComponent {
 
   /// @param roomBytes returns the memory by which the keyspace may still grow
   public ResultRetention(ShardContext shard, ResultBudget budget, LongSupplier roomBytes) {
+    maxForgottenBytes = shard.env().limit("keyed/forgotten-bytes", MAX_FORGOTTEN_BYTES, 1000);
     this.roomBytes = roomBytes;
     this.shard = shard;
     this.budget = budget;
@@ -69,11 +71,11 @@ public final class ResultRetention implements ShardComponent {
     long expired = nanos() - expiryNanos >= 0 ? olderThan(WINDOW) : 0;
     long excess = budget.excessBytes(countedBytes, roomBytes.getAsLong());
     if (results.oldest() <= expired) {
-      long upTo = Math.min(expired, results.indexOfOldest(MAX_FORGOTTEN_BYTES));
+      long upTo = Math.min(expired, results.indexOfOldest(maxForgottenBytes));
       expiryNanos = nanos() + (upTo == expired ? EXPIRY_PERIOD_NANOS : 0);
       forget(new ForgetResults(upTo, false));
     } else if (excess > 0) {
-      long bytes = Math.min(excess, Math.min(countedBytes, MAX_FORGOTTEN_BYTES));
+      long bytes = Math.min(excess, Math.min(countedBytes, maxForgottenBytes));
       forget(new ForgetResults(results.indexOfOldest(bytes), true));
     }
   }

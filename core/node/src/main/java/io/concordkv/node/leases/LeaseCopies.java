@@ -1,5 +1,6 @@
 package io.concordkv.node.leases;
 
+import io.concordkv.base.env.Env;
 import io.concordkv.mvcc.lease.Lessor;
 import java.util.TreeSet;
 
@@ -16,17 +17,19 @@ final class LeaseCopies {
   private static final int MAX_QUESTIONS = 1000;
 
   private final Lessor lessor;
+  private final int maxQuestions;
   private final LeaseHomes homes;
   private final TreeSet<Long> ended = new TreeSet<>();
 
-  LeaseCopies(Lessor lessor, LeaseHomes homes) {
+  LeaseCopies(Env env, Lessor lessor, LeaseHomes homes) {
+    maxQuestions = env.limit("lease/questions", MAX_QUESTIONS, 3);
     this.lessor = lessor;
     this.homes = homes;
   }
 
   void sweep() {
     ended.removeIf(lease -> lessor.remainingSeconds(lease) < 0);
-    lessor.expired(MAX_QUESTIONS).stream().filter(this::needsHome).forEach(this::ask);
+    lessor.expired(maxQuestions).stream().filter(this::needsHome).forEach(this::ask);
   }
 
   /// Whether the end of the timer does not end the lease yet.

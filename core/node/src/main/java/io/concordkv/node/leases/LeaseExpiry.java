@@ -32,6 +32,7 @@ public final class LeaseExpiry implements ShardComponent {
   private static final Duration LONGEST_PAUSE = Duration.ofMillis(100);
 
   private final Env env;
+  private final int batchLeases;
   private final ShardStateMachine shard;
   private final Lessor lessor;
   private final MvccStore store;
@@ -51,6 +52,7 @@ public final class LeaseExpiry implements ShardComponent {
   private boolean refused;
 
   public LeaseExpiry(Env env, ShardStateMachine shard, PendingWrites writes) {
+    batchLeases = env.limit("lease/revocations", BATCH, 3);
     this.env = env;
     this.shard = shard;
     lessor = shard.lessor();
@@ -60,7 +62,7 @@ public final class LeaseExpiry implements ShardComponent {
   }
 
   void follow(LeaseHomes homes) {
-    copies = new LeaseCopies(lessor, homes);
+    copies = new LeaseCopies(env, lessor, homes);
   }
 
   @Override
@@ -100,8 +102,8 @@ public final class LeaseExpiry implements ShardComponent {
     batchNanos = env.clock().nanos();
     open = 0;
     long retryNanos = batchNanos + RETRY.toNanos();
-    for (long lease : lessor.expired(BATCH + retryNanosByLease.size())) {
-      if (open == BATCH) {
+    for (long lease : lessor.expired(batchLeases + retryNanosByLease.size())) {
+      if (open == batchLeases) {
         return;
       }
       if (copies != null && copies.needsHome(lease)) {

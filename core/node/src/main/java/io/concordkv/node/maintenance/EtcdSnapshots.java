@@ -90,7 +90,7 @@ public final class EtcdSnapshots implements ShardComponent {
             }
             reading = true;
             scans.run(
-                () -> export.next(STEP_BYTES),
+                () -> export.next(env.limit("etcd-file/export-bytes", STEP_BYTES, 2000)),
                 blobs -> {
                   if (!wasClosed()) {
                     then.accept(blobs);

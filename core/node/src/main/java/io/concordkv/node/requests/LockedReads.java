@@ -92,7 +92,8 @@ final class LockedReads {
   private void tick() {
     timer = null;
     long now = env.clock().nanos();
-    for (var each : waiting.stream().limit(MAX_BARRIERS).toList()) {
+    for (var each :
+        waiting.stream().limit(env.limit("transaction/barriers", MAX_BARRIERS, 2)).toList()) {
       if (now - each.nextNanos >= 0) {
         each.nextNanos = now + REPEAT_NANOS;
         transactions.barriers().request(each.number, each.startMillis, each.spans.get());

@@ -5,6 +5,7 @@ import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.JournalSink;
 import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.base.env.Env;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -23,6 +24,7 @@ final class RecordFingerprints implements JournalSink {
   private static final int MAX_OVERLAP_BYTES = 16 << 10;
 
   private final JournalSink sink;
+  private final int maxPending;
 
   /// By shard and position.
   private final TreeMap<Long, TreeMap<Long, Long>> known = new TreeMap<>();
@@ -32,7 +34,8 @@ final class RecordFingerprints implements JournalSink {
 
   private int count;
 
-  RecordFingerprints(JournalSink sink) {
+  RecordFingerprints(Env env, JournalSink sink) {
+    maxPending = env.limit("standby/fingerprints", MAX_PENDING, 8);
     this.sink = sink;
   }
 
@@ -99,7 +102,7 @@ final class RecordFingerprints implements JournalSink {
     count -= records.size();
     for (var item : items) {
       if (item instanceof JournalItem.Change record) {
-        if (count + records.size() >= MAX_PENDING && records.size() > 1) {
+        if (count + records.size() >= maxPending && records.size() > 1) {
           records.pollLastEntry();
         }
         records.put(record.position(), fingerprint(record));

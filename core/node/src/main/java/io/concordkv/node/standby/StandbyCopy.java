@@ -51,7 +51,8 @@ final class StandbyCopy implements CopyJob.Listener {
     context = journals.context();
     driver = journals.driver();
     task = context.copies().sink().task();
-    var sink = new RecordFingerprints(new ClusterSink(context.env(), journals, null));
+    var sink =
+        new RecordFingerprints(context.env(), new ClusterSink(context.env(), journals, null));
     source = new ContinuedSource(context, source(context, primary), sink);
     job =
         new CopyJob(
@@ -133,7 +134,7 @@ final class StandbyCopy implements CopyJob.Listener {
   public void caughtUp(long askedNanos) {
     problem = "";
     passGoals();
-    if (goals.size() == MAX_GOALS) {
+    if (goals.size() == context.env().limit("standby/goals", MAX_GOALS, 2)) {
       goals.removeLast();
     }
     goals.add(new Goal(askedNanos, context.copies().liveShards()));

@@ -98,7 +98,7 @@ final class LedShard {
     fence = new DropFence(shard, term, map);
     long now = env.clock().nanos();
     positions = new HeardPositions(shard, map);
-    copies = new RecordCopies(shard, positions, now, this::query);
+    copies = new RecordCopies(env, shard, positions, now, this::query);
     orphans = new OrphanedCommits(shard.state(), polls, copies, now, this::settle);
   }
 

@@ -1,6 +1,7 @@
 package io.concordkv.node.transaction;
 
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.env.Env;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.intent.KeptRecords;
@@ -28,6 +29,8 @@ final class RecordCopies {
   private static final int MAX_FORGOTTEN = 1000;
 
   private final LocalShard shard;
+  private final int maxForgotten;
+  private final int maxQueries;
   private final HeardPositions positions;
   private final Consumer<TransactionId> query;
   private final ArrayDeque<TransactionId> due = new ArrayDeque<>();
@@ -40,7 +43,13 @@ final class RecordCopies {
 
   /// @param query asks the coordinator whether it has the record
   RecordCopies(
-      LocalShard shard, HeardPositions positions, long nowNanos, Consumer<TransactionId> query) {
+      Env env,
+      LocalShard shard,
+      HeardPositions positions,
+      long nowNanos,
+      Consumer<TransactionId> query) {
+    maxForgotten = env.limit("transaction/forgotten-copies", MAX_FORGOTTEN, 3);
+    maxQueries = env.limit("transaction/copy-queries", MAX_QUERIES, 2);
     this.positions = positions;
     this.shard = shard;
     this.query = query;
@@ -67,7 +76,7 @@ final class RecordCopies {
   /// No participant needs the record of the transaction any more.
   void release(TransactionId transaction) {
     if (stored().contains(transaction) && released.add(transaction)) {
-      if (released.size() == MAX_FORGOTTEN) {
+      if (released.size() == maxForgotten) {
         forget();
       }
     }
@@ -80,7 +89,7 @@ final class RecordCopies {
       seen = stored().stream().filter(id -> !released.contains(id)).toList();
       forget();
     }
-    for (int i = 0; i < MAX_QUERIES && !due.isEmpty(); i++) {
+    for (int i = 0; i < maxQueries && !due.isEmpty(); i++) {
       query.accept(due.remove());
     }
   }

@@ -1,6 +1,7 @@
 package io.concordkv.node.transaction;
 
 import io.concordkv.base.env.Clock;
+import io.concordkv.base.env.Env;
 import io.concordkv.txn.TransactionId;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -21,6 +22,7 @@ final class ShardPolls {
   private static final long OPEN_NANOS = 10_000_000_000L;
 
   private final Clock clock;
+  private final int maxAsked;
   private final BiConsumer<Long, Inquiry> send;
   private final TreeMap<Long, Poll> open = new TreeMap<>();
   private long numbers;
@@ -45,8 +47,9 @@ final class ShardPolls {
 
   /// @param first a random number, so that findings for an earlier process match no poll
   /// @param send sends an inquiry to the leader of a shard
-  ShardPolls(Clock clock, long first, BiConsumer<Long, Inquiry> send) {
-    this.clock = clock;
+  ShardPolls(Env env, long first, BiConsumer<Long, Inquiry> send) {
+    maxAsked = env.limit("transaction/polled-shards", MAX_ASKED, 2);
+    clock = env.clock();
     this.send = send;
     numbers = first;
   }
@@ -89,7 +92,7 @@ final class ShardPolls {
       var inTurn = new LinkedHashSet<>(shards.tailSet(next));
       inTurn.addAll(shards);
       var committed = committed();
-      for (long shard : inTurn.stream().limit(MAX_ASKED).toList()) {
+      for (long shard : inTurn.stream().limit(maxAsked).toList()) {
         var known = pending(List.of(shard)).stream().filter(committed::contains).toList();
         send.accept(shard, new Inquiry(number, mapVersion, coordinators, known));
         next = shard + 1;

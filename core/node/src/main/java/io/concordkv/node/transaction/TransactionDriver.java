@@ -140,7 +140,7 @@ public final class TransactionDriver implements Transactions {
         new LockGateway(
             env.clock(), self, env.random("locks"), map, routes, outcomes, roundTripNanos);
     blocked = new BlockedKeys(env.clock().nanos());
-    polls = new ShardPolls(env.clock(), env.random("polls").nextLong(), this::inquire);
+    polls = new ShardPolls(env, env.random("polls").nextLong(), this::inquire);
   }
 
   @Override

@@ -66,7 +66,7 @@ final class CopyAttempt {
     this.job = job;
     committed = cut;
     committedNanos = now() - job.options.commit().toNanos();
-    finder = new CutFinder(cut, MAX_WAITING_STEPS);
+    finder = new CutFinder(cut, job.env.limit("backup/waiting-steps", MAX_WAITING_STEPS, 4));
     readers = new ShardReaders(job, this);
     var newest = job.sink.newestMillis();
     cut.byShard().keySet().forEach(id -> shard(id).newestMillis = newest.of(id));

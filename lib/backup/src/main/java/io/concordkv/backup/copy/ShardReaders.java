@@ -16,16 +16,18 @@ import org.jspecify.annotations.Nullable;
 /// shard whose read has failed waits for the next poll.
 final class ShardReaders {
   /// Limit of the records that wait for a survey. Further ones are read again later.
-  private static final long MAX_WAITING_BYTES = 1 << 20;
+  private static final int MAX_WAITING_BYTES = 1 << 20;
 
   private final CopyJob job;
   private final CopyAttempt attempt;
+  private final int maxWaitingBytes;
   private final ArrayDeque<Runnable> queue = new ArrayDeque<>();
   private int running;
   private long waitingBytes;
 
   ShardReaders(CopyJob job, CopyAttempt attempt) {
     this.job = job;
+    maxWaitingBytes = job.env.limit("backup/waiting-bytes", MAX_WAITING_BYTES, 500);
     this.attempt = attempt;
   }
 
@@ -73,7 +75,7 @@ final class ShardReaders {
                 job.env.reached("backup/overflow");
                 shard.needsBase = true;
                 readBase(shard, Bytes.EMPTY);
-              } else if (items.isEmpty() || (unknownNeeds && waitingBytes > MAX_WAITING_BYTES)) {
+              } else if (items.isEmpty() || (unknownNeeds && waitingBytes > maxWaitingBytes)) {
                 shard.busy = false;
                 endTurn();
               } else if (unknownNeeds) {

@@ -442,7 +442,8 @@ public final class ScheduleRunner {
         || history != source.ids().defaultHistory()
         || ((doubt.lasts() || upkeep.foundDamage() || proofs.foundDamageIn(currentId))
             && age >= REPEAT_DAMAGED_MILLIS)
-        || (saved != null && saved.indexes() > MAX_INDEXES);
+        || (saved != null
+            && saved.indexes() > worker.env().limit("backup/indexes", MAX_INDEXES, 40));
   }
 
   /// The latest time in the current backup.

@@ -40,6 +40,13 @@ public interface Env {
   /// 2021). Always false in production.
   boolean fault(String site);
 
+  /// The value of a limit that only bounds the cost of a step, such as the size of a batch. It is
+  /// `normal` in production. A simulation may draw it from 1 to `small`, so that short runs reach
+  /// it; all its nodes then get the same value for `name`. Any thread may call it.
+  default int limit(String name, int normal, int small) {
+    return normal;
+  }
+
   /// Reports that a path was taken which the tests should cover regularly. Does nothing in
   /// production.
   default void reached(String mark) {}

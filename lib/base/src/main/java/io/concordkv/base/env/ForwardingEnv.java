@@ -44,6 +44,11 @@ public interface ForwardingEnv extends Env {
   }
 
   @Override
+  default int limit(String name, int normal, int small) {
+    return env().limit(name, normal, small);
+  }
+
+  @Override
   default void reached(String mark) {
     env().reached(mark);
   }

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Owned by the store's loop.
 public final class LogArchiver {
-  private static final long STEP_BYTES = 1 << 20;
+  private static final int STEP_BYTES = 1 << 20;
   private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(1), Duration.ofSeconds(30));
 
   private final Env env;
@@ -208,7 +208,7 @@ public final class LogArchiver {
                     archive.directory(), LogArchive.UNFINISHED, archive.store())
                 : writer;
         writer = to;
-        long end = from.position() + STEP_BYTES;
+        long end = from.position() + env.limit("embedded/archive-bytes", STEP_BYTES, 2000);
         while (from.position() < end) {
           if (!from.next(to::add)) {
             boolean more = to.lastCommit() > last;

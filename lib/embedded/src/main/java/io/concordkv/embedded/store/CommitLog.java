@@ -22,7 +22,7 @@ final class CommitLog {
   static final int MAX_RECORD_BYTES = 1 << 20;
 
   /// The limit of bytes that wait for compression.
-  private static final long MAX_PENDING_BYTES = 32 << 20;
+  private static final int MAX_PENDING_BYTES = 32 << 20;
 
   private final Env env;
   private final Wal wal;
@@ -76,7 +76,7 @@ final class CommitLog {
 
   /// Whether commits have to wait for the compression.
   boolean isOverloaded() {
-    return pendingBytes >= MAX_PENDING_BYTES;
+    return pendingBytes >= env.limit("embedded/pending-bytes", MAX_PENDING_BYTES, 20000);
   }
 
   /// The size of the closed records that are not on disk yet.

@@ -8,7 +8,7 @@ import java.time.Duration;
 ///
 /// Owned by the store's loop.
 final class DelayedSync {
-  private static final long MAX_UNSYNCED_BYTES = 4 << 20;
+  private static final int MAX_UNSYNCED_BYTES = 4 << 20;
 
   private final Env env;
   private final Wal wal;
@@ -27,7 +27,8 @@ final class DelayedSync {
 
   /// Schedules a sync of the last write.
   void syncWithin(Duration time) {
-    if (wal.end() - wal.durable() >= MAX_UNSYNCED_BYTES) {
+    if (wal.end() - wal.durable()
+        >= env.limit("embedded/unsynced-bytes", MAX_UNSYNCED_BYTES, 5000)) {
       log.sync(synced);
     } else if (!scheduled) {
       scheduled = true;

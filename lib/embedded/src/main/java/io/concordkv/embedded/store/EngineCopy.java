@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Owned by the store's loop.
 public final class EngineCopy {
-  private static final long STEP_BYTES = 1 << 20;
-  private static final long MAX_BACKLOG_BYTES = 64 << 20;
+  private static final int STEP_BYTES = 1 << 20;
+  private static final int MAX_BACKLOG_BYTES = 64 << 20;
   private static final Duration RETRY_DELAY = Duration.ofMillis(1);
 
   /// Receives the progress of the copy, on the loop.
@@ -107,7 +107,10 @@ public final class EngineCopy {
 
   /// Whether the backlog is full, so that commits have to wait.
   boolean isOverloaded() {
-    return backlogBytes >= Math.min(MAX_BACKLOG_BYTES, target.memory.bufferLimit() / 2);
+    return backlogBytes
+        >= Math.min(
+            env.limit("embedded/backlog-bytes", MAX_BACKLOG_BYTES, 20000),
+            target.memory.bufferLimit() / 2);
   }
 
   /// The last commit that the target has durably. The log after it is needed if the store switches
@@ -134,7 +137,9 @@ public final class EngineCopy {
   private Step step() {
     long count = 0;
     try {
-      for (long bytes = 0; bytes < STEP_BYTES; count++) {
+      for (long bytes = 0;
+          bytes < env.limit("embedded/migration-bytes", STEP_BYTES, 2000);
+          count++) {
         if (!cursor.next()) {
           replacement.seal();
           return new Step(count, false, null);
@@ -183,7 +188,8 @@ public final class EngineCopy {
     }
     try {
       for (long bytes = 0; failure == null && !backlog.isEmpty(); ) {
-        if (bytes >= STEP_BYTES || target.engine.stalled()) {
+        if (bytes >= env.limit("embedded/migration-bytes", STEP_BYTES, 2000)
+            || target.engine.stalled()) {
           reportProgress();
           var _ = env.loop().after(RETRY_DELAY, this::catchUp);
           return;

@@ -45,6 +45,8 @@ final class WriteDelayTest {
 
   @Test
   void writes_are_delayed_but_not_stopped() {
+    // Tiny steps would make the background work much slower.
+    world.simulation.withoutFaultSites();
     assertThat(world.open(_ -> {})).isTrue();
     for (int writer = 0; writer < 8; writer++) {
       submitNext();

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// Each rename or deletion is durable before the next one. So after a power cut the remaining
 /// segments are contiguous, and no file has two names.
 final class SegmentPool {
-  private static final long STEP_BYTES = 4 << 20;
+  private static final int STEP_BYTES = 4 << 20;
   private static final Duration RETRY = Duration.ofSeconds(1);
 
   private static final Duration SECOND_SPARE_LIFE = Duration.ofSeconds(20);
@@ -163,7 +163,8 @@ final class SegmentPool {
 
   /// Allocates the next part of the file. A result with capacity 0 means that the disk is full.
   private SpareSegment grow(SpareSegment spare) {
-    long capacity = Math.min(segmentBytes, spare.capacity() + STEP_BYTES);
+    long capacity =
+        Math.min(segmentBytes, spare.capacity() + env.limit("wal/growth-bytes", STEP_BYTES, 20000));
     try (var file = env.files().open(spare.path(), Mode.WRITE)) {
       file.preallocate(capacity);
       return new SpareSegment(spare.path(), capacity);

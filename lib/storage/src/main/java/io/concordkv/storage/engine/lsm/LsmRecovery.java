@@ -70,6 +70,7 @@ record LsmRecovery(TableStore store, Manifest manifest, Levels levels) {
     // again.
     var ids = deterministic ? FileIds.deterministic(env, manifest.nextFile()) : FileIds.from(next);
     var store = new TableStore(files, directory, options, caches, ids, manifest::begin);
+    store.limitSteps(env);
     var tables = store.open(placed);
     if (placed.stream().anyMatch(each -> each.table().extent() == TableExtent.UNKNOWN)) {
       // Old manifests lack the extent of tables, which had to be read. The edit saves this next

@@ -21,8 +21,6 @@ import org.jspecify.annotations.Nullable;
 /// Writes a memtable to a table of level 0, in steps. A worker runs a step, or the loop if it
 /// cannot wait. The lock admits one of them.
 final class MemtableFlush {
-  private static final int STEP_BYTES = 1 << 20;
-
   private static final Memtable RELEASED = new Memtable(MemtableLayout.DEFAULT, 0, 0, 1);
 
   Memtable memtable;
@@ -98,7 +96,7 @@ final class MemtableFlush {
       writer = store.create(0, ids);
       run.toCeiling(Bytes.EMPTY);
     }
-    long end = writer.bytes() + values.bytes() + STEP_BYTES;
+    long end = writer.bytes() + values.bytes() + store.stepBytes();
     while (run.valid() && writer.bytes() + values.bytes() < end) {
       values.add(writer, run.key(), run.value());
       run.next();

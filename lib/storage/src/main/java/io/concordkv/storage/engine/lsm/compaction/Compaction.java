@@ -25,8 +25,6 @@ import org.jspecify.annotations.Nullable;
 /// Merges sorted runs into one, in steps by workers. It holds the levels of its start. Meanwhile
 /// data below the target in the same key range can only disappear ([CompactionTask#isDisjoint]).
 public final class Compaction {
-  private static final int STEP_BYTES = 1 << 20;
-
   public final CompactionTask task;
   final Levels levels;
   private final TableStore store;
@@ -92,7 +90,7 @@ public final class Compaction {
     }
     long merged = 0;
     for (; merge.valid(); merge.step(), mergedEntries++) {
-      if (merged >= STEP_BYTES) {
+      if (merged >= store.stepBytes()) {
         mergedBytes += merged;
         doneBytes = (long) ((double) workBytes * mergedEntries / inputEntries);
         // An estimate: inputs may be compressed, merged bytes are not.

@@ -1,5 +1,6 @@
 package io.concordkv.storage.engine.lsm.level;
 
+import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.storage.engine.EngineMetrics;
 import io.concordkv.storage.engine.WriteWork;
@@ -29,6 +30,8 @@ public final class TableStore {
 
   private static final int MIN_ENTRIES = 1 << 14;
 
+  private static final int STEP_BYTES = 1 << 20;
+
   private final FileSystem files;
   private final String directory;
   private final TableOptions options;
@@ -39,6 +42,7 @@ public final class TableStore {
   private final Runnable beforeFile;
   private final AtomicBoolean closed = new AtomicBoolean();
   private final AtomicBoolean valueHeads = new AtomicBoolean(true);
+  private volatile int stepBytes = STEP_BYTES;
   private volatile long maxEntries = Long.MAX_VALUE;
 
   public TableStore(
@@ -97,6 +101,16 @@ public final class TableStore {
   /// Makes new tables so small that their writers need a small part of `memoryBytes`.
   public void limitWriters(long memoryBytes) {
     maxEntries = Long.highestOneBit(Math.max(MIN_ENTRIES, memoryBytes / MEMORY_BYTES_PER_ENTRY));
+  }
+
+  /// Takes the size of steps from `env`.
+  public void limitSteps(Env env) {
+    stepBytes = env.limit("lsm/step-bytes", STEP_BYTES, 4000);
+  }
+
+  /// The bytes after which a step of a flush, a compaction or an ingestion ends.
+  public int stepBytes() {
+    return stepBytes;
   }
 
   /// Creates a table for `level`.

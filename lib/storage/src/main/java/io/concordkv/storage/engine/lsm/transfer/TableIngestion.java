@@ -28,8 +28,6 @@ public final class TableIngestion implements Intake {
   /// The limit of files, which are all open at once.
   static final int MAX_FILES = 1000;
 
-  private static final int STEP_BYTES = 1 << 20;
-
   private final TableStore store;
   private final long tableBytes;
   private final FileSystem from;
@@ -64,7 +62,7 @@ public final class TableIngestion implements Intake {
     for (long copied = 0; at < inputs.size(); at++) {
       var input = inputs.get(at);
       while (advance(input)) {
-        if (store.isClosed() || copied >= STEP_BYTES) {
+        if (store.isClosed() || copied >= store.stepBytes()) {
           return false;
         }
         var key = run().key();
