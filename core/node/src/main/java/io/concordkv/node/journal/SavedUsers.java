@@ -6,6 +6,7 @@ import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.base.Bytes;
 import io.concordkv.node.auth.AuthChange;
 import io.concordkv.node.auth.AuthCopy;
+import io.concordkv.node.auth.AuthRole;
 import io.concordkv.node.auth.AuthUser;
 import io.concordkv.node.auth.PasswordHash;
 import io.concordkv.node.auth.StoredAuth;
@@ -36,7 +37,7 @@ public final class SavedUsers {
   /// Whether the current base has no further users. They precede its other rows.
   private boolean afterUsers;
 
-  private SavedUsers() {}
+  SavedUsers() {}
 
   /// The users of each shard of `point`, without permissions. It skips objects that only continue a
   /// base. Blocks.
@@ -100,13 +101,17 @@ public final class SavedUsers {
     }
   }
 
-  private void add(AuthChange change) {
+  /// Adds a change that has succeeded.
+  void add(AuthChange change) {
     switch (change) {
       case AuthChange.Enable _ -> enabled = true;
       case AuthChange.Disable _ -> enabled = false;
       case AuthChange.AddUser(var name, var password, _) -> users.put(name, password);
       case AuthChange.ChangePassword(var name, var password) -> users.put(name, password);
-      case AuthChange.Enroll(var name, _, _) -> users.putIfAbsent(name, PasswordHash.EXTERNAL);
+      case AuthChange.Enroll(var name, var proved, _) -> {
+        users.putIfAbsent(name, PasswordHash.EXTERNAL);
+        roles.put(name, new TreeSet<>(proved));
+      }
       case AuthChange.DeleteUser(var name) -> remove(name);
       case AuthChange.DeleteExternal(var name, _) -> remove(name);
       case AuthChange.GrantRole(var name, var role) -> rolesOf(name).add(role);
@@ -114,6 +119,7 @@ public final class SavedUsers {
       case AuthChange.DeleteRole(var role) -> roles.values().forEach(each -> each.remove(role));
       case AuthChange.ResetRoot(var password) -> {
         users.put(AuthUser.ROOT, password);
+        roles.put(AuthUser.ROOT, new TreeSet<>(Set.of(AuthRole.ROOT)));
         enabled = true;
       }
       default -> {}
@@ -130,7 +136,7 @@ public final class SavedUsers {
     return roles.computeIfAbsent(user, _ -> new TreeSet<>());
   }
 
-  private AuthCopy copy() {
+  AuthCopy copy() {
     return new AuthCopy(
         enabled,
         1,
