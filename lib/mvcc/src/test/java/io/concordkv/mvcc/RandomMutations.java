@@ -73,6 +73,23 @@ public final class RandomMutations {
         ignoreLease);
   }
 
+  /// A commit with conditions, ranges and nested commits, but without a write.
+  public Operation.GuardedCommit readOnly(long revision) {
+    return withoutWrites(commit(2, revision));
+  }
+
+  private static Operation.GuardedCommit withoutWrites(Operation.GuardedCommit commit) {
+    return new Operation.GuardedCommit(
+        commit.compares(), withoutWrites(commit.success()), withoutWrites(commit.failure()));
+  }
+
+  private static List<Operation> withoutWrites(List<Operation> operations) {
+    return operations.stream()
+        .filter(each -> !(each instanceof Operation.Put || each instanceof Operation.DeleteRange))
+        .map(each -> each instanceof Operation.GuardedCommit inner ? withoutWrites(inner) : each)
+        .toList();
+  }
+
   private Operation.GuardedCommit commit(int depth, long revision) {
     var compares = new ArrayList<Compare>();
     for (int i = gen.below(3); i > 0; i--) {

@@ -27,6 +27,7 @@ final class ConfigChangeTest {
     assertThat(joint.votes(3)).isTrue();
     assertThat(joint.learnersNext()).containsExactly(3L);
     assertThat(joint.learners()).isEmpty();
+    assertThat(refusal(joint, new ConfigChange.AddLearner(5))).isEqualTo(Refusal.CHANGE_PENDING);
     assertThat(joint.left()).isEqualTo(Configuration.of(List.of(1L, 2L, 4L), List.of(3L)));
   }
 

@@ -144,7 +144,7 @@ final class LedShard {
     var early = stored.early(term, now);
     if (early != null) {
       gateway.accept(stored.withSum(early));
-    } else if (transactions.accepts()) {
+    } else if (transactions.accepts() && !env.fault("transaction/overloaded")) {
       var id =
           limit == null
               ? transactions.begin(attempt, now)

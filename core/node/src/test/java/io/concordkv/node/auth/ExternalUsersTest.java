@@ -17,6 +17,7 @@ import io.concordkv.node.access.UserAccounts;
 import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.Header;
+import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.protocol.ClusterFeature;
@@ -32,12 +33,16 @@ final class ExternalUsersTest {
   private static final String JOB = "ci/job";
   private static final Span OWN = Span.of(Bytes.of("own"));
 
-  private final TestNodes nodes = TestNodes.found(3, NodeConfig.DEFAULT);
+  private TestNodes nodes = TestNodes.found(3, NodeConfig.DEFAULT);
   private int logins;
 
   ExternalUsersTest() {
     nodes.until(
         "it has ids", () -> leader().stateMachine().tables().uses(ClusterFeature.HISTORIES));
+    addRoles();
+  }
+
+  private void addRoles() {
     change(new AuthChange.ResetRoot(PasswordHash.NONE));
     change(new AuthChange.AddRole("dev"));
     change(
@@ -120,6 +125,30 @@ final class ExternalUsersTest {
     change(new AuthChange.RevokeRole(JOB, "root"));
     put(login(1, "root"), "secret");
     assertThatThrownBy(() -> put(root, "secret")).hasMessageContaining("permission denied");
+  }
+
+  /// Older releases store one set of roles for each user, so other roles must end its sessions.
+  @Test
+  void before_an_upgrade_is_finalized_no_session_gets_the_roles_of_a_later_login() {
+    var held = new MemberRules(true, 1, 0, MemberRules.REPLACE_AFTER, null, 0, false, false);
+    nodes = TestNodes.of(3, NodeConfig.builder().members(held).build());
+    List.of("n0", "n1", "n2").forEach(nodes::startUpgraded);
+    nodes.settle();
+    addRoles();
+    assertThatThrownBy(() -> login(1, "absent")).hasMessageContaining("permission denied");
+
+    var dev = login(1, "dev");
+    var again = login(1, "dev");
+    put(dev, "own");
+    var root = login(1, "root");
+    put(root, "secret");
+    for (var earlier : List.of(dev, again)) {
+      assertThatThrownBy(() -> put(earlier, "secret")).hasMessageContaining("invalid auth token");
+    }
+    var reduced = login(1, "dev");
+    put(reduced, "own");
+    assertThatThrownBy(() -> put(reduced, "secret")).hasMessageContaining("permission denied");
+    assertThat(leader().stateMachine().auth().hasExternalRows()).isFalse();
   }
 
   @Test

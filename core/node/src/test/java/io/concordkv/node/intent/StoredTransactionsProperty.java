@@ -91,7 +91,7 @@ final class StoredTransactionsProperty {
   private static Command command(Gen gen, int number) {
     var transaction = new TransactionId(3, 1, gen.below(8));
     var rank = new TransactionRank(Priority.NORMAL, number, 1, 1);
-    return switch (gen.weighted(8, 4, 8, 1, 8, 2, 1, 1, 1)) {
+    return switch (gen.weighted(8, 4, 8, 1, 8, 2, 1, 1, 6)) {
       case 0 -> new Command.Prepare(transaction, rank, part(gen));
       case 1 -> {
         var key = new ByteWriter().u64(gen.below(20)).u64(7).finish();
@@ -105,10 +105,16 @@ final class StoredTransactionsProperty {
       case 5 -> new Command.Change(new Mutation.GrantLease(1 + gen.below(3), 60));
       case 6 -> new Command.Change(new Mutation.RevokeLease(1 + gen.below(3)));
       case 7 -> new Command.Change(new Mutation.Compact(gen.below(number + 1)));
-      default ->
-          new Command.Change(
-              new Operation.GuardedCommit(List.of(compare(gen)), writes(gen), List.of()));
+      default -> new Command.Change(commit(gen));
     };
+  }
+
+  /// Its writes may be in either branch, and in a nested commit.
+  private static Operation.GuardedCommit commit(Gen gen) {
+    var operations = gen.oneIn(3) ? List.<Operation>of(commit(gen)) : writes(gen);
+    return gen.flag()
+        ? new Operation.GuardedCommit(List.of(compare(gen)), operations, List.of())
+        : new Operation.GuardedCommit(List.of(compare(gen)), List.of(), operations);
   }
 
   private static Operation.GuardedCommit part(Gen gen) {

@@ -4,21 +4,28 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Compare;
+import io.concordkv.mvcc.MvccOptions;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Span;
+import io.concordkv.mvcc.store.MvccStore;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.cluster.KeyspaceDescriptor.HashInput;
 import io.concordkv.node.cluster.KeyspaceDescriptor.Partitioning;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardRouter;
+import io.concordkv.storage.engine.Engines;
+import io.concordkv.testkit.Simulation;
 import io.concordkv.txn.Priority;
 import io.concordkv.txn.TransactionPart;
 import io.concordkv.txn.TransactionRank;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -159,5 +166,27 @@ final class PartPlanTest {
     var empty = new Compare(ALL, Compare.Target.VERSION, Compare.Result.EQUAL, 0, Bytes.EMPTY);
     assertThatThrownBy(() -> plan(part(sharded, List.of(), List.of(empty))))
         .hasMessageContaining("at most 128 shards");
+  }
+
+  /// Each shard without a key of the range must agree, or the result would depend on the layout.
+  @Test
+  void a_condition_may_span_shards_only_if_it_holds_for_an_absent_key() {
+    for (var result : Compare.Result.values()) {
+      for (long number = -1; number <= 1; number++) {
+        var compare = new Compare(ALL, Compare.Target.MOD, result, number, Bytes.EMPTY);
+        var commit = new Operation.GuardedCommit(List.of(compare), List.of(), List.of());
+        var engine =
+            Engines.installed().open(new Simulation(1).env("n"), "redblack", "data", Map.of());
+        boolean holds = MvccStore.open(engine, MvccOptions.DEFAULT).read(commit).get().succeeded();
+        // The keyspace has too many shards for any commit, but conditions are checked first.
+        assertThatThrownBy(() -> plan(part(sharded, List.of(), List.of(compare))))
+            .isInstanceOfSatisfying(
+                ConcordException.class,
+                refusal ->
+                    assertThat(refusal.code() == ErrorCode.COMPARE_OVER_SHARDS)
+                        .as("%s", compare)
+                        .isNotEqualTo(holds));
+      }
+    }
   }
 }

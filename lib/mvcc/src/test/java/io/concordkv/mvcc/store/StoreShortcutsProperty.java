@@ -3,6 +3,7 @@ package io.concordkv.mvcc.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.base.ConcordException;
 import io.concordkv.mvcc.CommitObstacle;
 import io.concordkv.mvcc.Compare;
 import io.concordkv.mvcc.EtcdModel;
@@ -46,6 +47,33 @@ final class StoreShortcutsProperty {
     assertThat(seen)
         .containsExactly(
             "cached pair", "commit", "computed deletion", "failure", "false condition");
+  }
+
+  /// Such commits bypass the log. The quota relies on the predicted growth.
+  @Test
+  void read_only_commits_equal_the_model_and_no_change_grows_more_than_predicted() {
+    Gen.check(
+        10,
+        gen -> {
+          var draw = new RandomMutations(gen);
+          var model = new EtcdModel();
+          var opened = Opened.with(OPTIONS);
+          for (int step = 0; step < 200; step++) {
+            var mutation = draw.mutation(model.revision);
+            long limit = opened.store.residentBytes() + opened.store.residentGrowth(mutation);
+            assertThat(opened.apply(mutation).outcomes()).containsExactly(model.apply(mutation));
+            assertThat(opened.store.residentBytes()).as("%s", mutation).isLessThanOrEqualTo(limit);
+
+            var commit = draw.readOnly(model.revision);
+            Outcome read;
+            try {
+              read = new Outcome.Done(opened.store.read(commit).get());
+            } catch (ConcordException refused) {
+              read = new Outcome.Rejected(refused.code());
+            }
+            assertThat(read).as("%s", commit).isEqualTo(model.apply(commit));
+          }
+        });
   }
 
   @Test

@@ -125,6 +125,7 @@ public final class CoverageMarks {
   /// Marks that only runs with keyspaces and transactions reach.
   public static final List<String> OF_SHARDS =
       List.of(
+          "fault/transaction/overloaded",
           "node/replica-removed",
           "reconciler/add",
           "reconciler/promote",
