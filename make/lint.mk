@@ -2,16 +2,16 @@
 
 lint-all: lint lint-cpp lint-go lint-python lint-typescript lint-chart lint-queries lint-ci ## run the linters and type checkers of all languages
 
-lint-cpp: ## check the C++ client with clang-format and clang-tidy
+lint-cpp: ## check the C++ client with clang-format and clang-tidy, and compile released programs with its headers
 	@clients/cpp/check.sh --lint
 
-lint-go: ## lint the Go client, and check the format of the conformance tests
+lint-go: ## lint the Go client, compare its API with the released one, and check the format of the conformance tests
 	@clients/go/check.sh --lint && testing/conformance/check.sh --lint
 
-lint-python: ## lint the Python client, the contract and the website's generator, and check their types
+lint-python: ## lint the Python client, the contract and the website's generator, and check their types and the released API
 	@clients/python/check.sh --lint && clients/contract/check.sh --lint && packaging/site/check.sh --lint
 
-lint-typescript: $(compiled) ## lint the TypeScript client and the console, and check their types
+lint-typescript: $(compiled) ## lint the TypeScript client and the console, and check their types, the released API and the .proto files
 	@clients/typescript/check.sh --lint && features/console/check.sh --lint
 
 lint-ci: ## lint the GitHub workflows and the shell scripts; .ci/install provides actionlint and shellcheck

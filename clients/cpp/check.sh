@@ -3,7 +3,7 @@
 # checkout, then the etcd at the path $1 or in the PATH; without one, those of this checkout again.
 # AMOUNT=sample builds once: it leaves out the optimized build, the build from Git, the thread sanitizer and etcd.
 # JOBS is the number of compilers (all processors), CONCORDKV_TEST_PORT the first port (25000).
-# With the argument `--lint`, it runs clang-format and clang-tidy instead.
+# With the argument `--lint`, it runs clang-format and clang-tidy instead, and compiles released programs.
 set -eu
 cd "$(dirname "$0")"
 root=$(cd ../.. && pwd)
@@ -42,6 +42,14 @@ unity='-DCMAKE_UNITY_BUILD=ON -DCMAKE_UNITY_BUILD_BATCH_SIZE=0'
 
 if [ "${1:-}" = --lint ]; then
   find include src tests -name '*.?pp' -exec clang-format --dry-run --Werror {} +
+  # The driver of the contract calls nearly every public function.
+  releases=$(../released.sh)
+  for commit in $releases; do
+    old=$root/target/released/$commit
+    nice c++ -std=c++20 -fsyntax-only -I include -DCONCORDKV_HEADERS='""' \
+      "$old/examples/failover/counter.cpp" "$old/clients/cpp/tests/driver.cpp" ||
+      { echo "The C++ client breaks the programs of commit $commit." >&2; exit 1; }
+  done
   cmake -G Ninja -S . -B "$out/lint" $unity -DCMAKE_EXPORT_COMPILE_COMMANDS=ON >/dev/null
   cmake --build "$out/lint" --target concordkv_messages
   find "$out/lint" -name 'unity_*.cxx' -print0 |

@@ -13,6 +13,18 @@ if [ -n "$unformatted" ]; then
 fi
 nice go vet ./...
 nice go run honnef.co/go/tools/cmd/staticcheck@v0.6.1 ./...
+
+# apidiff prints incompatible changes, but its exit code is 0.
+apidiff() { nice go run golang.org/x/exp/cmd/apidiff@v0.0.0-20261211212107-2c960c75c82f -m "$@"; }
+module=$(go list -m)
+releases=$(../released.sh)
+for commit in $releases; do
+  old=../../target/released/$commit
+  (cd "$old/clients/go" && apidiff -w api "$module")
+  breaks=$(apidiff -incompatible "$old/clients/go/api" "$module" 2>"$old/apidiff.log") ||
+    { cat "$old/apidiff.log" >&2 && exit 1; }
+  [ -z "$breaks" ] || { printf 'The Go client breaks the API of commit %s:\n%s\n' "$commit" "$breaks" >&2 && exit 1; }
+done
 [ "${1:-}" != --lint ] || exit 0
 
 etcd=$(command -v "${1:-etcd}") || etcd=
