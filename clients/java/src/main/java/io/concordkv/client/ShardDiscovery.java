@@ -1,6 +1,7 @@
 package io.concordkv.client;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.client.failure.RetryBackoff;
 import io.concordkv.client.kv.KeyScan;
 import io.concordkv.client.kv.PrefixRange;
 import io.concordkv.client.kv.ScannedShard;
@@ -67,9 +68,9 @@ final class ShardDiscovery {
   private static final String DEFAULT = "default";
 
   /// The time between two requests for the shards. It doubles while they do not change.
-  private static final long MIN_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long MIN_PAUSE_MILLIS = 1000;
 
-  private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long MAX_PAUSE_MILLIS = 10_000;
 
   /// The calls of a new client that do not wait for its routes, as those of a short command.
   private static final int UNROUTED_CALLS = 3;
@@ -97,7 +98,9 @@ final class ShardDiscovery {
   private @Nullable CompletableFuture<Known> request;
 
   private long requestedNanos;
-  private long pauseNanos = MIN_PAUSE_NANOS;
+
+  /// The consecutive responses that have repeated the known shards.
+  private int unchanged;
 
   /// The shards at one time.
   ///
@@ -415,7 +418,9 @@ final class ShardDiscovery {
   /// @return false: they were read a short time ago
   boolean renew() {
     synchronized (this) {
-      if (request != null && System.nanoTime() - requestedNanos < pauseNanos) {
+      long pauseMillis = RetryBackoff.doubled(MIN_PAUSE_MILLIS, MAX_PAUSE_MILLIS, unchanged);
+      if (request != null
+          && System.nanoTime() - requestedNanos < TimeUnit.MILLISECONDS.toNanos(pauseMillis)) {
         return false;
       }
     }
@@ -449,7 +454,7 @@ final class ShardDiscovery {
   private synchronized Known learn(Keyspace keyspace) {
     var before = known;
     boolean same = before != null && before.keyspace().equals(keyspace);
-    pauseNanos = same ? Math.min(2 * pauseNanos, MAX_PAUSE_NANOS) : MIN_PAUSE_NANOS;
+    unchanged = same ? unchanged + 1 : 0;
     hints
         .keySet()
         .retainAll(keyspace.getShardsList().stream().map(Shard::getId).collect(Collectors.toSet()));
