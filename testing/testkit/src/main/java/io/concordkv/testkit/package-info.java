@@ -9,6 +9,8 @@
 ///
 /// [Gen] draws values for property tests, and [GoldenTranscript] runs transcripts.
 ///
+/// [ChildProcess] runs a real program, with its log, waits and signals.
+///
 /// [GeneratedPage], [NameServer] and [PluginJar] serve the tests of several modules.
 @NullMarked
 package io.concordkv.testkit;

@@ -3,14 +3,12 @@ package io.concordkv.cli.backup;
 import io.concordkv.backup.store.BackupException;
 import io.concordkv.backup.store.ObjectStore;
 import io.concordkv.base.Bytes;
-import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.programs.InstalledProgram;
 import io.concordkv.cli.programs.Ran;
 import io.concordkv.cli.repository.TargetUrl;
+import io.concordkv.testkit.ChildProcess;
 import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -30,11 +28,11 @@ final class S3Server implements AutoCloseable {
           "true");
 
   private final int port;
-  private final Process process;
+  private final ChildProcess process;
 
-  private S3Server(int port, ProcessBuilder program, Path log) throws IOException {
+  private S3Server(int port, ProcessBuilder program, Path log) {
     this.port = port;
-    process = program.redirectErrorStream(true).redirectOutput(log.toFile()).start();
+    process = new ChildProcess(program, log);
   }
 
   static S3Server rclone(Path directory) throws IOException {
@@ -89,19 +87,20 @@ final class S3Server implements AutoCloseable {
 
   private S3Server ready() {
     try (var store = TargetUrl.parse(url("backups")).open(CREDENTIALS)) {
-      Eventually.holds("the server accepts a write", SingleMember.PATIENCE, () -> writes(store));
+      process.awaitPort(port, SingleMember.PATIENCE);
+      process.await("a successful write", SingleMember.PATIENCE, () -> writes(store));
       return this;
-    } catch (AssertionError late) {
+    } catch (IllegalStateException late) {
       close();
       throw late;
     }
   }
 
-  private boolean writes(ObjectStore store) {
-    try (var _ = new Socket(InetAddress.getLoopbackAddress(), port)) {
+  private static boolean writes(ObjectStore store) {
+    try {
       store.put("ready", Bytes.of("yes"));
       return true;
-    } catch (IOException | BackupException _) {
+    } catch (BackupException _) {
       return false;
     }
   }
@@ -112,6 +111,6 @@ final class S3Server implements AutoCloseable {
 
   @Override
   public void close() {
-    var _ = process.destroyForcibly().onExit().join();
+    process.kill();
   }
 }

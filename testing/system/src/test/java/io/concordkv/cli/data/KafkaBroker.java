@@ -1,6 +1,7 @@
 package io.concordkv.cli.data;
 
 import io.concordkv.cli.programs.Ran;
+import io.concordkv.testkit.ChildProcess;
 import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -26,7 +27,7 @@ final class KafkaBroker implements AutoCloseable {
 
   private final String address;
   private final Path data;
-  private final Process process;
+  private final ChildProcess process;
   private final Map<Integer, Map<String, String>> partitions = new HashMap<>();
   private String topic = "orders";
   private @Nullable KafkaConsumer<String, String> consumer;
@@ -67,11 +68,9 @@ log.cleanup.policy=compact
                 .toList())
         .succeeded();
     process =
-        new ProcessBuilder(
-                Stream.concat(java.stream(), Stream.of("kafka.Kafka", settings)).toList())
-            .redirectErrorStream(true)
-            .redirectOutput(directory.resolve("kafka.log").toFile())
-            .start();
+        new ChildProcess(
+            Stream.concat(java.stream(), Stream.of("kafka.Kafka", settings)).toList(),
+            directory.resolve("kafka.log"));
   }
 
   /// The second example of the manual, for this broker.
@@ -136,7 +135,7 @@ log.cleanup.policy=compact
         consumer.close();
       }
     } finally {
-      process.destroyForcibly().onExit().join();
+      process.kill();
     }
   }
 }

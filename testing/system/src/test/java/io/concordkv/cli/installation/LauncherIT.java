@@ -2,8 +2,9 @@ package io.concordkv.cli.installation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.programs.Ran;
+import io.concordkv.cli.programs.ServerUnderTest;
+import io.concordkv.testkit.ChildProcess;
 import io.concordkv.testkit.Repetitions;
 import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
@@ -348,10 +349,8 @@ final class LauncherIT {
   }
 
   @Test
-  void a_server_started_by_the_script_becomes_ready_and_stops_on_a_signal(@TempDir Path directory)
-      throws IOException {
+  void a_server_started_by_the_script_becomes_ready_and_stops_on_a_signal(@TempDir Path directory) {
     var ports = LoopbackPorts.free(2);
-    var log = directory.resolve("log").toFile();
     var builder =
         new ProcessBuilder(
             BIN.resolve("etcd").toString(),
@@ -367,26 +366,10 @@ final class LauncherIT {
             "--strict-reconfig-check=false",
             "--pre-vote=true");
     builder.environment().put("CONCORD_CACHE", "off");
-    var process = builder.redirectErrorStream(true).redirectOutput(log).start();
-    try {
-      Eventually.holds(
-          "the server is ready",
-          Duration.ofSeconds(60),
-          () -> read(log.toPath()).contains("ready to serve client requests"));
-      process.destroy();
-      Eventually.holds("the server stops", Duration.ofSeconds(20), () -> !process.isAlive());
-      assertThat(process.exitValue()).isIn(0, 143);
-      assertThat(read(log.toPath())).contains("--pre-vote is accepted and has no effect here");
-    } finally {
-      process.destroyForcibly();
-    }
-  }
-
-  private static String read(Path file) {
-    try {
-      return Files.readString(file);
-    } catch (IOException e) {
-      return "";
+    try (var server = new ChildProcess(builder, directory.resolve("log"))) {
+      server.awaitOutput(ServerUnderTest.READY, Duration.ofSeconds(60));
+      assertThat(server.terminate(Duration.ofSeconds(20))).isIn(0, 143);
+      assertThat(server.output()).contains("--pre-vote is accepted and has no effect here");
     }
   }
 

@@ -8,9 +8,8 @@ import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Endpoint;
 import io.concordkv.client.kv.PrefixRange;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
+import io.concordkv.testkit.ChildProcess;
 import io.concordkv.transport.LoopbackPorts;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,14 +26,6 @@ final class DemoIT {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
   @TempDir Path directory;
-
-  private String output() {
-    try {
-      return Files.readString(directory.resolve("output"));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
 
   private static long count(ConcordClient client, String prefix) {
     var keys = PrefixRange.of(prefix);
@@ -56,21 +47,18 @@ final class DemoIT {
     int port = portsFrom(6);
     var builder =
         new ProcessBuilder(
-                launcher.toString(),
-                "demo",
-                "--client-port-base=" + port,
-                "--peer-port-base=" + (port + 3))
-            .redirectErrorStream(true)
-            .redirectOutput(directory.resolve("output").toFile());
+            launcher.toString(),
+            "demo",
+            "--client-port-base=" + port,
+            "--peer-port-base=" + (port + 3));
     builder.environment().put("CONCORD_JAVA_OPTS", "'-Djava.io.tmpdir=" + temporary + "'");
-    var demo = builder.start();
+    var demo = new ChildProcess(builder, directory.resolve("output"));
     var members = new ArrayList<ProcessHandle>();
     var options =
         new ClientOptions(List.of(Endpoint.parse("127.0.0.1:" + port)), PATIENCE, PATIENCE);
     try (var client = ConcordClient.open(options)) {
-      Eventually.holds(
-          "the demo is ready", PATIENCE, () -> output().contains("Ctrl-C") || !demo.isAlive());
-      assertThat(output()).contains("http://127.0.0.1:" + port + "/console/");
+      demo.awaitOutput("Ctrl-C", PATIENCE);
+      assertThat(demo.output()).contains("http://127.0.0.1:" + port + "/console/");
       assertThat(client.keyspaces().describe("sessions").getShardsCount()).isEqualTo(6);
       assertThat(client.kv().get("/config/staging/search/scaling.yaml").orElseThrow().getVersion())
           .isEqualTo(6);
@@ -84,21 +72,20 @@ final class DemoIT {
                   && count(client, "/locks/") == 3
                   && count(client, "/elections/") == 3);
 
-      var kill = Pattern.compile("kill -9 ([0-9]+) +# n3").matcher(output());
+      var kill = Pattern.compile("kill -9 ([0-9]+) +# n3").matcher(demo.output());
       assertThat(kill.find()).isTrue();
-      demo.children()
+      demo.handle()
+          .children()
           .filter(member -> member.pid() == Long.parseLong(kill.group(1)))
           .forEach(ProcessHandle::destroyForcibly);
-      Eventually.holds(
-          "the demo notices the end", PATIENCE, () -> output().contains("Stopped members: n3"));
+      demo.awaitOutput("Stopped members: n3", PATIENCE);
       Eventually.holds(
           "n3 runs again",
           PATIENCE,
-          () -> output().lines().filter(line -> line.startsWith("n3: ")).count() == 2);
+          () -> demo.output().lines().filter(line -> line.startsWith("n3: ")).count() == 2);
     } finally {
-      demo.children().forEach(members::add);
-      demo.destroy();
-      assertThat(demo.waitFor(PATIENCE)).isTrue();
+      demo.handle().children().forEach(members::add);
+      demo.terminate(PATIENCE);
     }
     assertThat(members).hasSize(3).noneMatch(ProcessHandle::isAlive);
     assertThat(temporary).isDirectoryNotContaining("glob:**/concord-demo-*");

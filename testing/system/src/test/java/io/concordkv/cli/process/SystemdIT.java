@@ -2,8 +2,8 @@ package io.concordkv.cli.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.programs.Ran;
 import io.concordkv.cli.programs.ServerUnderTest;
+import io.concordkv.testkit.ChildProcess;
 import io.concordkv.transport.LoopbackPorts;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.ChannelHandlerContext;
@@ -13,12 +13,11 @@ import io.netty.channel.epoll.EpollDomainDatagramChannel;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.unix.DomainDatagramPacket;
 import io.netty.channel.unix.DomainSocketAddress;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
@@ -29,10 +28,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /// The behaviour of a server towards a service manager: notifications, signals and exit status.
 final class SystemdIT {
-  private static final long LIMIT_SECONDS = 60;
+  private static final Duration LIMIT = Duration.ofSeconds(60);
 
-  private static Process server(Path directory, String notifySocket, String... before)
-      throws IOException {
+  private static ChildProcess server(Path directory, String notifySocket, String... before) {
     var ports = LoopbackPorts.free(2);
     var command = new ArrayList<>(List.of(before));
     command.addAll(
@@ -43,21 +41,9 @@ final class SystemdIT {
                 "--listen-client-urls=http://127.0.0.1:" + ports.get(0),
                 "--advertise-client-urls=http://127.0.0.1:" + ports.get(0),
                 "--listen-peer-urls=http://127.0.0.1:" + ports.get(1))));
-    var builder = new ProcessBuilder(command).redirectErrorStream(true);
+    var builder = new ProcessBuilder(command);
     builder.environment().put("NOTIFY_SOCKET", notifySocket);
-    return builder.start();
-  }
-
-  private static String awaitReady(Process server) throws IOException {
-    var said = new StringBuilder();
-    var lines = server.inputReader();
-    for (var line = lines.readLine(); line != null; line = lines.readLine()) {
-      said.append(line).append('\n');
-      if (line.contains("ready to serve client requests")) {
-        return said.toString();
-      }
-    }
-    throw new AssertionError("the server ended:\n" + said);
+    return new ChildProcess(builder, directory.resolve("log"));
   }
 
   @Test
@@ -71,8 +57,7 @@ final class SystemdIT {
     checkNotifications("@concord " + directory, directory);
   }
 
-  private static void checkNotifications(String name, Path directory)
-      throws IOException, InterruptedException {
+  private static void checkNotifications(String name, Path directory) throws InterruptedException {
 
     var told = new LinkedBlockingQueue<String>();
     try (var group = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory())) {
@@ -91,13 +76,11 @@ final class SystemdIT {
               .bind(new DomainSocketAddress(name.replaceFirst("^@", "\0")))
               .sync()
               .channel();
-      var server = server(directory, name);
-      try {
-        assertThat(told.poll(LIMIT_SECONDS, TimeUnit.SECONDS)).isEqualTo("READY=1");
-        server.destroy();
-        assertThat(told.poll(LIMIT_SECONDS, TimeUnit.SECONDS)).isEqualTo("STOPPING=1");
+      try (var server = server(directory, name)) {
+        assertThat(told.poll(LIMIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo("READY=1");
+        server.signal("TERM");
+        assertThat(told.poll(LIMIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo("STOPPING=1");
       } finally {
-        server.destroyForcibly();
         socket.close().sync();
       }
     }
@@ -105,54 +88,39 @@ final class SystemdIT {
 
   @Tag("long")
   @Test
-  void a_missing_socket_is_ignored(@TempDir Path directory)
-      throws IOException, InterruptedException {
-    var server = server(directory, directory.resolve("none").toString());
-    try {
-      awaitReady(server);
-      server.destroy();
-      assertThat(server.waitFor(LIMIT_SECONDS, TimeUnit.SECONDS)).isTrue();
-      assertThat(server.exitValue()).isEqualTo(143);
-    } finally {
-      server.destroyForcibly();
+  void a_missing_socket_is_ignored(@TempDir Path directory) {
+    try (var server = server(directory, directory.resolve("none").toString())) {
+      server.awaitOutput(ServerUnderTest.READY, LIMIT);
+      assertThat(server.terminate(LIMIT)).isEqualTo(143);
     }
   }
 
   @Tag("long")
   @ParameterizedTest
   @CsvSource({"HUP, 129", "INT, 130", "TERM, 143"})
-  void a_signal_stops_the_server(String signal, int exit, @TempDir Path directory)
-      throws IOException, InterruptedException {
+  void a_signal_stops_the_server(String signal, int exit, @TempDir Path directory) {
     // The tests may run in the background of a shell, which ignores some signals there.
-    var server = server(directory, "", "env", "--default-signal");
-    try {
-      awaitReady(server);
-      kill(signal, server.pid());
-      var rest = new String(server.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-      assertThat(rest).contains("\"caller\":\"RunningServer\",\"msg\":\"stopped\"");
-      assertThat(server.waitFor()).isEqualTo(exit);
-    } finally {
-      server.destroyForcibly();
+    try (var server = server(directory, "", "env", "--default-signal")) {
+      server.awaitOutput(ServerUnderTest.READY, LIMIT);
+      server.signal(signal);
+      assertThat(server.awaitExit(LIMIT)).isEqualTo(exit);
+      assertThat(server.output()).contains("\"caller\":\"RunningServer\",\"msg\":\"stopped\"");
     }
   }
 
   /// systemd counts the exit code 143 as a failure, and death by SIGTERM as success. A shell
   /// reports 143 for both, but says "Terminated" only for the second.
   @Test
-  void a_stopped_server_ends_by_the_signal(@TempDir Path directory) throws IOException {
+  void a_stopped_server_ends_by_the_signal(@TempDir Path directory) {
     var server = server(directory, "", "sh", "-c", "\"$@\"; echo \"exit $?\"", "sh");
     try {
-      awaitReady(server);
-      server.children().forEach(child -> kill("TERM", child.pid()));
-      var rest = new String(server.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-      assertThat(rest)
+      server.awaitOutput(ServerUnderTest.READY, LIMIT);
+      server.handle().children().forEach(ProcessHandle::destroy);
+      server.awaitExit(LIMIT);
+      assertThat(server.output())
           .contains("\"caller\":\"RunningServer\",\"msg\":\"stopped\"", "Terminated", "exit 143");
     } finally {
-      server.descendants().forEach(ProcessHandle::destroyForcibly);
+      server.handle().descendants().forEach(ProcessHandle::destroyForcibly);
     }
-  }
-
-  private static void kill(String signal, long process) {
-    Ran.program(Map.of(), "", List.of("kill", "-" + signal, Long.toString(process))).succeeded();
   }
 }

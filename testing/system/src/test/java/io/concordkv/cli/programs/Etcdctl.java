@@ -1,10 +1,9 @@
 package io.concordkv.cli.programs;
 
-import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.testkit.ChildProcess;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,23 +42,12 @@ public final class Etcdctl {
       var out = Files.createTempFile("etcdctl", ".out");
       var builder = new ProcessBuilder(command(endpoints, List.of(arguments)));
       builder.environment().put("ETCDCTL_API", "3");
-      var process = builder.redirectErrorStream(true).redirectOutput(out.toFile()).start();
-      try {
-        Eventually.holds(
-            "etcdctl prints " + last, Duration.ofSeconds(30), () -> read(out).contains(last));
-        return read(out);
+      try (var process = new ChildProcess(builder, out)) {
+        process.awaitOutput(last, Duration.ofSeconds(30));
+        return Files.readString(out);
       } finally {
-        process.destroyForcibly();
         Files.delete(out);
       }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  private static String read(Path file) {
-    try {
-      return Files.readString(file);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -4,9 +4,9 @@ import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.cli.command.GlobalOptions;
 import io.concordkv.cli.programs.Ran;
 import io.concordkv.client.ClientOptions;
+import io.concordkv.testkit.ChildProcess;
 import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,7 +24,7 @@ final class EtcdProcesses implements AutoCloseable {
   private final List<Integer> ports;
   private final List<String> flags;
   private final String scheme;
-  private final Process[] members;
+  private final ChildProcess[] members;
 
   EtcdProcesses(String program, int size, String... flags) {
     this.program = program;
@@ -32,7 +32,7 @@ final class EtcdProcesses implements AutoCloseable {
     scheme =
         this.flags.stream().anyMatch(flag -> flag.startsWith("--cert-file")) ? "https" : "http";
     ports = new ArrayList<>(LoopbackPorts.free(2 * size));
-    members = new Process[size];
+    members = new ChildProcess[size];
   }
 
   /// The programs in the property `etcd.programs`.
@@ -75,25 +75,19 @@ final class EtcdProcesses implements AutoCloseable {
     command.add("--advertise-client-urls=" + url(member));
     command.add("--bcrypt-cost=4");
     command.addAll(flags);
-    try {
-      Files.createDirectories(directory);
-      var log = ProcessBuilder.Redirect.appendTo(directory.resolve(member + ".log").toFile());
-      members[member] =
-          new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log).start();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    members[member] = new ChildProcess(command, directory.resolve(member + ".log"));
   }
 
   void kill(int member) {
     if (members[member] != null) {
-      var _ = members[member].destroyForcibly().onExit().join();
+      members[member].kill();
     }
   }
 
   /// Restarts all members with their ids, but without data.
   void wipe() throws IOException {
     close();
+    Files.createDirectories(directory);
     start();
   }
 
@@ -105,8 +99,7 @@ final class EtcdProcesses implements AutoCloseable {
   }
 
   void signal(int member, String name) {
-    var pid = Long.toString(members[member].pid());
-    var _ = Ran.program(Map.of(), "", List.of("sh", "-c", "kill -" + name + " " + pid)).succeeded();
+    members[member].signal(name);
   }
 
   void killAll() {
