@@ -1,16 +1,26 @@
 package io.concordkv.bench;
 
+import io.grpc.Status;
+import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 
 /// Counts answers during a measurement. Owned by the loop of the [ClientChannels].
-final class AnswerCounter {
-  private static final long MAX_NANOS = 60_000_000_000L;
+public final class AnswerCounter {
+  private static final long MAX_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private final Histogram nanos = new Histogram(MAX_NANOS, 3);
   private boolean counting;
   private long answers;
   private long errors;
   private String lastError = "";
+
+  void ended(Status status, long sinceNanos) {
+    if (status.isOk()) {
+      answered(sinceNanos);
+    } else {
+      failed(status.toString());
+    }
+  }
 
   void answered(long sinceNanos) {
     answers++;
@@ -24,24 +34,30 @@ final class AnswerCounter {
     lastError = error;
   }
 
-  void count(boolean on) {
+  /// Forgets the latencies and the errors.
+  public void reset() {
+    nanos.reset();
+    errors = 0;
+  }
+
+  public void count(boolean on) {
     counting = on;
   }
 
-  Histogram nanos() {
+  public Histogram nanos() {
     return nanos;
   }
 
   /// All answers, also those of the warm-up.
-  long answers() {
+  public long answers() {
     return answers;
   }
 
-  long errors() {
+  public long errors() {
     return errors;
   }
 
-  String lastError() {
+  public String lastError() {
     return lastError;
   }
 }

@@ -25,6 +25,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import javax.net.ssl.SSLException;
@@ -135,6 +136,11 @@ public final class ClientChannels implements AutoCloseable {
 
   public EventLoop loop() {
     return group.next();
+  }
+
+  /// Runs `task` on the thread of the connections and waits for its end.
+  public void run(Runnable task) {
+    var _ = ask(Executors.callable(task));
   }
 
   /// Runs `question` on the thread of the connections and waits for its result.

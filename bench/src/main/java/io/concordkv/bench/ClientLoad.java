@@ -1,8 +1,8 @@
 package io.concordkv.bench;
 
 /// A load of many clients. Call its methods on the loop of the [ClientChannels].
-interface ClientLoad {
-  /// Starts all clients. Each sends its next request after each answer.
+public interface ClientLoad {
+  /// Starts all clients.
   void start();
 
   /// Stops further requests.

@@ -17,7 +17,6 @@ import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /// What clients ask for. Keys are drawn evenly from [#KEYS].
 public enum ClientWorkload {
@@ -62,15 +61,16 @@ public enum ClientWorkload {
   /// Returns clients that use keys below `prefix`, ready to start. May block.
   ClientLoad load(ClientChannels channels, String prefix, AnswerCounter tally, int clients) {
     return switch (this) {
-      case PUT -> unary(channels, tally, clients, KVGrpc.getPutMethod(), i -> put(prefix, i));
+      case PUT -> unary(channels, clients, KVGrpc.getPutMethod(), i -> put(prefix, i)).load(tally);
       case KEYED_PUT ->
-          unary(channels, tally, clients, KVGrpc.getPutMethod(), i -> put(prefix, i)).keyed();
+          unary(channels, clients, KVGrpc.getPutMethod(), i -> put(prefix, i)).keyed().load(tally);
       case GET ->
-          unary(channels, tally, clients, KVGrpc.getRangeMethod(), i -> get(prefix, i, false));
+          unary(channels, clients, KVGrpc.getRangeMethod(), i -> get(prefix, i, false)).load(tally);
       case GET_SERIALIZABLE ->
-          unary(channels, tally, clients, KVGrpc.getRangeMethod(), i -> get(prefix, i, true));
-      case RANGE -> unary(channels, tally, clients, KVGrpc.getRangeMethod(), i -> range(prefix, i));
-      case TXN -> unary(channels, tally, clients, KVGrpc.getTxnMethod(), i -> txn(prefix, i));
+          unary(channels, clients, KVGrpc.getRangeMethod(), i -> get(prefix, i, true)).load(tally);
+      case RANGE ->
+          unary(channels, clients, KVGrpc.getRangeMethod(), i -> range(prefix, i)).load(tally);
+      case TXN -> unary(channels, clients, KVGrpc.getTxnMethod(), i -> txn(prefix, i)).load(tally);
       case WATCH ->
           new WatchLoad(channels, tally, clients, ByteString.copyFromUtf8(prefix + "seen"), VALUE);
       case WATCHED ->
@@ -81,7 +81,7 @@ public enum ClientWorkload {
               IntStream.range(0, KEYS).mapToObj(i -> key(prefix, i)).toList(),
               anyOf(i -> put(prefix, i)));
       case GRANT ->
-          unary(channels, tally, clients, LeaseGrpc.getLeaseGrantMethod(), _ -> GRANT_REQUEST);
+          unary(channels, clients, LeaseGrpc.getLeaseGrantMethod(), _ -> GRANT_REQUEST).load(tally);
       case LEASE -> new LeaseLoad(channels, tally, clients);
     };
   }
@@ -111,18 +111,16 @@ public enum ClientWorkload {
     }
   }
 
-  private static UnaryLoad unary(
+  private static UnaryCalls unary(
       ClientChannels channels,
-      AnswerCounter tally,
       int clients,
       MethodDescriptor<?, ?> method,
       IntFunction<com.google.protobuf.MessageLite> request) {
-    return new UnaryLoad(channels, tally, clients, method, anyOf(request));
+    return new UnaryCalls(channels, clients, method, anyOf(request));
   }
 
   /// Requests for keys that are drawn at random.
-  private static Supplier<byte @Nullable []> anyOf(
-      IntFunction<com.google.protobuf.MessageLite> request) {
+  private static Supplier<byte[]> anyOf(IntFunction<com.google.protobuf.MessageLite> request) {
     var requests = new byte[KEYS][];
     Arrays.setAll(requests, number -> request.apply(number).toByteArray());
     var random = new SplittableRandom(1);
@@ -132,12 +130,13 @@ public enum ClientWorkload {
   /// Clients that together put `count` new keys, in order.
   static ClientLoad newKeys(ClientChannels channels, AnswerCounter tally, int clients, int count) {
     var numbers = IntStream.range(0, count).iterator();
-    return new UnaryLoad(
-        channels,
-        tally,
-        clients,
-        KVGrpc.getPutMethod(),
-        () -> numbers.hasNext() ? put("", numbers.nextInt()).toByteArray() : null);
+    return new UnaryCalls(
+            channels,
+            clients,
+            KVGrpc.getPutMethod(),
+            () -> put("", numbers.nextInt()).toByteArray())
+        .load(tally)
+        .limit(count);
   }
 
   private static ByteString key(String prefix, int number) {

@@ -2,14 +2,16 @@ package io.concordkv.bench;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntConsumer;
 
-/// Clients that each run one operation after the other, and the times that the operations took.
+/// Clients that each run one blocking operation after the other, and the times that the operations
+/// took.
 ///
 /// @param nanos sorted
-record ClosedLoop(List<Long> nanos, double seconds) {
+public record ClosedLoop(List<Long> nanos, double seconds) {
   /// Runs `operation` with the number of the client, for `seconds`.
   static ClosedLoop run(int clients, double seconds, IntConsumer operation) {
     var nanos = new ConcurrentLinkedQueue<Long>();
@@ -31,7 +33,7 @@ record ClosedLoop(List<Long> nanos, double seconds) {
   }
 
   /// As [#run], but throws the first exception of an operation.
-  static ClosedLoop runOrFail(int clients, double seconds, IntConsumer operation) {
+  private static ClosedLoop runOrFail(int clients, double seconds, IntConsumer operation) {
     var failure = new AtomicReference<RuntimeException>();
     var result =
         run(
@@ -51,6 +53,13 @@ record ClosedLoop(List<Long> nanos, double seconds) {
     return result;
   }
 
+  /// Starts a run in the background. Its result fails with the first exception of an operation.
+  public static CompletableFuture<ClosedLoop> start(
+      int clients, double seconds, Runnable operation) {
+    return CompletableFuture.supplyAsync(
+        () -> runOrFail(clients, seconds, _ -> operation.run()), Thread::startVirtualThread);
+  }
+
   /// The operations of runs that followed each other.
   static ClosedLoop joined(List<ClosedLoop> runs) {
     return new ClosedLoop(
@@ -59,7 +68,7 @@ record ClosedLoop(List<Long> nanos, double seconds) {
   }
 
   /// Operations a second.
-  double rate() {
+  public double rate() {
     return nanos.size() / seconds;
   }
 

@@ -207,8 +207,8 @@ final class FirstMinute {
       var tally = new AnswerCounter();
       var load = ClientWorkload.newKeys(channels, tally, clients, count);
       long from = System.nanoTime();
-      LoadMeasurement.onLoop(channels, load::start);
-      while (!LoadMeasurement.ask(channels, load::idle)) {
+      channels.run(load::start);
+      while (!channels.ask(load::idle)) {
         BenchCluster.pause(1);
       }
       long nanos = System.nanoTime() - from;

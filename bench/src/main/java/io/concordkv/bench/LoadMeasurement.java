@@ -7,7 +7,6 @@ import io.concordkv.bench.report.LoadFigures;
 import io.concordkv.bench.report.LoadFigures.Cost;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
@@ -24,7 +23,7 @@ public final class LoadMeasurement {
     try (var channels = cluster.connect(clients)) {
       var load = workload.load(channels, cluster.prefix(), new AnswerCounter(), clients);
       try {
-        onLoop(channels, load::start);
+        channels.run(load::start);
         BenchCluster.pause(millis);
       } finally {
         stop(channels, load);
@@ -64,12 +63,12 @@ public final class LoadMeasurement {
       var loop = leader < 0 ? Optional.<LoopThread>empty() : cluster.loop(leader);
       Clocks used;
       try {
-        onLoop(channels, load::start);
+        channels.run(load::start);
         BenchCluster.pause(warmupMillis);
-        onLoop(channels, () -> tally.count(true));
+        channels.run(() -> tally.count(true));
         var from = Clocks.read(cluster, loop);
         BenchCluster.pause(measureMillis);
-        onLoop(channels, () -> tally.count(false));
+        channels.run(() -> tally.count(false));
         used = Clocks.read(cluster, loop).since(from);
       } finally {
         stop(channels, load);
@@ -134,23 +133,10 @@ public final class LoadMeasurement {
 
   /// Waits for the pending requests, so that none writes after the deletion of the keys.
   private static void stop(ClientChannels channels, ClientLoad load) {
-    onLoop(channels, load::stop);
+    channels.run(load::stop);
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DRAIN_SECONDS);
-    while (!ask(channels, load::idle) && System.nanoTime() - deadline < 0) {
+    while (!channels.ask(load::idle) && System.nanoTime() - deadline < 0) {
       BenchCluster.pause(5);
     }
-  }
-
-  static void onLoop(ClientChannels channels, Runnable task) {
-    ask(
-        channels,
-        () -> {
-          task.run();
-          return true;
-        });
-  }
-
-  static <T> T ask(ClientChannels channels, Callable<T> question) {
-    return channels.ask(question);
   }
 }

@@ -124,7 +124,8 @@ final class ProductionRun {
 
   private void measurePacedPuts(String row) {
     var tally = new AnswerCounter();
-    double micros = cpuMicrosEach(pacedPuts(tally), tally, 12_000);
+    double micros =
+        cpuMicrosEach(LoadDriver.paced(channels, tally, RATE, retriedPuts()), tally, 12_000);
     report.accept(row + ": CPU us per put", micros);
     report.accept(row + ": median latency, ms", millisAt(tally, 50));
     report.accept(row + ": p99, ms", millisAt(tally, 99));
@@ -159,16 +160,18 @@ final class ProductionRun {
     var tally = new AnswerCounter();
     tally.count(true);
     var reads = new AnswerCounter();
-    var puts = pacedPuts(tally);
+    var putCalls = retriedPuts();
+    var puts = LoadDriver.paced(channels, tally, RATE, putCalls);
     var page = ALL.toBuilder().setLimit(500).build();
-    var pages = new PacedLoad(channels, reads, 1, KVGrpc.getRangeMethod(), page::toByteArray);
+    var pageCalls = new RetriedCalls(channels, KVGrpc.getRangeMethod(), page::toByteArray);
+    var pages = LoadDriver.paced(channels, reads, 1, pageCalls);
     var create =
         WatchCreateRequest.newBuilder()
             .setKey(ALL.getKey())
             .setRangeEnd(ALL.getRangeEnd())
             .setStartRevision(revision() + 1);
     var watch = new ResumingWatch(channels, reads, create.build());
-    Stream.of(watch, puts, pages).forEach(load -> LoadMeasurement.onLoop(channels, load::start));
+    Stream.of(watch, puts, pages).forEach(load -> channels.run(load::start));
     var starts = IntStream.range(0, BenchCluster.NODES).mapToObj(this::restart).toList();
     stop(puts, tally);
     stop(pages, reads);
@@ -177,7 +180,7 @@ final class ProductionRun {
     stop(watch, reads);
     report.accept("rolling restart: p99 of puts, ms", millisAt(tally, 99));
     report.accept("the same: slowest put, ms", millisAt(tally, 100));
-    report.accept("the same: retried calls", puts.retries() + pages.retries());
+    report.accept("the same: retried calls", putCalls.retries() + pageCalls.retries());
     report.accept("the same: start of a member until healthy, ms", FirstMinute.median(starts));
   }
 
@@ -214,9 +217,8 @@ final class ProductionRun {
     send(count, 100, KVGrpc.getPutMethod(), () -> nextPut().toByteArray());
   }
 
-  private PacedLoad pacedPuts(AnswerCounter tally) {
-    return new PacedLoad(
-        channels, tally, RATE, KVGrpc.getPutMethod(), () -> nextPut().toByteArray());
+  private RetriedCalls retriedPuts() {
+    return new RetriedCalls(channels, KVGrpc.getPutMethod(), () -> nextPut().toByteArray());
   }
 
   private PutRequest nextPut() {
@@ -237,20 +239,17 @@ final class ProductionRun {
 
   private void send(int count, int clients, MethodDescriptor<?, ?> method, Supplier<byte[]> next) {
     var tally = new AnswerCounter();
-    var requests = Stream.generate(next).limit(count).iterator();
-    var load =
-        new UnaryLoad(
-            channels, tally, clients, method, () -> requests.hasNext() ? requests.next() : null);
-    LoadMeasurement.onLoop(channels, load::start);
+    var load = new UnaryCalls(channels, clients, method, next).load(tally).limit(count);
+    channels.run(load::start);
     await(load::idle);
     stop(load, tally);
   }
 
   /// Warms up for `millis`, and measures for as long.
   private double cpuMicrosEach(ClientLoad load, AnswerCounter tally, long millis) {
-    LoadMeasurement.onLoop(channels, load::start);
+    channels.run(load::start);
     BenchCluster.pause(millis);
-    LoadMeasurement.onLoop(channels, () -> tally.count(true));
+    channels.run(() -> tally.count(true));
     double cpuMillis =
         cpuMillis(() -> {
           BenchCluster.pause(millis);
@@ -260,7 +259,7 @@ final class ProductionRun {
   }
 
   private void stop(ClientLoad load, AnswerCounter tally) {
-    LoadMeasurement.onLoop(channels, load::stop);
+    channels.run(load::stop);
     await(load::idle);
     if (tally.errors() > 0) {
       throw new IllegalStateException(

@@ -1,12 +1,16 @@
 package io.concordkv.bench;
 
+import io.grpc.ClientCall;
 import io.grpc.Drainable;
 import io.grpc.KnownLength;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.util.function.Consumer;
 
 /// gRPC methods with pre-encoded requests and undecoded answers, so that the measurement excludes
 /// the cost of encoding and decoding in the client.
@@ -22,6 +26,22 @@ public final class RawMethods {
         .setRequestMarshaller(new Bytes())
         .setResponseMarshaller(new Bytes())
         .build();
+  }
+
+  /// Starts a unary call, and passes its status to `ended`.
+  public static void send(
+      ClientCall<byte[], byte[]> call, Metadata headers, byte[] request, Consumer<Status> ended) {
+    call.start(
+        new ClientCall.Listener<>() {
+          @Override
+          public void onClose(Status status, Metadata trailers) {
+            ended.accept(status);
+          }
+        },
+        headers);
+    call.request(1);
+    call.sendMessage(request);
+    call.halfClose();
   }
 
   private static final class Bytes implements MethodDescriptor.Marshaller<byte[]> {

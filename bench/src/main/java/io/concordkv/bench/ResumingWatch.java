@@ -1,13 +1,7 @@
 package io.concordkv.bench;
 
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
-import io.concordkv.proto.etcdserverpb.WatchGrpc;
-import io.concordkv.proto.etcdserverpb.WatchRequest;
-import io.concordkv.proto.etcdserverpb.WatchResponse;
-import io.grpc.CallOptions;
-import io.grpc.ClientCall;
-import io.grpc.Metadata;
-import io.grpc.Status;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /// Watches a range, and resumes at another member when its stream ends. Every revision must change
@@ -30,28 +24,17 @@ final class ResumingWatch implements ClientLoad {
 
   @Override
   public void start() {
-    var call = channels.connected(turn++).newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
-    call.start(
-        new ClientCall.Listener<>() {
-          @Override
-          public void onMessage(WatchResponse response) {
-            call.request(1);
-            response.getEventsList().forEach(event -> receive(event.getKv().getModRevision()));
-          }
+    ClientWatches.decoded(
+            response ->
+                response.getEventsList().forEach(event -> receive(event.getKv().getModRevision())),
+            _ -> resume())
+        .open(channels.connected(turn++), List.of(create.build()));
+  }
 
-          @Override
-          public void onClose(Status status, Metadata trailers) {
-            if (!stopped) {
-              var _ =
-                  channels
-                      .loop()
-                      .schedule(ResumingWatch.this::start, RETRY_MILLIS, TimeUnit.MILLISECONDS);
-            }
-          }
-        },
-        new Metadata());
-    call.request(1);
-    call.sendMessage(WatchRequest.newBuilder().setCreateRequest(create).build());
+  private void resume() {
+    if (!stopped) {
+      var _ = channels.loop().schedule(this::start, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+    }
   }
 
   private void receive(long revision) {

@@ -6,7 +6,6 @@ import io.concordkv.client.kv.PrefixRange;
 import io.concordkv.client.transaction.TransactionIsolation;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -56,18 +55,13 @@ final class SnapshotLoad {
   ///
   /// @param snapshots gets the snapshots; null: none are taken
   private ClosedLoop turn(double seconds, @Nullable List<ClosedLoop> snapshots) {
-    var transfers = start(TRANSFER_CLIENTS, seconds, this::transfer);
-    var puts = start(1, seconds, () -> client.kv().put("other/" + anyNumber(), ""));
+    var transfers = ClosedLoop.start(TRANSFER_CLIENTS, seconds, this::transfer);
+    var puts = ClosedLoop.start(1, seconds, () -> client.kv().put("other/" + anyNumber(), ""));
     if (snapshots != null) {
-      snapshots.add(start(1, seconds, this::audit).join());
+      snapshots.add(ClosedLoop.start(1, seconds, this::audit).join());
     }
     var _ = transfers.join();
     return puts.join();
-  }
-
-  private static CompletableFuture<ClosedLoop> start(int clients, double seconds, Runnable call) {
-    return CompletableFuture.supplyAsync(
-        () -> ClosedLoop.runOrFail(clients, seconds, _ -> call.run()), Thread::startVirtualThread);
   }
 
   private static int anyNumber() {

@@ -4,17 +4,11 @@ import com.google.protobuf.ByteString;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
-import io.concordkv.proto.etcdserverpb.WatchGrpc;
-import io.concordkv.proto.etcdserverpb.WatchRequest;
 import io.grpc.CallOptions;
-import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 
 /// One client that writes a key, and many that watch it, each over its own stream. The writer
 /// continues when its write is confirmed and every watcher has received it, so each message to a
@@ -24,8 +18,8 @@ final class WatchLoad implements ClientLoad {
   private final AnswerCounter tally;
   private final MethodDescriptor<byte[], byte[]> put = RawMethods.of(KVGrpc.getPutMethod());
   private final byte[] write;
-  private final List<Watcher> watchers = new ArrayList<>();
-  private final CountDownLatch created;
+  private final int clients;
+  private final ClientWatches watches = ClientWatches.undecoded(this::received, this::closed);
   private boolean stopped;
   private int unseen;
   private int writes;
@@ -37,26 +31,12 @@ final class WatchLoad implements ClientLoad {
     this.channels = channels;
     this.tally = tally;
     write = PutRequest.newBuilder().setKey(key).setValue(value).build().toByteArray();
-    created = new CountDownLatch(clients);
-    var create = WatchCreateRequest.newBuilder().setKey(key);
-    var request = WatchRequest.newBuilder().setCreateRequest(create).build().toByteArray();
-    var watch = RawMethods.of(WatchGrpc.getWatchMethod());
-    channels
-        .loop()
-        .execute(() -> {
-          for (int client = 0; client < clients; client++) {
-            var watcher = new Watcher(channels.get(client).newCall(watch, CallOptions.DEFAULT));
-            watchers.add(watcher);
-            watcher.open(request);
-          }
-        });
-    try {
-      if (!created.await(30, TimeUnit.SECONDS)) {
-        throw new IllegalStateException("watches were not created: " + tally.lastError());
-      }
-    } catch (InterruptedException stop) {
-      throw new IllegalStateException(stop);
+    this.clients = clients;
+    var watch = List.of(WatchCreateRequest.newBuilder().setKey(key).build());
+    for (int client = 0; client < clients; client++) {
+      watches.open(channels.get(client), watch);
     }
+    watches.awaitCreated();
   }
 
   @Override
@@ -65,19 +45,34 @@ final class WatchLoad implements ClientLoad {
   }
 
   private void writeAgain() {
-    unseen = watchers.size() + 1;
+    unseen = clients + 1;
     sinceNanos = System.nanoTime();
     var call = channels.get(writes++ & Integer.MAX_VALUE).newCall(put, CallOptions.DEFAULT);
-    call.start(new Written(), new Metadata());
-    call.request(1);
-    call.sendMessage(write);
-    call.halfClose();
+    RawMethods.send(call, new Metadata(), write, this::written);
+  }
+
+  private void written(Status status) {
+    if (!status.isOk()) {
+      tally.failed(status.toString());
+    }
+    seen();
+  }
+
+  private void received() {
+    tally.answered(sinceNanos);
+    seen();
+  }
+
+  private void closed(Status status) {
+    if (!stopped) {
+      tally.failed(status.toString());
+    }
   }
 
   private void seen() {
     if (--unseen == 0) {
       if (stopped) {
-        watchers.forEach(watcher -> watcher.call.cancel("measured", null));
+        watches.cancel();
       } else {
         writeAgain();
       }
@@ -92,49 +87,5 @@ final class WatchLoad implements ClientLoad {
   @Override
   public boolean idle() {
     return unseen == 0;
-  }
-
-  private final class Written extends ClientCall.Listener<byte[]> {
-    @Override
-    public void onClose(Status status, Metadata trailers) {
-      if (!status.isOk()) {
-        tally.failed(status.toString());
-      }
-      seen();
-    }
-  }
-
-  private final class Watcher extends ClientCall.Listener<byte[]> {
-    private final ClientCall<byte[], byte[]> call;
-    private boolean open;
-
-    Watcher(ClientCall<byte[], byte[]> call) {
-      this.call = call;
-    }
-
-    void open(byte[] request) {
-      call.start(this, new Metadata());
-      call.request(1);
-      call.sendMessage(request);
-    }
-
-    @Override
-    public void onMessage(byte[] message) {
-      call.request(1);
-      if (open) {
-        tally.answered(sinceNanos);
-        seen();
-      } else {
-        open = true;
-        created.countDown();
-      }
-    }
-
-    @Override
-    public void onClose(Status status, Metadata trailers) {
-      if (!stopped) {
-        tally.failed(status.toString());
-      }
-    }
   }
 }

@@ -3,8 +3,10 @@
 /// measured servers.
 ///
 /// [ClusterBench] plans a run: the clusters, their order and the repetitions. A [ClientWorkload]
-/// defines the requests; [UnaryLoad], [LeaseLoad] and [WatchLoad] are the three kinds of load. Each
-/// client waits for its answer before it sends the next request.
+/// defines the requests.
+///
+/// [LoadDriver] runs closed and paced loads of asynchronous calls, and [ClientWatches] opens the
+/// watches. [ClosedLoop] runs loads of blocking calls, such as those of the Java client.
 @NullMarked
 package io.concordkv.bench;
 

@@ -93,17 +93,19 @@ class ExistingClusterTest {
       }
       var depths = new ArrayList<Integer>();
       var sent = new CompletableFuture<List<Integer>>();
-      var load =
-          new UnaryLoad(
+      var calls =
+          new UnaryCalls(
               channels,
-              new AnswerCounter(),
               1,
               KVGrpc.getRangeMethod(),
               () -> {
                 depths.add(new Throwable().getStackTrace().length);
-                return depths.size() < 5 || !sent.complete(depths) ? new byte[0] : null;
+                if (depths.size() == 5) {
+                  sent.complete(depths);
+                }
+                return new byte[0];
               });
-      LoadMeasurement.onLoop(channels, load::start);
+      channels.run(calls.load(new AnswerCounter()).limit(5)::start);
       assertThat(sent.get().getLast()).isEqualTo(depths.get(1));
     }
   }

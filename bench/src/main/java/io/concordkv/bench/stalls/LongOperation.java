@@ -51,7 +51,7 @@ enum LongOperation {
       "delete-range-watched",
       store -> {
         store.fill("k", store.count);
-        CountingWatches.ofRange(store, "k");
+        store.watchRange("k");
       },
       store -> delete(store, "k")),
   LARGE_LEASE(
@@ -76,7 +76,7 @@ enum LongOperation {
       "lease-expiry-watched",
       store -> {
         expireSoon(store);
-        CountingWatches.ofKeys(store, "l", tenth(store), 0);
+        store.watchKeys("l", tenth(store), 0);
       },
       LongOperation::awaitExpiry),
   LEASE_EXPIRY_NEW_LEADER(
@@ -215,7 +215,7 @@ enum LongOperation {
   /// Each watch begins before the puts of its key, and reads them from the history.
   private static void watchAll(MeasuredStore store) {
     int size = tenth(store);
-    CountingWatches.ofKeys(store, "w", size, store.revisionBeforeFill() + 1).awaitEvents(size);
+    store.watchKeys("w", size, store.revisionBeforeFill() + 1).awaitEvents(size);
   }
 
   private static void delete(MeasuredStore store, String prefix) {

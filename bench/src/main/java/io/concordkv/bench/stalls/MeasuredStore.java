@@ -3,6 +3,7 @@ package io.concordkv.bench.stalls;
 import com.google.protobuf.ByteString;
 import io.concordkv.bench.BenchCluster;
 import io.concordkv.bench.ClientChannels;
+import io.concordkv.bench.ClientWatches;
 import io.concordkv.bench.ParallelTasks;
 import io.concordkv.bench.RawMethods;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
@@ -13,13 +14,16 @@ import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RequestOp;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
+import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.grpc.CallOptions;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.ClientCalls;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
 import java.util.function.IntToLongFunction;
+import java.util.stream.IntStream;
 
 /// The cluster as the client of the long operations uses it: over connections of its own, apart
 /// from those of the steady client.
@@ -123,6 +127,24 @@ final class MeasuredStore implements AutoCloseable {
         .setRequestPut(
             PutRequest.newBuilder().setKey(key(prefix, number)).setValue(VALUE).setLease(lease))
         .build();
+  }
+
+  /// Watches all keys with `prefix`, until this store is closed.
+  void watchRange(String prefix) {
+    var watch =
+        WatchCreateRequest.newBuilder().setKey(all(prefix).getKey()).setRangeEnd(end(prefix));
+    watch(List.of(watch.build()));
+  }
+
+  /// Creates a watch for each of the first `size` keys, from a revision on; 0: from now on.
+  ClientWatches watchKeys(String prefix, int size, long revision) {
+    var watch = WatchCreateRequest.newBuilder().setStartRevision(revision);
+    return watch(
+        IntStream.range(0, size).mapToObj(i -> watch.setKey(key(prefix, i)).build()).toList());
+  }
+
+  private ClientWatches watch(List<WatchCreateRequest> watches) {
+    return ClientWatches.decoded(_ -> {}, _ -> {}).open(channels.get(0), watches).awaitCreated();
   }
 
   long grant(long id, long seconds) {

@@ -1,15 +1,13 @@
 package io.concordkv.bench.stalls;
 
+import io.concordkv.bench.BenchWaits;
+import io.concordkv.bench.ClosedLoop;
 import io.concordkv.client.ConcordClient;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Locale;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
 
 /// Measures the lag of a running pair under puts of 256 bytes to one shard: `StandbyLagBench
 /// PRIMARY STANDBY SECONDS`. bench/standby-lag.sh starts the pair.
@@ -20,7 +18,7 @@ public record StandbyLagBench(ConcordClient primary, ConcordClient standby, Dura
   private static final Duration SAMPLE = Duration.ofMillis(200);
   private static final long CAUGHT_UP_MILLIS = 1500;
 
-  public static void main(String[] arguments) throws InterruptedException, ExecutionException {
+  public static void main(String[] arguments) throws InterruptedException {
     try (var primary = ConcordClient.open(arguments[0]);
         var standby = ConcordClient.open(arguments[1])) {
       var bench =
@@ -38,7 +36,7 @@ public record StandbyLagBench(ConcordClient primary, ConcordClient standby, Dura
   }
 
   /// Prints a row, and returns the puts a second.
-  private double measure(String name, double rate) throws InterruptedException, ExecutionException {
+  private double measure(String name, double rate) throws InterruptedException {
     long lag;
     do {
       lag = lagMillis();
@@ -46,29 +44,20 @@ public record StandbyLagBench(ConcordClient primary, ConcordClient standby, Dura
     var puts = new AtomicLong();
     var lags = new ArrayList<Long>();
     long start = System.nanoTime();
-    BooleanSupplier runs = () -> System.nanoTime() - start < phase.toNanos();
-    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      var clients = new ArrayList<Future<Boolean>>();
-      for (int i = 0; i < CLIENTS; i++) {
-        clients.add(
-            threads.submit(() -> {
-              while (runs.getAsBoolean()) {
-                long number = puts.getAndIncrement();
-                Thread.sleep(
-                    Duration.ofNanos(start + (long) (number * 1e9 / rate) - System.nanoTime()));
-                var _ = primary.kv().put("key/" + number % KEYS, VALUE);
-              }
-              return true;
-            }));
-      }
-      while (runs.getAsBoolean()) {
-        lags.add(lagMillis());
-      }
-      for (var client : clients) {
-        var _ = client.get();
-      }
+    var load =
+        ClosedLoop.start(
+            CLIENTS,
+            (double) phase.toSeconds(),
+            () -> {
+              long number = puts.getAndIncrement();
+              long dueNanos = start + (long) (number * 1e9 / rate);
+              BenchWaits.await(() -> Thread.sleep(Duration.ofNanos(dueNanos - System.nanoTime())));
+              var _ = primary.kv().put("key/" + number % KEYS, VALUE);
+            });
+    while (System.nanoTime() - start < phase.toNanos()) {
+      lags.add(lagMillis());
     }
-    double reached = puts.get() * 1e9 / (System.nanoTime() - start);
+    double reached = load.join().rate();
     Collections.sort(lags);
     System.out.printf(
         Locale.ROOT,

@@ -1,8 +1,8 @@
 package io.concordkv.bench.tenants;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.bench.BenchWaits;
 import io.concordkv.bench.ClientChannels;
+import io.concordkv.bench.ClientWatches;
 import io.concordkv.bench.RawMethods;
 import io.concordkv.client.transaction.StoreTransactions;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
@@ -11,22 +11,18 @@ import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RequestOp;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
-import io.concordkv.proto.etcdserverpb.WatchGrpc;
-import io.concordkv.proto.etcdserverpb.WatchRequest;
 import io.concordkv.proto.v1.AlterKeyspaceRequest;
 import io.concordkv.proto.v1.CommitRequest;
 import io.concordkv.proto.v1.CreateKeyspaceRequest;
 import io.concordkv.proto.v1.KeyspacesGrpc;
 import io.concordkv.proto.v1.Write;
 import io.grpc.CallOptions;
-import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import java.util.concurrent.CountDownLatch;
+import java.util.Collections;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /// A tenant: a keyspace and a prefix. An etcd ignores the keyspace, so its tenants share the store.
@@ -111,49 +107,19 @@ record BenchTenant(String name) {
     var range = list(folder);
     var create =
         WatchCreateRequest.newBuilder().setKey(range.getKey()).setRangeEnd(range.getRangeEnd());
-    var request = WatchRequest.newBuilder().setCreateRequest(create).build().toByteArray();
-    var call =
-        channels
-            .in(name, connection)
-            .newCall(RawMethods.of(WatchGrpc.getWatchMethod()), CallOptions.DEFAULT);
-    var created = new CountDownLatch(watches);
-    call.start(
-        new ClientCall.Listener<byte[]>() {
-          @Override
-          public void onMessage(byte[] response) {
-            created.countDown();
-          }
-        },
-        new Metadata());
-    call.request(Integer.MAX_VALUE);
-    for (int i = 0; i < watches; i++) {
-      call.sendMessage(request);
-    }
-    BenchWaits.await(() -> {
-      if (!created.await(1, TimeUnit.MINUTES)) {
-        throw new IllegalStateException("the watches of " + name + " have not started");
-      }
-    });
+    ClientWatches.undecoded(() -> {}, _ -> {})
+        .open(channels.in(name, connection), Collections.nCopies(watches, create.build()))
+        .awaitCreated();
   }
 
-  /// Sends one request, and tells `ended` whether it has succeeded.
+  /// Sends one request, and passes its status to `ended`.
   void call(
       ClientChannels channels,
       int connection,
       MethodDescriptor<byte[], byte[]> method,
       byte[] request,
-      Consumer<Boolean> ended) {
+      Consumer<Status> ended) {
     var call = channels.get(connection).newCall(method, CallOptions.DEFAULT);
-    call.start(
-        new ClientCall.Listener<byte[]>() {
-          @Override
-          public void onClose(Status status, Metadata trailers) {
-            ended.accept(status.isOk());
-          }
-        },
-        headers());
-    call.request(1);
-    call.sendMessage(request);
-    call.halfClose();
+    RawMethods.send(call, headers(), request, ended);
   }
 }

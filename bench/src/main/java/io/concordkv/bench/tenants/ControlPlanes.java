@@ -65,7 +65,7 @@ final class ControlPlanes implements AutoCloseable {
         connection,
         writes ? put : range,
         request.toByteArray(),
-        succeeded -> failures.addAndGet(succeeded ? 0 : 1));
+        status -> failures.addAndGet(status.isOk() ? 0 : 1));
   }
 
   long failures() {

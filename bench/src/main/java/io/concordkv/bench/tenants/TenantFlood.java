@@ -1,18 +1,17 @@
 package io.concordkv.bench.tenants;
 
 import com.google.protobuf.MessageLite;
+import io.concordkv.bench.AnswerCounter;
 import io.concordkv.bench.BenchCluster;
 import io.concordkv.bench.ClientChannels;
+import io.concordkv.bench.LoadDriver;
 import io.concordkv.bench.RawMethods;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.v1.StoreGrpc;
 import io.grpc.MethodDescriptor;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
-import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /// Clients of one tenant that send their next request as soon as they have a response.
@@ -33,10 +32,11 @@ final class TenantFlood implements AutoCloseable {
     CONNECTIONS
   }
 
+  private record GroupLoad(ClientChannels channels, AnswerCounter tally, LoadDriver driver) {}
+
   private final BenchTenant tenant;
   private final List<ClientChannels> groups = new ArrayList<>();
-  private final AtomicLong calls = new AtomicLong();
-  private volatile boolean stopped;
+  private final List<GroupLoad> loads = new ArrayList<>();
 
   /// Prepares the data, and starts the load.
   TenantFlood(BenchCluster cluster, BenchTenant tenant, Kind kind) {
@@ -49,10 +49,7 @@ final class TenantFlood implements AutoCloseable {
       case PUTS -> start(1000, KVGrpc.getTxnMethod(), i -> tenant.puts("puts", 64 * i, 64, 16));
       case COMMITS -> {
         tenant.allowTransactions(first);
-        var commit = RawMethods.of(StoreGrpc.getCommitMethod());
-        IntStream.range(0, 1000)
-            .forEach(
-                i -> repeat(first, i, commit, () -> tenant.commit("commits", i).toByteArray()));
+        repeat(1000, StoreGrpc.getCommitMethod(), i -> tenant.commit("commits", i).toByteArray());
       }
       case LISTS -> {
         tenant.fill(first, "lists", 2000, 1024);
@@ -68,48 +65,33 @@ final class TenantFlood implements AutoCloseable {
     }
   }
 
+  /// Starts clients that each repeat one request.
   private void start(int clients, MethodDescriptor<?, ?> method, IntFunction<MessageLite> request) {
-    var raw = RawMethods.of(method);
-    for (var channels : groups) {
-      for (int client = 0; client < clients; client++) {
-        var encoded = request.apply(client).toByteArray();
-        repeat(channels, client, raw, () -> encoded);
-      }
-    }
+    var encoded =
+        IntStream.range(0, clients).mapToObj(i -> request.apply(i).toByteArray()).toList();
+    repeat(clients, method, encoded::get);
   }
 
-  private void repeat(
-      ClientChannels channels,
-      int client,
-      MethodDescriptor<byte[], byte[]> method,
-      Supplier<byte[]> request) {
-    if (stopped) {
-      return;
+  private void repeat(int clients, MethodDescriptor<?, ?> method, IntFunction<byte[]> request) {
+    var raw = RawMethods.of(method);
+    for (var channels : groups) {
+      var tally = new AnswerCounter();
+      LoadDriver.Operation call =
+          (client, ended) -> tenant.call(channels, client, raw, request.apply(client), ended);
+      var driver = LoadDriver.closed(channels, tally, clients, RETRY_MILLIS, call);
+      loads.add(new GroupLoad(channels, tally, driver));
+      channels.run(driver::start);
     }
-    Runnable again = () -> repeat(channels, client, method, request);
-    tenant.call(
-        channels,
-        client,
-        method,
-        request.get(),
-        succeeded -> {
-          if (succeeded) {
-            calls.incrementAndGet();
-            again.run();
-          } else if (!stopped) {
-            var _ = channels.loop().schedule(again, RETRY_MILLIS, TimeUnit.MILLISECONDS);
-          }
-        });
   }
 
   /// The number of successful calls so far.
   long calls() {
-    return calls.get();
+    return loads.stream().mapToLong(load -> load.channels.ask(load.tally::answers)).sum();
   }
 
   @Override
   public void close() {
-    stopped = true;
+    loads.forEach(load -> load.channels.run(load.driver::stop));
     groups.forEach(ClientChannels::close);
   }
 }

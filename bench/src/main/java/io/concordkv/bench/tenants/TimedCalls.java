@@ -1,20 +1,21 @@
 package io.concordkv.bench.tenants;
 
+import io.concordkv.bench.AnswerCounter;
 import io.concordkv.bench.BenchCluster;
 import io.concordkv.bench.ClientChannels;
+import io.concordkv.bench.LoadDriver;
 import io.concordkv.bench.RawMethods;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.grpc.CallOptions;
-import io.grpc.ClientCall;
-import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /// Sends transactions with etcdctl's deadline of 5 s, and records their outcomes. Times are in
 /// seconds since its creation.
@@ -31,7 +32,7 @@ final class TimedCalls {
 
   private final MethodDescriptor<byte[], byte[]> method = RawMethods.of(KVGrpc.getTxnMethod());
   private final Queue<Outcome> outcomes = new ConcurrentLinkedQueue<>();
-  private final AtomicInteger open = new AtomicInteger();
+  private final List<LoadDriver> loads = new ArrayList<>();
   private final long startNanos = System.nanoTime();
   private final ClientChannels channels;
   private final BenchTenant tenant;
@@ -50,51 +51,52 @@ final class TimedCalls {
 
   /// Sends at a fixed rate on all connections, whatever the responses are. Blocks.
   TimedCalls openLoop(double perSecond, double seconds) {
-    double first = now();
-    for (int i = 0; i < perSecond * seconds; i++) {
-      LockSupport.parkNanos((long) (1e9 * (first + i / perSecond - now())));
-      send(i % channels.count(), 0);
-    }
+    var load = LoadDriver.paced(channels, new AnswerCounter(), perSecond, this::send);
+    start(load.limit((long) Math.ceil(perSecond * seconds)));
+    awaitAll(LoadDriver::stopped);
     return this;
   }
 
   /// Keeps `calls` in flight on each connection. Returns at once.
   TimedCalls closedLoop(int calls, double seconds) {
-    for (int i = 0; i < calls * channels.count(); i++) {
-      send(i % channels.count(), seconds);
-    }
+    var load =
+        LoadDriver.closed(channels, new AnswerCounter(), calls * channels.count(), 0, this::send);
+    start(load);
+    var _ =
+        channels
+            .loop()
+            .schedule(load::stop, (long) (1e9 * (seconds - now())), TimeUnit.NANOSECONDS);
     return this;
   }
 
-  private void send(int connection, double repeatUntil) {
+  private void start(LoadDriver load) {
+    loads.add(load);
+    channels.run(load::start);
+  }
+
+  private void send(int number, Consumer<Status> ended) {
+    int connection = number % channels.count();
     double sent = now();
-    open.incrementAndGet();
-    var call =
-        channels
-            .get(connection)
-            .newCall(method, CallOptions.DEFAULT.withDeadlineAfter(5, TimeUnit.SECONDS));
-    call.start(
-        new ClientCall.Listener<byte[]>() {
-          @Override
-          public void onClose(Status status, Metadata trailers) {
-            outcomes.add(new Outcome(connection, sent, now(), status.getCode()));
-            if (now() < repeatUntil) {
-              send(connection, repeatUntil);
-            }
-            open.decrementAndGet();
-          }
-        },
-        tenant.headers());
-    call.request(1);
-    call.sendMessage(request);
-    call.halfClose();
+    var options = CallOptions.DEFAULT.withDeadlineAfter(5, TimeUnit.SECONDS);
+    RawMethods.send(
+        channels.get(connection).newCall(method, options),
+        tenant.headers(),
+        request,
+        status -> {
+          outcomes.add(new Outcome(connection, sent, now(), status.getCode()));
+          ended.accept(status);
+        });
   }
 
   /// Waits for the end of all calls.
   List<Outcome> await() {
-    while (open.get() > 0) {
+    awaitAll(LoadDriver::idle);
+    return List.copyOf(outcomes);
+  }
+
+  private void awaitAll(Predicate<LoadDriver> condition) {
+    while (!channels.ask(() -> loads.stream().allMatch(condition))) {
       BenchCluster.pause(10);
     }
-    return List.copyOf(outcomes);
   }
 }
