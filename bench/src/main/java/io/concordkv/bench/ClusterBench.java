@@ -61,7 +61,7 @@ public final class ClusterBench {
   }
 
   /// As [#refuseOurselves(BenchmarkSettings, Path)], for the program `etcd`.
-  public static void refuseOurselves(Path etcd, Path root) throws IOException {
+  static void refuseOurselves(Path etcd, Path root) throws IOException {
     if (!Files.isExecutable(etcd)) {
       throw new IllegalArgumentException("ETCD=" + etcd + " is not a program");
     }
@@ -93,8 +93,8 @@ public final class ClusterBench {
   private void measureFirstMinute() {
     var first = new FirstMinute(settings.targets(), settings.directory(), settings.access().tls());
     first.run(settings.steps(), settings.rounds());
+    first.print();
     System.out.println();
-    System.out.println(first.table());
   }
 
   private void measureWarm() {

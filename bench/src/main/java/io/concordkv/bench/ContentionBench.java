@@ -39,11 +39,10 @@ final class ContentionBench {
       boolean adds) {}
 
   void run() throws IOException {
-    var etcd = System.getenv().getOrDefault("ETCD", "");
+    var etcd = BenchVariables.etcd();
     var before = System.getenv().getOrDefault("BEFORE", "");
-    if (!etcd.isEmpty()) {
-      ClusterBench.refuseOurselves(Path.of(etcd).toAbsolutePath(), BenchCluster.root());
-      try (var cluster = start("etcd", Path.of(etcd).toAbsolutePath());
+    if (etcd != null) {
+      try (var cluster = start("etcd", etcd);
           var client = ConcordClient.open(options(cluster))) {
         measure(new Target("etcd", cluster, client, block -> stm(client, block), false));
       }

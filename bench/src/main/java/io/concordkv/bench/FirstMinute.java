@@ -2,6 +2,8 @@ package io.concordkv.bench;
 
 import io.concordkv.bench.process.ProcessMemory;
 import io.concordkv.bench.process.ServerCpu;
+import io.concordkv.bench.report.Medians;
+import io.concordkv.bench.report.TablePrinter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -242,36 +244,21 @@ final class FirstMinute {
         Locale.ROOT, "%s: %s %.1f %s%n", target.name, figure.label, value, figure.unit);
   }
 
-  /// The medians, a row for each figure that was taken, and the ratio of the first system to the
-  /// second one.
-  String table() {
-    var text = new StringBuilder("| | unit |");
-    targets.forEach(target -> text.append(' ').append(target.name).append(" |"));
-    text.append(targets.size() > 1 ? " ratio |\n" : "\n").append("|---|---|");
-    text.append("---:|".repeat(targets.size() > 1 ? targets.size() + 1 : 1)).append('\n');
+  /// Prints the medians, a row for each figure that was taken, and the ratio of the first system to
+  /// the second one.
+  void print() {
+    var table = new TablePrinter(System.out);
     figures.forEach((figure, systems) -> {
-      text.append("| ").append(figure.label).append(" | ").append(figure.unit).append(" |");
-      var medians =
-          targets.stream()
-              .mapToDouble(target -> median(systems.getOrDefault(target.name, List.of())))
-              .toArray();
-      for (double median : medians) {
-        text.append(String.format(Locale.ROOT, median < 100 ? " %.1f |" : " %,.0f |", median));
+      table.text("", figure.label).text("unit", figure.unit);
+      var medians = new ArrayList<Double>();
+      for (var target : targets) {
+        medians.add(Medians.of(systems.getOrDefault(target.name, List.of())));
+        table.number(target.name, medians.getLast());
       }
-      if (medians.length > 1) {
-        text.append(String.format(Locale.ROOT, " %.2f |", medians[0] / medians[1]));
+      if (medians.size() > 1) {
+        table.number("ratio", medians.get(0) / medians.get(1), 2);
       }
-      text.append('\n');
+      table.endRow();
     });
-    return text.toString();
-  }
-
-  static double median(List<Double> values) {
-    var sorted = values.stream().mapToDouble(Double::doubleValue).sorted().toArray();
-    if (sorted.length == 0) {
-      return Double.NaN;
-    }
-    int middle = sorted.length / 2;
-    return sorted.length % 2 == 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
   }
 }

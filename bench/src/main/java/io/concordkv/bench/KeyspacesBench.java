@@ -34,20 +34,17 @@ public final class KeyspacesBench {
   }
 
   public static void main(String[] arguments) throws IOException {
-    var etcd = System.getenv().getOrDefault("ETCD", "");
-    int count = BenchVariables.number("COUNT", etcd.isEmpty() ? 1000 : 20);
-    if (!etcd.isEmpty()) {
-      ClusterBench.refuseOurselves(Path.of(etcd).toAbsolutePath(), BenchCluster.root());
-      if (count > MAX_ETCD_CLUSTERS) {
-        System.err.println(
-            "each etcd cluster has three processes: give a COUNT up to " + MAX_ETCD_CLUSTERS);
-        System.exit(2);
-      }
+    var etcd = BenchVariables.etcd();
+    int count = BenchVariables.number("COUNT", etcd == null ? 1000 : 20);
+    if (etcd != null && count > MAX_ETCD_CLUSTERS) {
+      System.err.println(
+          "each etcd cluster has three processes: give a COUNT up to " + MAX_ETCD_CLUSTERS);
+      System.exit(2);
     }
     var bench = new KeyspacesBench(count);
     bench.measureKeyspaces();
-    if (!etcd.isEmpty()) {
-      bench.measureClusters(Path.of(etcd).toAbsolutePath());
+    if (etcd != null) {
+      bench.measureClusters(etcd);
     }
     System.exit(0);
   }

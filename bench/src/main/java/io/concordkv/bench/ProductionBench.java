@@ -1,5 +1,7 @@
 package io.concordkv.bench;
 
+import io.concordkv.bench.report.Medians;
+import io.concordkv.bench.report.TablePrinter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -9,8 +11,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /// Compares clusters with mutual TLS and values of 2 KiB. docs/benchmarks.md has the method.
 ///
@@ -33,11 +33,6 @@ final class ProductionBench {
     }
   }
 
-  private static String variable(String name, String fallback) {
-    var text = System.getenv().getOrDefault(name, "");
-    return text.isEmpty() ? fallback : text;
-  }
-
   private void addTarget(String name, String path) {
     if (path.isEmpty()) {
       return;
@@ -56,14 +51,14 @@ final class ProductionBench {
   }
 
   private void run() throws IOException, GeneralSecurityException {
-    var steps = ProductionRun.Step.parse(variable("STEPS", ""));
+    var steps = ProductionRun.Step.parse(BenchVariables.text("STEPS", ""));
     int rounds = BenchVariables.number("ROUNDS", 2);
     if (rounds < 1) {
       throw new IllegalArgumentException("ROUNDS must be at least 1");
     }
-    addTarget("ConcordKV", variable("OURS", BenchCluster.root() + "/bin/etcd"));
-    addTarget("etcd", variable("ETCD", ""));
-    addTarget("before", variable("BEFORE", ""));
+    addTarget("ConcordKV", BenchVariables.text("OURS", BenchCluster.root() + "/bin/etcd"));
+    addTarget("etcd", BenchVariables.text("ETCD", ""));
+    addTarget("before", BenchVariables.text("BEFORE", ""));
     var certificates = BenchCertificates.write(BenchCluster.directory("certificates"));
     ProductionRun.warmUpClient(targets.getFirst(), certificates);
     for (int round = 0; round < rounds; round++) {
@@ -85,26 +80,17 @@ final class ProductionBench {
 
   private void print() {
     var names = targets.stream().map(FirstMinute.Target::name).toList();
-    var ratios = names.stream().skip(1).map(name -> "ratio to " + name);
-    printRow("lower is better", Stream.concat(names.stream(), ratios));
-    System.out.println("|---|" + "---:|".repeat(2 * names.size() - 1));
+    var table = new TablePrinter(System.out);
     figures.forEach((row, systems) -> {
-      var medians = systems.values().stream().map(FirstMinute::median).toList();
-      printRow(
-          row,
-          Stream.concat(
-              medians.stream()
-                  .map(each -> String.format(Locale.ROOT, each < 100 ? "%.1f" : "%,.0f", each)),
-              medians.stream()
-                  .skip(1)
-                  .map(each ->
-                      each == 0
-                          ? ""
-                          : String.format(Locale.ROOT, "%.2f", medians.getFirst() / each))));
+      var medians = systems.values().stream().map(Medians::of).toList();
+      table.text("lower is better", row);
+      for (int i = 0; i < names.size(); i++) {
+        table.number(names.get(i), medians.get(i));
+      }
+      for (int i = 1; i < names.size(); i++) {
+        table.number("ratio to " + names.get(i), medians.getFirst() / medians.get(i), 2);
+      }
+      table.endRow();
     });
-  }
-
-  private static void printRow(String label, Stream<String> cells) {
-    System.out.println("| " + label + cells.collect(Collectors.joining(" | ", " | ", " |")));
   }
 }

@@ -2,6 +2,7 @@ package io.concordkv.bench;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.bench.process.ServerCpu;
+import io.concordkv.bench.report.Medians;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
@@ -181,7 +182,7 @@ final class ProductionRun {
     report.accept("rolling restart: p99 of puts, ms", millisAt(tally, 99));
     report.accept("the same: slowest put, ms", millisAt(tally, 100));
     report.accept("the same: retried calls", putCalls.retries() + pageCalls.retries());
-    report.accept("the same: start of a member until healthy, ms", FirstMinute.median(starts));
+    report.accept("the same: start of a member until healthy, ms", Medians.of(starts));
   }
 
   /// Returns the milliseconds from the start of the new process until it is healthy.

@@ -117,7 +117,7 @@ public final class EnginesBench {
       System.out.println(
           "the machine alone, calls that only compute: p50/p99/p99.9 " + calm.latencies() + " us");
       System.out.println("it interrupts a thread " + calm.interruptions());
-      System.out.print(tables.text());
+      tables.print();
     }
   }
 

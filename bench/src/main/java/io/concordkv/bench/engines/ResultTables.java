@@ -1,5 +1,7 @@
 package io.concordkv.bench.engines;
 
+import io.concordkv.bench.report.Medians;
+import io.concordkv.bench.report.TablePrinter;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -7,7 +9,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
 
-/// Formats the results as Markdown tables with one column per target.
+/// Prints the results as Markdown tables with one column per target.
 final class ResultTables {
   private final Map<String, List<TargetPass>> passes = new LinkedHashMap<>();
   private final Map<String, KilledStore> killed = new LinkedHashMap<>();
@@ -20,24 +22,24 @@ final class ResultTables {
     killed.put(contender.name(), found);
   }
 
-  String text() {
+  void print() {
     var workloads = rows(pass -> pass.figures().keySet());
-    return table("operations per second", workloads, this::throughput)
-        + table("CPU time per operation, us", workloads, this::cpu)
-        + table("p50 / p99 / p99.9 of a call, us", workloads, this::latencies)
-        + table(
-            "space and time",
-            List.of(
-                TargetPass.HEAP,
-                TargetPass.DISK,
-                TargetPass.AMPLIFICATION,
-                TargetPass.SUSTAINED_DISK,
-                TargetPass.SUSTAINED_AMPLIFICATION,
-                TargetPass.SETTLE,
-                TargetPass.REOPEN,
-                "after a kill: opens in ms",
-                "after a kill: share found"),
-            this::size);
+    print("operations per second", workloads, this::throughput);
+    print("CPU time per operation, us", workloads, this::cpu);
+    print("p50 / p99 / p99.9 of a call, us", workloads, this::latencies);
+    print(
+        "space and time",
+        List.of(
+            TargetPass.HEAP,
+            TargetPass.DISK,
+            TargetPass.AMPLIFICATION,
+            TargetPass.SUSTAINED_DISK,
+            TargetPass.SUSTAINED_AMPLIFICATION,
+            TargetPass.SETTLE,
+            TargetPass.REOPEN,
+            "after a kill: opens in ms",
+            "after a kill: share found"),
+        this::size);
   }
 
   private List<String> rows(Function<TargetPass, Iterable<String>> names) {
@@ -56,18 +58,13 @@ final class ResultTables {
     String text(String name, String row);
   }
 
-  private String table(String title, List<String> rows, Cell cell) {
-    var text = new StringBuilder("\n| " + title + " | ");
-    text.append(String.join(" | ", passes.keySet())).append(" |\n|---|");
-    text.append("---:|".repeat(passes.size())).append('\n');
+  private void print(String title, List<String> rows, Cell cell) {
+    var table = new TablePrinter(System.out);
     for (var row : rows) {
-      text.append("| ").append(row).append(" |");
-      for (var name : passes.keySet()) {
-        text.append(' ').append(cell.text(name, row)).append(" |");
-      }
-      text.append('\n');
+      table.text(title, row);
+      passes.keySet().forEach(name -> table.figure(name, cell.text(name, row)));
+      table.endRow();
     }
-    return text.toString();
   }
 
   private String throughput(String name, String workload) {
@@ -124,7 +121,7 @@ final class ResultTables {
         : String.format(
             Locale.ROOT,
             row.startsWith(TargetPass.AMPLIFICATION) ? "%.2f" : "%.0f",
-            WorkloadResult.median(rounds, Double::doubleValue));
+            Medians.of(rounds));
   }
 
   private static String rate(double value) {

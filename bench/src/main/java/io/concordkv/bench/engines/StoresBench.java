@@ -1,13 +1,15 @@
 package io.concordkv.bench.engines;
 
 import io.concordkv.base.Check;
+import io.concordkv.bench.BenchVariables;
+import io.concordkv.bench.report.Medians;
+import io.concordkv.bench.report.TablePrinter;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.stream.IntStream;
 
@@ -25,32 +27,27 @@ public final class StoresBench {
   /// A child gets its step, its store and its directory as arguments.
   public static void main(String[] arguments) throws IOException, InterruptedException {
     if (arguments.length == 0) {
-      compare(text("TARGETS", "ConcordDb-lsm,rocksdb-lz4").split(",", -1));
+      compare(BenchVariables.text("TARGETS", "ConcordDb-lsm,rocksdb-lz4").split(",", -1));
       return;
     }
     var workloads =
         new StoreWorkloads(
             AvailableTargets.named(arguments[1]).getFirst(),
-            Integer.parseInt(text("COUNT", "10000000")),
+            BenchVariables.number("COUNT", 10_000_000),
             Path.of(arguments[2]));
     if (arguments[0].equals(RUN)) {
-      workloads.run(text("FILL", "random").equals("ordered"));
+      workloads.run(BenchVariables.text("FILL", "random").equals("ordered"));
     } else {
       workloads.reopen();
     }
-  }
-
-  private static String text(String variable, String fallback) {
-    var text = System.getenv().getOrDefault(variable, "");
-    return text.isEmpty() ? fallback : text;
   }
 
   private static void compare(String[] stores) throws IOException, InterruptedException {
     Check.that(stores.length == 2, "TARGETS names two stores");
     // The figures by row, in turn of the first and the second store.
     var rows = new LinkedHashMap<String, List<Double>>();
-    try (var folders = new TargetDirectories(text("BENCH_DIR", "bench/target"))) {
-      for (int round = Integer.parseInt(text("ROUNDS", "1")); round > 0; round--) {
+    try (var folders = new TargetDirectories(BenchVariables.text("BENCH_DIR", "bench/target"))) {
+      for (int round = BenchVariables.number("ROUNDS", 1); round > 0; round--) {
         for (var store : stores) {
           var directory = folders.fresh();
           runChild(RUN, store, directory, rows);
@@ -59,19 +56,22 @@ public final class StoresBench {
         }
       }
     }
-    System.out.printf(
-        "| lower is better | %s | %s | ratio |%n|---|---:|---:|---:|%n", stores[0], stores[1]);
+    var table = new TablePrinter(System.out);
     rows.forEach((name, figures) -> {
       double first = median(figures, 0);
       double second = median(figures, 1);
-      System.out.printf(
-          Locale.ROOT, "| %s | %.1f | %.1f | %.2f |%n", name, first, second, first / second);
+      table
+          .text("lower is better", name)
+          .number(stores[0], first, 1)
+          .number(stores[1], second, 1)
+          .number("ratio", first / second, 2)
+          .endRow();
     });
   }
 
   private static double median(List<Double> figures, int store) {
     var rounds = IntStream.range(0, figures.size() / 2).boxed().toList();
-    return WorkloadResult.median(rounds, round -> figures.get(2 * round + store));
+    return Medians.of(rounds, round -> figures.get(2 * round + store));
   }
 
   private static void runChild(

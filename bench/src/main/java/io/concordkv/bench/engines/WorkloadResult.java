@@ -1,7 +1,7 @@
 package io.concordkv.bench.engines;
 
+import io.concordkv.bench.report.Medians;
 import java.util.List;
-import java.util.function.ToDoubleFunction;
 import org.HdrHistogram.Histogram;
 
 /// The result of a workload. If a call handles several pairs, throughput and CPU time are per pair,
@@ -29,16 +29,10 @@ record WorkloadResult(
   /// Returns the median of each number separately.
   static WorkloadResult median(List<WorkloadResult> rounds) {
     return new WorkloadResult(
-        median(rounds, WorkloadResult::opsPerSecond),
-        median(rounds, WorkloadResult::cpuMicros),
-        median(rounds, WorkloadResult::p50Micros),
-        median(rounds, WorkloadResult::p99Micros),
-        median(rounds, WorkloadResult::p999Micros));
-  }
-
-  static <T> double median(List<T> rounds, ToDoubleFunction<T> number) {
-    var sorted = rounds.stream().mapToDouble(number).sorted().toArray();
-    int middle = sorted.length / 2;
-    return sorted.length % 2 == 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
+        Medians.of(rounds, WorkloadResult::opsPerSecond),
+        Medians.of(rounds, WorkloadResult::cpuMicros),
+        Medians.of(rounds, WorkloadResult::p50Micros),
+        Medians.of(rounds, WorkloadResult::p99Micros),
+        Medians.of(rounds, WorkloadResult::p999Micros));
   }
 }

@@ -3,14 +3,16 @@ package io.concordkv.bench.kubernetes;
 import io.concordkv.bench.BenchCluster;
 import io.concordkv.bench.BenchVariables;
 import io.concordkv.bench.ClusterAccess;
-import io.concordkv.bench.ClusterBench;
+import io.concordkv.bench.report.TablePrinter;
 import io.concordkv.proto.v1.CreateKeyspaceRequest;
 import io.concordkv.proto.v1.KeyspacesGrpc;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.function.BiConsumer;
 
 /// Sends the requests of Kubernetes to one member, and prints a table for each size.
@@ -26,38 +28,39 @@ public final class KubernetesBench {
   private KubernetesBench() {}
 
   public static void main(String[] arguments) throws IOException {
-    var etcd = System.getenv().getOrDefault("ETCD", "");
-    var known = etcd.isEmpty() ? List.of("default", KEYSPACE) : List.of("default", KEYSPACE, ETCD);
+    var etcd = BenchVariables.etcd();
+    var known = etcd == null ? List.of("default", KEYSPACE) : List.of("default", KEYSPACE, ETCD);
     var targets = list("TARGETS", String.join(",", known));
     var counts = list("COUNT", "15000,150000");
     if (!known.containsAll(targets)
         || !counts.stream().allMatch(each -> each.matches("[1-9]\\d{2,7}"))) {
       System.err.println("bench: TARGETS takes " + known + ", and COUNT numbers from 100 on");
       System.exit(2);
-    } else if (!etcd.isEmpty()) {
-      ClusterBench.refuseOurselves(Path.of(etcd), BenchCluster.root());
     }
+    var table = new TablePrinter(System.out);
     for (var count : counts) {
-      var rows = new LinkedHashMap<String, String>();
+      var rows = new LinkedHashMap<String, List<Double>>();
       for (var target : targets) {
         var binary =
             target.equals(ETCD)
-                ? Path.of(etcd).toAbsolutePath()
+                ? Objects.requireNonNull(etcd)
                 : BenchCluster.root().resolve("bin/etcd");
         measure(
             target,
             binary,
             Integer.parseInt(count),
             (name, value) -> {
-              var text = String.format(Locale.ROOT, value < 100 ? "%.1f" : "%,.0f", value);
-              System.err.printf("%s, %s pods, %s: %s%n", target, count, name, text);
-              rows.merge(name, " " + text + " |", String::concat);
+              System.err.printf(Locale.ROOT, "%s, %s pods, %s: %.1f%n", target, count, name, value);
+              rows.computeIfAbsent(name, _ -> new ArrayList<>()).add(value);
             });
       }
-      System.out.printf(
-          "%n| %s pods | %s |%n|---|%s%n",
-          count, String.join(" | ", targets), "---:|".repeat(targets.size()));
-      rows.forEach((name, cells) -> System.out.println("| " + name + " |" + cells));
+      rows.forEach((name, values) -> {
+        table.text(count + " pods", name);
+        for (int i = 0; i < targets.size(); i++) {
+          table.number(targets.get(i), i < values.size() ? values.get(i) : Double.NaN);
+        }
+        table.endRow();
+      });
     }
     System.exit(0);
   }

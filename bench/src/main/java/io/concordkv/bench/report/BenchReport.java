@@ -5,7 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.function.Function;
+import java.util.function.BiConsumer;
 import java.util.function.ToDoubleFunction;
 
 /// All results of a run, as tables and as JSON lines. The tables have medians. The row of another
@@ -16,13 +16,12 @@ public final class BenchReport {
 
   /// @param first the rounds of the first system; empty in its own row
   private record Row(List<LoadFigures> rounds, List<LoadFigures> first) {
-    String median(String format, ToDoubleFunction<LoadFigures> figure) {
-      return number(format, LoadFigures.median(rounds, figure), "");
+    double median(ToDoubleFunction<LoadFigures> figure) {
+      return Medians.of(rounds, figure);
     }
 
-    String ratio(ToDoubleFunction<LoadFigures> figure) {
-      double ratio = LoadFigures.median(first, figure) / LoadFigures.median(rounds, figure);
-      return number("%.2f", ratio, "");
+    double ratio(ToDoubleFunction<LoadFigures> figure) {
+      return Medians.of(first, figure) / median(figure);
     }
   }
 
@@ -41,60 +40,58 @@ public final class BenchReport {
 
   /// Returns the throughput, the latencies and the CPU time.
   public String table(List<String> systems) {
-    return """
-    | workload | clients | system | ops/s | p50 ms | p99 ms | server CPU us/op | ops/s ratio | CPU ratio | errors |
-    |---|---:|---|---:|---:|---:|---:|---:|---:|---:|
-    """
-        + rows(systems, BenchReport::speeds);
+    return rows(systems, BenchReport::speeds);
   }
 
-  private static List<String> speeds(Row row) {
-    return List.of(
-        row.median("%,.0f", LoadFigures::opsPerSecond),
-        row.median("%.2f", LoadFigures::p50Millis),
-        row.median("%.2f", LoadFigures::p99Millis),
-        row.median("%.1f", LoadFigures::serverMicros),
-        row.ratio(LoadFigures::opsPerSecond),
-        row.ratio(LoadFigures::serverMicros),
-        Long.toString(row.rounds.stream().mapToLong(LoadFigures::errors).sum()));
+  private static void speeds(TablePrinter table, Row row) {
+    table
+        .number("ops/s", row.median(LoadFigures::opsPerSecond), 0)
+        .number("p50 ms", row.median(LoadFigures::p50Millis), 2)
+        .number("p99 ms", row.median(LoadFigures::p99Millis), 2)
+        .number("server CPU us/op", row.median(LoadFigures::serverMicros), 1)
+        .number("ops/s ratio", row.ratio(LoadFigures::opsPerSecond), 2)
+        .number("CPU ratio", row.ratio(LoadFigures::serverMicros), 2)
+        .count("errors", row.rounds.stream().mapToLong(LoadFigures::errors).sum());
   }
 
   /// Returns the time of the leader's loop and the allocated memory.
   public String costTable(List<String> systems) {
-    return """
-    | workload | clients | system | leader's loop us/op | allocated bytes/op | loop ratio | allocation ratio |
-    |---|---:|---|---:|---:|---:|---:|
-    """
-        + rows(systems, BenchReport::costs)
+    return rows(systems, BenchReport::costs)
         + (rounds.values().stream().anyMatch(BenchReport::isLoopShared) ? SHARED_LOOP : "");
   }
 
-  private static List<String> costs(Row row) {
-    return List.of(
-        row.median(isLoopShared(row.rounds) ? "%.1f *" : "%.1f", each -> each.cost().loopMicros()),
-        row.median("%,.0f", each -> each.cost().allocatedBytes()),
-        row.ratio(each -> each.cost().loopMicros()),
-        row.ratio(each -> each.cost().allocatedBytes()));
+  private static void costs(TablePrinter table, Row row) {
+    double loopMicros = row.median(each -> each.cost().loopMicros());
+    table
+        .figure(
+            "leader's loop us/op",
+            number(isLoopShared(row.rounds) ? "%.1f *" : "%.1f", loopMicros, ""))
+        .number("allocated bytes/op", row.median(each -> each.cost().allocatedBytes()), 0)
+        .number("loop ratio", row.ratio(each -> each.cost().loopMicros()), 2)
+        .number("allocation ratio", row.ratio(each -> each.cost().allocatedBytes()), 2);
   }
 
   private static boolean isLoopShared(List<LoadFigures> rounds) {
     return rounds.stream().anyMatch(each -> each.cost().loopShared());
   }
 
-  private String rows(List<String> systems, Function<Row, List<String>> columns) {
-    var text = new StringBuilder();
-    rounds.forEach((cell, first) -> {
-      if (!cell.system.equals(systems.getFirst())) {
-        return;
-      }
-      for (var system : systems) {
-        var own = rounds.getOrDefault(new Cell(system, cell.workload, cell.clients), List.of());
-        var row = new Row(own, system.equals(cell.system) ? List.of() : first);
-        text.append("| " + cell.workload + " | " + cell.clients + " | " + system + " | ");
-        text.append(String.join(" | ", columns.apply(row))).append(" |\n");
-      }
-    });
-    return text.toString();
+  private String rows(List<String> systems, BiConsumer<TablePrinter, Row> columns) {
+    return TablePrinter.format(table ->
+        rounds.forEach((cell, first) -> {
+          if (!cell.system.equals(systems.getFirst())) {
+            return;
+          }
+          for (var system : systems) {
+            var own = rounds.getOrDefault(new Cell(system, cell.workload, cell.clients), List.of());
+            var row = new Row(own, system.equals(cell.system) ? List.of() : first);
+            table
+                .text("workload", cell.workload)
+                .figure("clients", Integer.toString(cell.clients))
+                .text("system", system);
+            columns.accept(table, row);
+            table.endRow();
+          }
+        }));
   }
 
   private static String number(String format, double value, String unknown) {

@@ -1,7 +1,5 @@
 package io.concordkv.bench.report;
 
-import java.util.List;
-import java.util.function.ToDoubleFunction;
 import org.HdrHistogram.Histogram;
 
 /// The result of one measurement.
@@ -39,15 +37,5 @@ public record LoadFigures(
 
   public double serverMicros() {
     return cost.serverMicros;
-  }
-
-  /// The median of the known figures; NaN without one.
-  static double median(List<LoadFigures> rounds, ToDoubleFunction<LoadFigures> figure) {
-    var sorted = rounds.stream().mapToDouble(figure).filter(Double::isFinite).sorted().toArray();
-    if (sorted.length == 0) {
-      return Double.NaN;
-    }
-    int middle = sorted.length / 2;
-    return sorted.length % 2 == 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
   }
 }

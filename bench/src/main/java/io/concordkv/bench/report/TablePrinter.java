@@ -1,9 +1,12 @@
 package io.concordkv.bench.report;
 
+import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -20,17 +23,36 @@ public final class TablePrinter {
     this.out = out;
   }
 
+  /// Returns the text of the tables that `rows` prints.
+  public static String format(Consumer<TablePrinter> rows) {
+    var text = new ByteArrayOutputStream();
+    rows.accept(new TablePrinter(new PrintStream(text, true, StandardCharsets.UTF_8)));
+    return text.toString(StandardCharsets.UTF_8).stripLeading();
+  }
+
   /// Adds a left-aligned cell to the current row.
   public TablePrinter text(String column, String value) {
     row.add(new Cell(column, "---", value));
     return this;
   }
 
-  /// Adds a right-aligned cell with `decimals` digits after the point. It is empty for NaN.
-  public TablePrinter number(String column, double value, int decimals) {
-    var text = Double.isNaN(value) ? "" : String.format(Locale.ROOT, "%,." + decimals + "f", value);
-    row.add(new Cell(column, "---:", text));
+  /// Adds a right-aligned cell to the current row.
+  public TablePrinter figure(String column, String value) {
+    row.add(new Cell(column, "---:", value));
     return this;
+  }
+
+  /// Adds a right-aligned cell with `decimals` digits after the point. It is empty for NaN and for
+  /// infinite values.
+  public TablePrinter number(String column, double value, int decimals) {
+    return figure(
+        column,
+        Double.isFinite(value) ? String.format(Locale.ROOT, "%,." + decimals + "f", value) : "");
+  }
+
+  /// Adds a number with one digit after the point if it is below 100, and otherwise with none.
+  public TablePrinter number(String column, double value) {
+    return number(column, value, value < 100 ? 1 : 0);
   }
 
   /// Adds a right-aligned cell with a whole number.

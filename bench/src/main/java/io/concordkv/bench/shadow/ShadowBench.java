@@ -4,8 +4,8 @@ import com.google.protobuf.ByteString;
 import io.concordkv.bench.BenchCluster;
 import io.concordkv.bench.BenchVariables;
 import io.concordkv.bench.ClusterAccess;
-import io.concordkv.bench.ClusterBench;
 import io.concordkv.bench.ParallelTasks;
+import io.concordkv.bench.report.TablePrinter;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
@@ -27,6 +27,7 @@ import java.util.stream.Stream;
 public final class ShadowBench {
   private static final Duration SECOND = Duration.ofSeconds(1);
   private static final int LEASES = 5000;
+  private static final TablePrinter TABLE = new TablePrinter(System.out);
 
   private final Path etcd;
   private final int rate = positive("RATE", BenchVariables.number("RATE", 1000));
@@ -38,7 +39,7 @@ public final class ShadowBench {
   private ShadowBench(Path etcd, String sizes) {
     this.etcd = etcd;
     this.sizes =
-        Stream.of((sizes.isEmpty() ? "20000,200000" : sizes).split(",", -1))
+        Stream.of(sizes.split(",", -1))
             .map(size -> positive("COUNT", Integer.parseInt(size)))
             .toList();
   }
@@ -51,14 +52,12 @@ public final class ShadowBench {
   }
 
   public static void main(String[] arguments) throws IOException {
-    var etcd = System.getenv().getOrDefault("ETCD", "");
     try {
-      if (etcd.isEmpty()) {
+      var etcd = BenchVariables.etcd();
+      if (etcd == null) {
         throw new IllegalArgumentException("give the program of etcd: ETCD=path");
       }
-      ClusterBench.refuseOurselves(Path.of(etcd), BenchCluster.root());
-      new ShadowBench(Path.of(etcd).toAbsolutePath(), System.getenv().getOrDefault("COUNT", ""))
-          .run();
+      new ShadowBench(etcd, BenchVariables.text("COUNT", "20000,200000")).run();
     } catch (IllegalArgumentException mistake) {
       System.err.println("bench: " + mistake.getMessage());
       System.exit(2);
@@ -70,7 +69,7 @@ public final class ShadowBench {
     var ours = BenchCluster.root().resolve("bin/etcd");
     var directory = BenchCluster.directory("shadow");
     try (var concord = BenchCluster.start("concordkv", ours, directory, ClusterAccess.OPEN)) {
-      System.out.println("| measurement | result |\n|---|---:|");
+
       if (includes("forward")) {
         measureForward(concord);
       }
@@ -135,11 +134,16 @@ public final class ShadowBench {
     var ratios =
         IntStream.range(0, rounds).mapToDouble(i -> with[i] / without[i]).sorted().toArray();
     row(
-        "CPU time of etcd for each put, without and with a follower | %.0f and %.0f microseconds",
-        median(without), median(with));
+        "CPU time of etcd for each put, without and with a follower",
+        "%.0f and %.0f microseconds",
+        median(without),
+        median(with));
     row(
-        "the ratio: median, and range of %d rounds | %.2f (%.2f to %.2f)",
-        rounds, median(ratios), ratios[0], ratios[rounds - 1]);
+        "the ratio: median, and range of " + rounds + " rounds",
+        "%.2f (%.2f to %.2f)",
+        median(ratios),
+        ratios[0],
+        ratios[rounds - 1]);
   }
 
   private double cpuMicrosForEachPut(ShadowPair pair) {
@@ -165,8 +169,10 @@ public final class ShadowBench {
     Arrays.setAll(lags, i -> (atCopy.nanos()[i] - atSource.nanos()[i]) / 1e6);
     Arrays.sort(lags);
     row(
-        "%s at %.0f puts a second: median and p99 | %.0f and %.0f ms",
-        what, puts.perSecond(), median(lags), lags[(int) (count * 0.99)]);
+        what + " at " + Math.round(puts.perSecond()) + " puts a second: median and p99",
+        "%.0f and %.0f ms",
+        median(lags),
+        lags[(int) (count * 0.99)]);
   }
 
   private void measureSwitch(ShadowPair pair, int keys) {
@@ -186,9 +192,11 @@ public final class ShadowBench {
     long pauseMillis = pause.join().toMillis();
     double seconds = (System.nanoTime() - startNanos) / 1e9;
     row(
-        "switch with %,d keys: pause of a writer, reported pause, whole command | %d ms, %d ms,"
-            + " %.1f s",
-        keys, pauseMillis, pair.requireEqual().getPauseMillis(), seconds);
+        "switch with " + grouped(keys) + " keys: pause of a writer, reported pause, whole command",
+        "%d ms, %d ms, %.1f s",
+        pauseMillis,
+        pair.requireEqual().getPauseMillis(),
+        seconds);
   }
 
   /// An empty etcd equals the keyspace at its first revision, so all puts are a backlog.
@@ -201,7 +209,8 @@ public final class ShadowBench {
     long startNanos = System.nanoTime();
     pair.await(follower, () -> revision(pair.etcd) == last);
     row(
-        "reverse replication, with a backlog | %,.0f writes a second",
+        "reverse replication, with a backlog",
+        "%,.0f writes a second",
         (last - first) * 1e9 / (System.nanoTime() - startNanos));
     measureLag("lag of reverse replication", pair.keyspace, pair.etcd);
     var _ = pair.requireEqual();
@@ -216,8 +225,9 @@ public final class ShadowBench {
         });
     pair.rollBack();
     row(
-        "rollback with %,d leases: reported pause | %d ms",
-        LEASES, pair.requireEqual().getPauseMillis());
+        "rollback with " + grouped(LEASES) + " leases: reported pause",
+        "%d ms",
+        pair.requireEqual().getPauseMillis());
   }
 
   private void measureSnapshotReturn(ShadowPair pair, int keys) {
@@ -225,8 +235,9 @@ public final class ShadowBench {
     long startNanos = System.nanoTime();
     pair.returnThroughSnapshot(etcd);
     row(
-        "rollback through a snapshot with %,d keys: all steps | %.1f s",
-        keys, (System.nanoTime() - startNanos) / 1e9);
+        "rollback through a snapshot with " + grouped(keys) + " keys: all steps",
+        "%.1f s",
+        (System.nanoTime() - startNanos) / 1e9);
   }
 
   private static long revision(ConcordClient store) {
@@ -238,8 +249,15 @@ public final class ShadowBench {
     return Arrays.stream(values).sorted().toArray()[values.length / 2];
   }
 
+  private static String grouped(int number) {
+    return String.format(Locale.ROOT, "%,d", number);
+  }
+
   @SuppressWarnings("AnnotateFormatMethod")
-  private static void row(String format, Object... figures) {
-    System.out.println("| " + String.format(Locale.ROOT, format, figures) + " |");
+  private static void row(String measurement, String format, Object... figures) {
+    TABLE
+        .text("measurement", measurement)
+        .figure("result", String.format(Locale.ROOT, format, figures))
+        .endRow();
   }
 }

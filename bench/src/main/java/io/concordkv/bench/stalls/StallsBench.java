@@ -1,13 +1,13 @@
 package io.concordkv.bench.stalls;
 
 import io.concordkv.bench.BenchCluster;
+import io.concordkv.bench.BenchVariables;
 import io.concordkv.bench.ClusterAccess;
-import io.concordkv.bench.ClusterBench;
+import io.concordkv.bench.report.TablePrinter;
 import io.grpc.Metadata;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 
 /// Measures what other clients notice of a long operation. A steady client sends puts and reads at
 /// a fixed rate, before, during and after each operation.
@@ -18,39 +18,27 @@ import java.util.Map;
 /// measurement), STEADY (30 seconds before), QUIET (2 seconds after), PREPARE (10 seconds of
 /// requests before the first operation), FLAGS (of the servers), BENCH_DIR.
 public final class StallsBench {
-  private final int count;
-  private final int rate;
-  private final long settleMillis;
-  private final long steadyMillis;
-  private final long quietMillis;
-  private final long prepareMillis;
-  private final List<LongOperation> operations;
+  private final int count = BenchVariables.number("COUNT", 1_000_000);
+  private final int rate = BenchVariables.number("RATE", 200);
+  private final long settleMillis = BenchVariables.number("SETTLE", 10) * 1000L;
+  private final long steadyMillis = BenchVariables.number("STEADY", 30) * 1000L;
+  private final long quietMillis = BenchVariables.number("QUIET", 2) * 1000L;
+  private final long prepareMillis = BenchVariables.number("PREPARE", 10) * 1000L;
+  private final List<LongOperation> operations =
+      LongOperation.parse(BenchVariables.text("WORKLOADS", ""));
   private final StallsReport report = new StallsReport();
+  private final TablePrinter progress = new TablePrinter(System.err);
 
-  private StallsBench(Map<String, String> environment) {
-    count = number(environment, "COUNT", 1_000_000);
-    rate = number(environment, "RATE", 200);
-    settleMillis = number(environment, "SETTLE", 10) * 1000L;
-    steadyMillis = number(environment, "STEADY", 30) * 1000L;
-    quietMillis = number(environment, "QUIET", 2) * 1000L;
-    prepareMillis = number(environment, "PREPARE", 10) * 1000L;
-    operations = LongOperation.parse(environment.getOrDefault("WORKLOADS", ""));
-  }
+  private StallsBench() {}
 
   public static void main(String[] arguments) throws IOException {
-    var environment = System.getenv();
-    var root = Path.of(System.getProperty("concord.root", ".")).toAbsolutePath();
-    var directory = environment.getOrDefault("BENCH_DIR", root + "/bench/target/clusters");
-    var etcd = environment.getOrDefault("ETCD", "");
     try {
-      var bench = new StallsBench(environment);
-      if (!etcd.isEmpty()) {
-        ClusterBench.refuseOurselves(Path.of(etcd), root);
-      }
-      System.err.print(StallsReport.header());
-      bench.measure("concordkv", root.resolve("bin/etcd"), Path.of(directory, "stalls"));
-      if (!etcd.isEmpty()) {
-        bench.measure("etcd", Path.of(etcd).toAbsolutePath(), Path.of(directory, "stalls-etcd"));
+      var bench = new StallsBench();
+      var etcd = BenchVariables.etcd();
+      bench.measure(
+          "concordkv", BenchCluster.root().resolve("bin/etcd"), BenchCluster.directory("stalls"));
+      if (etcd != null) {
+        bench.measure("etcd", etcd, BenchCluster.directory("stalls-etcd"));
       }
       System.err.println();
       System.out.print(bench.report.table());
@@ -59,15 +47,6 @@ public final class StallsBench {
       System.exit(2);
     }
     System.exit(0);
-  }
-
-  private static int number(Map<String, String> environment, String name, int fallback) {
-    var text = environment.getOrDefault(name, "");
-    try {
-      return text.isEmpty() ? fallback : Integer.parseInt(text);
-    } catch (NumberFormatException e) {
-      throw new IllegalArgumentException(name + " must be a number, not " + text, e);
-    }
   }
 
   private void measure(String name, Path binary, Path directory) {
@@ -80,7 +59,7 @@ public final class StallsBench {
       for (var operation : operations) {
         var row = measure(cluster, operation);
         report.add(row);
-        System.err.print(StallsReport.format(row));
+        StallsReport.print(progress, row);
       }
     }
   }

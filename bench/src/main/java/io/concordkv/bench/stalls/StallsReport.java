@@ -1,8 +1,9 @@
 package io.concordkv.bench.stalls;
 
+import io.concordkv.bench.report.TablePrinter;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 
 /// The latencies of the steady client around each operation, as a table.
 final class StallsReport {
@@ -21,40 +22,29 @@ final class StallsReport {
     rows.add(row);
   }
 
-  static String header() {
-    return """
-    | operation | system | seconds | p50 ms | p99 ms | max ms | max before | max after | errors | p50 before | p99 before |
-    |---|---|---:|---:|---:|---:|---:|---:|---:|---:|---:|
-    """;
-  }
-
-  static String format(Row row) {
-    return String.format(
-        Locale.ROOT,
-        "| %s | %s | %.1f | %.1f | %.1f | %.0f | %.0f | %.0f | %d | %.1f | %.1f |%n",
-        row.operation,
-        row.system,
-        row.seconds,
-        row.during.p50Millis(),
-        row.during.p99Millis(),
-        row.during.maxMillis(),
-        row.before.maxMillis(),
-        row.after.maxMillis(),
-        row.before.errors() + row.during.errors() + row.after.errors(),
-        row.before.p50Millis(),
-        row.before.p99Millis());
+  static void print(TablePrinter table, Row row) {
+    table
+        .text("operation", row.operation)
+        .text("system", row.system)
+        .number("seconds", row.seconds, 1)
+        .number("p50 ms", row.during.p50Millis(), 1)
+        .number("p99 ms", row.during.p99Millis(), 1)
+        .number("max ms", row.during.maxMillis(), 0)
+        .number("max before", row.before.maxMillis(), 0)
+        .number("max after", row.after.maxMillis(), 0)
+        .count("errors", row.before.errors() + row.during.errors() + row.after.errors())
+        .number("p50 before", row.before.p50Millis(), 1)
+        .number("p99 before", row.before.p99Millis(), 1)
+        .endRow();
   }
 
   /// The rows of an operation stand together, in the order of the first system.
   String table() {
-    var text = new StringBuilder(header());
-    rows.stream()
-        .map(Row::operation)
-        .distinct()
-        .forEach(operation ->
-            rows.stream()
-                .filter(row -> row.operation.equals(operation))
-                .forEach(row -> text.append(format(row))));
-    return text.toString();
+    var operations = rows.stream().map(Row::operation).distinct().toList();
+    var sorted =
+        rows.stream()
+            .sorted(Comparator.comparingInt(row -> operations.indexOf(row.operation)))
+            .toList();
+    return TablePrinter.format(table -> sorted.forEach(row -> print(table, row)));
   }
 }

@@ -2,16 +2,17 @@ package io.concordkv.bench.stalls;
 
 import io.concordkv.bench.BenchWaits;
 import io.concordkv.bench.ClosedLoop;
+import io.concordkv.bench.report.TablePrinter;
 import io.concordkv.client.ConcordClient;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Locale;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// Measures the lag of a running pair under puts of 256 bytes to one shard: `StandbyLagBench
 /// PRIMARY STANDBY SECONDS`. bench/standby-lag.sh starts the pair.
 public record StandbyLagBench(ConcordClient primary, ConcordClient standby, Duration phase) {
+  private static final TablePrinter TABLE = new TablePrinter(System.out);
   private static final int CLIENTS = 100;
   private static final int KEYS = 100_000;
   private static final String VALUE = "v".repeat(256);
@@ -23,8 +24,6 @@ public record StandbyLagBench(ConcordClient primary, ConcordClient standby, Dura
         var standby = ConcordClient.open(arguments[1])) {
       var bench =
           new StandbyLagBench(primary, standby, Duration.ofSeconds(Long.parseLong(arguments[2])));
-      System.out.println(
-          "| load | puts a second | median lag, ms | highest lag, ms |\n|---|---|---|---|");
       var _ = bench.measure("warm-up", Double.POSITIVE_INFINITY);
       var _ = bench.measure("half", bench.measure("highest", Double.POSITIVE_INFINITY) / 2);
     }
@@ -59,13 +58,12 @@ public record StandbyLagBench(ConcordClient primary, ConcordClient standby, Dura
     }
     double reached = load.join().rate();
     Collections.sort(lags);
-    System.out.printf(
-        Locale.ROOT,
-        "| %s | %.0f | %d | %d |%n",
-        name,
-        reached,
-        lags.get(lags.size() / 2),
-        lags.getLast());
+    TABLE
+        .text("load", name)
+        .number("puts a second", reached, 0)
+        .count("median lag, ms", lags.get(lags.size() / 2))
+        .count("highest lag, ms", lags.getLast())
+        .endRow();
     return reached;
   }
 }

@@ -3,7 +3,6 @@ package io.concordkv.bench.tenants;
 import io.concordkv.bench.BenchCluster;
 import io.concordkv.bench.BenchVariables;
 import io.concordkv.bench.ClusterAccess;
-import io.concordkv.bench.ClusterBench;
 import io.concordkv.bench.process.ProcessMemory;
 import io.concordkv.bench.process.ServerCpu;
 import io.concordkv.bench.report.TablePrinter;
@@ -60,10 +59,9 @@ public final class TenantsBench {
       System.exit(2);
     }
     var systems = new ArrayList<>(List.of(own));
-    var etcd = System.getenv().getOrDefault("ETCD", "");
-    if (!etcd.isEmpty()) {
-      ClusterBench.refuseOurselves(Path.of(etcd).toAbsolutePath(), BenchCluster.root());
-      systems.add(new TenantsBench("etcd", Path.of(etcd).toAbsolutePath()));
+    var etcd = BenchVariables.etcd();
+    if (etcd != null) {
+      systems.add(new TenantsBench("etcd", etcd));
     }
     for (var row : rows) {
       switch (row) {
@@ -75,7 +73,7 @@ public final class TenantsBench {
         case "cost" -> own.cost();
         case "control-planes" -> {
           own.controlPlanes(1, BenchVariables.number("COUNT", 100));
-          if (!etcd.isEmpty()) {
+          if (etcd != null) {
             systems.getLast().controlPlanes(BenchVariables.number("ETCDS", 10), 1);
           }
         }
