@@ -12,19 +12,18 @@ import io.concordkv.proto.etcdserverpb.MoveLeaderRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.StatusRequest;
 import io.concordkv.proto.etcdserverpb.StatusResponse;
+import io.concordkv.testkit.ChildProcess;
 import io.concordkv.tls.TlsSettings;
 import io.concordkv.transport.LoopbackPorts;
 import io.grpc.StatusRuntimeException;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.lang.ProcessBuilder.Redirect;
-import java.net.InetAddress;
-import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -42,9 +41,9 @@ public final class BenchCluster implements MeasuredCluster {
   /// The node that [#only] adds.
   private static final int FOURTH = NODES;
 
-  private static final long PROBE_MILLIS = 5;
-
   private static final long START_SECONDS = 60;
+  private static final Duration START = Duration.ofSeconds(START_SECONDS);
+  private static final Duration STOP = Duration.ofSeconds(10);
 
   public final String name;
   private final int nodes;
@@ -57,8 +56,8 @@ public final class BenchCluster implements MeasuredCluster {
   private List<Integer> asked;
   private String token = "";
   private Supplier<SslContext> clientTls = ClientChannels::trustAll;
-  private final List<Process> processes = new ArrayList<>();
-  private final List<ProcessBuilder> starts = new ArrayList<>();
+  private final List<ChildProcess> processes = new ArrayList<>();
+  private final List<List<String>> commands = new ArrayList<>();
 
   private BenchCluster(
       String name,
@@ -154,7 +153,7 @@ public final class BenchCluster implements MeasuredCluster {
     }
   }
 
-  private void start(int node, int members, String state) throws IOException {
+  private void start(int node, int members, String state) {
     var client = url(clientPorts.get(node));
     var peer = url(peerPorts.get(node));
     var peers =
@@ -178,15 +177,17 @@ public final class BenchCluster implements MeasuredCluster {
             "--initial-cluster=" + peers,
             "--initial-cluster-token=bench",
             "--initial-cluster-state=" + state));
-    var log = Redirect.appendTo(directory.resolve("n" + node + ".log").toFile());
-    var start = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log);
-    starts.add(start);
-    processes.add(start.start());
+    commands.add(command);
+    processes.add(spawn(node));
+  }
+
+  private ChildProcess spawn(int node) {
+    return new ChildProcess(commands.get(node), directory.resolve("n" + node + ".log"));
   }
 
   /// The flags with which a restored snapshot becomes the data of `node`.
   List<String> identityFlags(int node) {
-    return starts.get(node).command().stream()
+    return commands.get(node).stream()
         .filter(word -> word.matches("--(name|initial-(?!cluster-state)[a-z-]+)=.*"))
         .toList();
   }
@@ -251,26 +252,21 @@ public final class BenchCluster implements MeasuredCluster {
 
   @Override
   public List<Long> processIds() {
-    return processes.stream().map(Process::pid).toList();
+    return processes.stream().map(ChildProcess::pid).toList();
   }
 
   /// SIGKILL.
   void kill(int node) {
-    BenchWaits.await(() -> processes.get(node).destroyForcibly().waitFor());
+    processes.get(node).kill();
   }
 
   /// Sends SIGTERM, and waits for the exit.
   void terminate(int node) {
-    processes.get(node).destroy();
-    var _ = processes.get(node).onExit().orTimeout(START_SECONDS, TimeUnit.SECONDS).join();
+    processes.get(node).terminate(START);
   }
 
   void restart(int node) {
-    try {
-      processes.set(node, starts.get(node).start());
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    processes.set(node, spawn(node));
   }
 
   /// The clients talk to one node only: 0 leads, 1 and 2 follow, 3 is a learner, added now.
@@ -301,11 +297,7 @@ public final class BenchCluster implements MeasuredCluster {
       }
       pause(500);
     }
-    try {
-      start(node, node + 1, "existing");
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot start " + binary, e);
-    }
+    start(node, node + 1, "existing");
     asked = List.copyOf(clientPorts);
     awaitServing(node, node + 1);
   }
@@ -339,7 +331,7 @@ public final class BenchCluster implements MeasuredCluster {
   }
 
   void killAll() {
-    processes.forEach(Process::destroyForcibly);
+    processes.forEach(ChildProcess::killAtOnce);
     for (int node = 0; node < nodes; node++) {
       kill(node);
     }
@@ -352,36 +344,15 @@ public final class BenchCluster implements MeasuredCluster {
   }
 
   void awaitServing(int from, int to) {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(START_SECONDS);
     // gRPC waits a second after a refused connection, so it connects only to an open port.
-    for (int node = from; node < to; node++) {
-      while (!accepts(clientPorts.get(node))) {
-        pauseUntil(deadline, node);
-      }
-    }
+    IntStream.range(from, to)
+        .forEach(node -> processes.get(node).awaitPort(clientPorts.get(node), START));
     try (var channels = connect(1)) {
-      for (int node = from; node < to; node++) {
-        while (!serves(channels, node)) {
-          pauseUntil(deadline, node);
-        }
-      }
-    }
-  }
-
-  private void pauseUntil(long deadline, int node) {
-    if (System.nanoTime() - deadline > 0 || !processes.get(node).isAlive()) {
-      throw new IllegalStateException(
-          name + " does not serve; its nodes' output is in " + directory);
-    }
-    pause(PROBE_MILLIS);
-  }
-
-  /// Whether a process listens at `port` of the loopback address.
-  public static boolean accepts(int port) {
-    try (var _ = new Socket(InetAddress.getLoopbackAddress(), port)) {
-      return true;
-    } catch (IOException notYet) {
-      return false;
+      IntStream.range(from, to)
+          .forEach(node ->
+              processes
+                  .get(node)
+                  .await("a read from " + name, START, () -> serves(channels, node)));
     }
   }
 
@@ -429,14 +400,10 @@ public final class BenchCluster implements MeasuredCluster {
 
   @Override
   public void close() {
-    processes.forEach(Process::destroy);
+    processes.forEach(process -> process.handle().destroy());
     for (var process : processes) {
-      try {
-        if (!process.waitFor(10, TimeUnit.SECONDS)) {
-          process.destroyForcibly().waitFor();
-        }
-      } catch (InterruptedException e) {
-        process.destroyForcibly();
+      if (!process.endsWithin(STOP)) {
+        process.kill();
       }
     }
   }

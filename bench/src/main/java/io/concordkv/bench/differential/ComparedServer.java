@@ -3,10 +3,9 @@ package io.concordkv.bench.differential;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.concordkv.bench.BenchCluster;
-import io.concordkv.bench.BenchWaits;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;
 import io.concordkv.proto.etcdserverpb.AuthenticateRequest;
+import io.concordkv.testkit.ChildProcess;
 import io.concordkv.transport.LoopbackPorts;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -23,13 +22,14 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.lang.ProcessBuilder.Redirect;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
@@ -39,14 +39,14 @@ final class ComparedServer implements AutoCloseable {
       Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
   private static final int DEADLINE_SECONDS = 3;
-  private static final int START_SECONDS = 60;
+  private static final Duration START = Duration.ofMinutes(1);
   private static final int MAX_MESSAGE_BYTES = 64 << 20;
 
-  private final Process process;
+  private final ChildProcess process;
   private final ManagedChannel channel;
   private final Map<String, String> tokens = new HashMap<>();
 
-  private ComparedServer(Process process, ManagedChannel channel) {
+  private ComparedServer(ChildProcess process, ManagedChannel channel) {
     this.process = process;
     this.channel = channel;
   }
@@ -56,21 +56,24 @@ final class ComparedServer implements AutoCloseable {
       Files.createDirectories(directory);
       int client = LoopbackPorts.free(1).getFirst();
       int peer = LoopbackPorts.free(1).getFirst();
-      var process =
-          new ProcessBuilder(
-                  binary.toString(),
-                  "--data-dir=" + directory.resolve("data"),
-                  "--listen-client-urls=http://127.0.0.1:" + client,
-                  "--advertise-client-urls=http://127.0.0.1:" + client,
-                  "--listen-peer-urls=http://127.0.0.1:" + peer,
-                  "--initial-advertise-peer-urls=http://127.0.0.1:" + peer,
-                  "--initial-cluster=default=http://127.0.0.1:" + peer,
-                  // Saves time; the answers are the same.
-                  "--bcrypt-cost=4")
-              .redirectErrorStream(true)
-              .redirectOutput(Redirect.appendTo(directory.resolve("log").toFile()))
-              .start();
-      await(process, client, directory);
+      var command =
+          List.of(
+              binary.toString(),
+              "--data-dir=" + directory.resolve("data"),
+              "--listen-client-urls=http://127.0.0.1:" + client,
+              "--advertise-client-urls=http://127.0.0.1:" + client,
+              "--listen-peer-urls=http://127.0.0.1:" + peer,
+              "--initial-advertise-peer-urls=http://127.0.0.1:" + peer,
+              "--initial-cluster=default=http://127.0.0.1:" + peer,
+              // Saves time; the answers are the same.
+              "--bcrypt-cost=4");
+      var process = new ChildProcess(command, directory.resolve("log"));
+      try {
+        process.awaitPort(client, START);
+      } catch (IllegalStateException e) {
+        process.kill();
+        throw e;
+      }
       var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), client);
       var channel =
           NettyChannelBuilder.forAddress(address)
@@ -80,17 +83,6 @@ final class ComparedServer implements AutoCloseable {
       return new ComparedServer(process, channel);
     } catch (IOException e) {
       throw new UncheckedIOException("cannot start " + binary, e);
-    }
-  }
-
-  private static void await(Process process, int port, Path directory) throws IOException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(START_SECONDS);
-    while (!BenchCluster.accepts(port)) {
-      if (!process.isAlive() || System.nanoTime() - deadline > 0) {
-        process.destroyForcibly();
-        throw new IOException("the server does not start; its output is in " + directory);
-      }
-      BenchCluster.pause(10);
     }
   }
 
@@ -169,8 +161,7 @@ final class ComparedServer implements AutoCloseable {
   @Override
   public void close() {
     channel.shutdownNow();
-    process.destroyForcibly();
-    BenchWaits.await(process::waitFor);
+    process.kill();
   }
 
   /// Messages as bytes.

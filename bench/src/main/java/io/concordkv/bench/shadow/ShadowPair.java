@@ -1,16 +1,13 @@
 package io.concordkv.bench.shadow;
 
 import io.concordkv.bench.BenchCluster;
-import io.concordkv.bench.BenchWaits;
 import io.concordkv.bench.ClusterAccess;
 import io.concordkv.bench.process.ServerCpu;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.v1.ShadowReport;
+import io.concordkv.testkit.ChildProcess;
 import io.concordkv.transport.LoopbackPorts;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,7 +27,7 @@ final class ShadowPair implements AutoCloseable {
   private final BenchCluster concord;
   private final String name;
   private final Path log;
-  private final List<Process> commands = new ArrayList<>();
+  private final List<ChildProcess> commands = new ArrayList<>();
 
   ShadowPair(Path etcdProgram, BenchCluster concord, String name) {
     this.concord = concord;
@@ -50,26 +47,21 @@ final class ShadowPair implements AutoCloseable {
   }
 
   /// Starts `concord shadow` with these words.
-  Process command(String... words) {
+  ChildProcess command(String... words) {
     var arguments = new ArrayList<>(List.of(words));
     arguments.add("--endpoints=" + concord.endpoints());
     arguments.add("--keyspace=" + name);
     return start(arguments, BenchCluster.root() + "/bin/concord", "shadow");
   }
 
-  private Process start(List<String> lastWords, String... firstWords) {
+  private ChildProcess start(List<String> lastWords, String... firstWords) {
     var command = Stream.concat(Stream.of(firstWords), lastWords.stream()).toList();
-    var builder = new ProcessBuilder(command).redirectErrorStream(true);
-    try {
-      commands.add(builder.redirectOutput(Redirect.appendTo(log.toFile())).start());
-      return commands.getLast();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    commands.add(new ChildProcess(command, log));
+    return commands.getLast();
   }
 
   /// Starts a follower of etcd, and returns when the keyspace has `revision`.
-  Process follow(long revision) {
+  ChildProcess follow(long revision) {
     var follower = command("start", "--etcd=" + etcdMembers.endpoints());
     await(
         follower,
@@ -82,7 +74,7 @@ final class ShadowPair implements AutoCloseable {
   }
 
   /// Starts reverse replication, and does not wait for it.
-  Process reverse() {
+  ChildProcess reverse() {
     return command("reverse", "--yes", "--etcd=" + etcdMembers.endpoints());
   }
 
@@ -125,16 +117,16 @@ final class ShadowPair implements AutoCloseable {
     rollBack();
   }
 
-  private void finish(Process command) {
-    if (command.onExit().join().exitValue() != 0) {
+  private void finish(ChildProcess command) {
+    if (command.awaitExit(PATIENCE) != 0) {
       throw new IllegalStateException("a command has failed: see " + log);
     }
   }
 
   /// Waits for an effect of `command`.
-  void await(Process command, BooleanSupplier effect) {
+  void await(ChildProcess command, BooleanSupplier effect) {
     long startNanos = System.nanoTime();
-    for (boolean runs = true; !effect.getAsBoolean(); runs = command.isAlive()) {
+    for (boolean runs = true; !effect.getAsBoolean(); runs = command.alive()) {
       if (!runs || System.nanoTime() - startNanos > PATIENCE.toNanos()) {
         throw new IllegalStateException("`concord shadow` has failed: see " + log);
       }
@@ -155,14 +147,9 @@ final class ShadowPair implements AutoCloseable {
     return ServerCpu.micros(etcdMembers.processIds());
   }
 
-  static void stop(Process command) {
-    command.destroy();
-    BenchWaits.await(command::waitFor);
-  }
-
   @Override
   public void close() {
-    commands.forEach(ShadowPair::stop);
+    commands.forEach(command -> command.terminate(PATIENCE));
     etcd.close();
     keyspace.close();
     etcdMembers.close();

@@ -5,6 +5,7 @@ import io.concordkv.bench.BenchCluster;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
+import io.concordkv.testkit.ChildProcess;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
@@ -14,16 +15,16 @@ final class SwitchingWriter {
   private static final ByteString KEY = ByteString.copyFromUtf8("switching");
 
   private final ShadowPair pair;
-  private final Process command;
+  private final ChildProcess command;
 
-  private SwitchingWriter(ShadowPair pair, Process command) {
+  private SwitchingWriter(ShadowPair pair, ChildProcess command) {
     this.pair = pair;
     this.command = command;
   }
 
   /// Completes with the time from the last write that etcd acknowledged to the first one in the
   /// keyspace. Fails if `command` ends without a switch, or the keyspace lacks that last write.
-  static CompletableFuture<Duration> start(ShadowPair pair, Process command) {
+  static CompletableFuture<Duration> start(ShadowPair pair, ChildProcess command) {
     return CompletableFuture.supplyAsync(
         new SwitchingWriter(pair, command)::run, task -> Thread.ofPlatform().daemon().start(task));
   }
@@ -34,9 +35,9 @@ final class SwitchingWriter {
     for (long revision = put(pair.etcd); revision > 0; revision = put(pair.etcd)) {
       last = revision;
       lastNanos = System.nanoTime();
-      pause(command.isAlive());
+      pause(command.alive());
     }
-    for (boolean runs = true; put(pair.keyspace) == 0; runs = command.isAlive()) {
+    for (boolean runs = true; put(pair.keyspace) == 0; runs = command.alive()) {
       pause(runs);
     }
     var pause = Duration.ofNanos(System.nanoTime() - lastNanos);

@@ -94,6 +94,7 @@ record ProjectLayout(String root) {
     SEES.put(
         "bench",
         List.of(
+            "testkit",
             "proto",
             "client",
             "tls",
