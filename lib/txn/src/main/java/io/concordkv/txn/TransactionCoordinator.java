@@ -1,8 +1,10 @@
 package io.concordkv.txn;
 
+import io.concordkv.base.retry.Backoff;
 import io.concordkv.txn.TransactionOutput.Answer;
 import io.concordkv.txn.TransactionOutput.Propose;
 import io.concordkv.txn.TransactionOutput.Send;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -29,9 +31,8 @@ import org.jspecify.annotations.Nullable;
 final class TransactionCoordinator {
   /// The first pause before a `resolve` message is repeated. Each further one is twice as long,
   /// because a slow participant logs every late copy.
-  private static final long RESOLVE_PERIOD_NANOS = 400_000_000;
-
-  private static final int MAX_RESOLVE_DOUBLINGS = 2;
+  private static final Backoff RESOLVE_BACKOFF =
+      new Backoff(Duration.ofMillis(400), Duration.ofMillis(1600));
 
   /// Maximum number of transactions in one `forget` entry.
   private static final int MAX_FORGOTTEN = 1000;
@@ -282,7 +283,7 @@ final class TransactionCoordinator {
   private void send(TransactionId id, long nowNanos) {
     var transaction = resolving.get(id);
     if (transaction != null) {
-      long pause = RESOLVE_PERIOD_NANOS << Math.min(transaction.sent++, MAX_RESOLVE_DOUBLINGS);
+      long pause = RESOLVE_BACKOFF.pause(transaction.sent++).toNanos();
       transaction.nextNanos = nowNanos + pause + 2 * roundTripNanos;
       for (long participant : transaction.participants) {
         out.accept(new Send(participant, new TransactionMessage.Resolve(id, true)));
