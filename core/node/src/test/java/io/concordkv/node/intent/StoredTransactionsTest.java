@@ -432,4 +432,21 @@ final class StoredTransactionsTest {
     var envelope = EnvelopeCodec.decode(TestShard.encode(0, Principal.NOBODY, step));
     return shard.transactions().planReplay(envelope).result();
   }
+
+  @Test
+  void beyond_the_size_limit_of_intents_a_part_is_refused_and_locks_nothing() {
+    var value = "v".repeat(1 << 20);
+    int fitting = (int) (TransactionLimits.MAX_INTENT_BYTES >> 20) - 1;
+    for (int i = 0; i < fitting; i++) {
+      assertThat(prepare(new TransactionId(9, 5, i), part(List.of(), put("k" + i, value))))
+          .isEqualTo(done(1));
+    }
+    assertThat(prepare(ONE, part(List.of(), put("a", value))))
+        .isEqualTo(new StepResult.Refused(ErrorCode.TOO_MANY_INTENTS));
+    assertThat(shard.transactions().hasIntent(ONE)).isFalse();
+    assertThat(shard.change(put("a", "free"))).isNull();
+
+    resolve(new TransactionId(9, 5, 0), false);
+    assertThat(prepare(TWO, part(List.of(), put("a", value)))).isEqualTo(done(2));
+  }
 }
