@@ -33,6 +33,7 @@ import io.concordkv.sim.split.SplitWorkload;
 import io.concordkv.sim.trace.RunStory;
 import io.concordkv.sim.transaction.BankClients;
 import io.concordkv.sim.transaction.TransactionCheck;
+import io.concordkv.sim.transaction.TransactionDrain;
 import io.concordkv.sim.violation.Violation;
 import io.concordkv.sim.workload.SimClients;
 import io.concordkv.testkit.SimEncryption;
@@ -340,12 +341,13 @@ public final class SimRun {
     Violation.unless(phases.await(open::isEmpty), "keyspace.answers", () -> "no answer: " + open);
     if (swarm.has(SwarmToggle.TRANSACTIONS)) {
       Violation.unless(
-          phases.await(
-              () -> bank.unanswered().isEmpty() && shards.hasNoTransactions(keyspaces::exists)),
+          TransactionDrain.await(
+              phases::await,
+              () -> bank.unanswered().size() + shards.openTransactions(keyspaces::exists).size()),
           TransactionCheck.ENDS,
           () ->
-              "intents or records remain, or these commits without an answer: "
-                  + bank.unanswered());
+              "open transactions: %s; commits without an answer: %s"
+                  .formatted(shards.openTransactions(keyspaces::exists), bank.unanswered()));
       var unlocked = bank.lockEverything();
       Violation.unless(
           phases.await(unlocked::isEmpty),

@@ -15,6 +15,9 @@ import io.concordkv.sim.oracle.StateCheck;
 import io.concordkv.sim.split.SplitWorkload;
 import io.concordkv.sim.violation.Violation;
 import io.concordkv.transport.Frame;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
@@ -94,21 +97,21 @@ public final class ShardChecks implements FrameObserver {
     return checks == null ? null : checks.replay.model();
   }
 
-  /// Whether no transaction holds locks, or waits for other shards, after the committed log.
-  public boolean hasNoTransactions() {
-    return hasNoTransactions(_ -> true);
-  }
-
-  /// As [#hasNoTransactions()], for some shards.
+  /// The intents and records that remain after the committed log, one line each.
   ///
   /// @param exists false for dropped shards
-  public boolean hasNoTransactions(LongPredicate exists) {
-    return byShard.keySet().stream()
-        .filter(shard -> exists.test(shard) && !splittable.contains(shard))
-        .map(shard -> checks(shard).replay)
-        .filter(replay -> replay.size() > 0)
-        .map(replay -> replay.step(replay.size()))
-        .allMatch(step -> step.intents().isEmpty() && step.records().isEmpty());
+  public List<String> openTransactions(LongPredicate exists) {
+    var open = new ArrayList<String>();
+    byShard.forEach((shard, checks) -> {
+      long size = checks.replay.size();
+      if (size > 0 && exists.test(shard) && !splittable.contains(shard)) {
+        var step = checks.replay.step(size);
+        step.intents().forEach(id -> open.add("intent " + id + " in shard " + shard));
+        step.records().forEach(id -> open.add("record " + id + " in shard " + shard));
+      }
+    });
+    Collections.sort(open);
+    return open;
   }
 
   public void noteWitness(String name) {
