@@ -274,6 +274,11 @@ final class HostedShards {
     return new LocalShard(shard.id(), shard.steps(), shard.stateMachine().transactions());
   }
 
+  /// As [ShardMapFollower#hasStartedAll].
+  boolean hasStartedAll() {
+    return follower.hasStartedAll();
+  }
+
   /// All shards with a replica here, in order of id.
   Collection<HostedShard> all() {
     return Collections.unmodifiableCollection(shards.values());

@@ -562,6 +562,7 @@ public final class Node {
       introductions.sweep();
       calls.sweep();
       var due = shards.sweep();
+      lossHorizon.release(shards::hasStartedAll);
       control.sweep();
       ids.sweep();
       upgrade.sweep();

@@ -113,6 +113,11 @@ final class ShardMapFollower {
     openNext();
   }
 
+  /// Whether no replica of [#map] waits for its start.
+  boolean hasStartedAll() {
+    return unopened.isEmpty() && opening.isEmpty();
+  }
+
   /// No replica opens any more.
   void stop() {
     closed = true;

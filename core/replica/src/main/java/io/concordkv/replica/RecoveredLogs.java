@@ -25,6 +25,9 @@ final class RecoveredLogs {
   /// The first group that has certainly lost no records; 0: not known yet.
   private long firstIntact;
 
+  /// Whether an earlier start may have lost all records of a group.
+  private boolean incomplete;
+
   RecoveredLogs(Env env, HostConfig host, ReplicaTombstones tombstones) {
     this.env = env;
     this.host = host;
@@ -80,6 +83,11 @@ final class RecoveredLogs {
     firstIntact = group;
   }
 
+  /// As [ReplicaHost#assumeLostGroups].
+  void assumeLostGroups() {
+    incomplete = true;
+  }
+
   /// Replaces the log of `group` by a tombstone, whose record is at or behind `position`.
   void remove(long group, long term, long position) {
     logs.remove(group);
@@ -93,7 +101,7 @@ final class RecoveredLogs {
       return ReplicaRecovery.returning(tombstones.term(group));
     }
     var log = logs.remove(group);
-    boolean lost = tail == WalTail.LOST;
+    boolean lost = tail == WalTail.LOST || (log == null && incomplete);
     if (log == null && firstIntact > 0) {
       lost = group < firstIntact && (lost || !damages.isEmpty());
     } else if (log == null && !damages.isEmpty()) {

@@ -58,6 +58,7 @@ public final class Replica {
   private final UnsyncedOutputs unsynced;
   private final ReplicaProgress progress;
 
+  private boolean keepsSuspicion;
   private boolean scheduled;
   private boolean started;
   private boolean closed;
@@ -191,6 +192,13 @@ public final class Replica {
   /// As [RaftNode#holdAsSoleVoter].
   public void holdAsSoleVoter(boolean held) {
     raft.holdAsSoleVoter(held);
+  }
+
+  /// While `kept`, the log does not record the end of a suspicion. The member is trusted as usual,
+  /// but would be suspect again after a restart.
+  public void keepStoredSuspicion(boolean kept) {
+    keepsSuspicion = kept;
+    wake();
   }
 
   public void locate(SiteLayout sites) {
@@ -407,7 +415,7 @@ public final class Replica {
     codec.forget();
     trimming.memory().countUnapplied();
     installing.renew();
-    writer.suspect(raft.isSuspect());
+    writer.suspect(raft.isSuspect() || (keepsSuspicion && writer.isSuspect()));
   }
 
   /// Releases everything before `position` of the log.

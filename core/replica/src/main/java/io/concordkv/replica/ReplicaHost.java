@@ -61,6 +61,8 @@ public final class ReplicaHost implements AutoCloseable {
 
   private long trimTo;
 
+  private boolean lossStored;
+  private boolean keepsSegments;
   private boolean freed;
   private int beatTicks;
   private @Nullable Runnable periodicWork;
@@ -155,6 +157,18 @@ public final class ReplicaHost implements AutoCloseable {
     logs.intactFrom(group);
   }
 
+  /// Declares that the log may have lost all records of some groups before this start. A group
+  /// without records then starts as a suspect member, unless [#intactFrom] excludes it.
+  public void assumeLostGroups() {
+    logs.assumeLostGroups();
+  }
+
+  /// While `kept`, no segment is deleted, so the next start finds the same damage.
+  public void keepSegments(boolean kept) {
+    freed |= keepsSegments;
+    keepsSegments = kept;
+  }
+
   /// Whether the removal of a damaged part is in progress.
   public boolean trimmingDamage() {
     return wal.start() < trimTo;
@@ -245,7 +259,23 @@ public final class ReplicaHost implements AutoCloseable {
   private ReplicaRecovery recovery(ReplicaConfig config, SnapshotMark applied) {
     Check.that(!replicas.containsKey(config.group()), "a group is started once");
     Check.that(config.raft().id() == this.config.node(), "a member is known by its node's id");
-    return logs.take(config, applied, wal.tail());
+    var recovery = logs.take(config, applied, wal.tail());
+    if (recovery.suspect()) {
+      // A part of the repair alone would look like the log of a trusted member.
+      wal.joinUntilSync();
+    }
+    storeLoss();
+    return recovery;
+  }
+
+  /// Marks the groups that are not started as suspect if the end of the log was lost. The log
+  /// reports that loss only until its first write, and these groups may start after the next crash.
+  private void storeLoss() {
+    if (wal.tail() == WalTail.LOST && !lossStored) {
+      lossStored = true;
+      wal.joinUntilSync();
+      logs.groups().forEach(group -> wal.append(new LogRecord.Suspect(true).encode(group)));
+    }
   }
 
   /// Whether `group`, which is not started yet, has other voters that can send their state.
@@ -316,6 +346,7 @@ public final class ReplicaHost implements AutoCloseable {
     known.remove(group);
     earlyVotes.take(group, (_, _) -> {});
     freed = true;
+    storeLoss();
     wal.append(new LogRecord.Removed(term, false).encode(group));
     wal.sync(wal.end(), then);
   }
@@ -479,7 +510,7 @@ public final class ReplicaHost implements AutoCloseable {
 
   /// Deletes the segments that no group needs. A group that is not started needs all of them.
   private void trimWal() {
-    if (closed || !logs.isEmpty() || replicas.isEmpty()) {
+    if (closed || keepsSegments || !logs.isEmpty() || replicas.isEmpty()) {
       return;
     }
     long to = replicas.values().stream().mapToLong(Replica::released).min().orElseThrow();

@@ -3,12 +3,17 @@ package io.concordkv.node.maintenance;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.replica.Replica;
 import io.concordkv.replica.ReplicaHost;
+import java.util.function.BooleanSupplier;
 
 /// Finds the first shard that was created after the start of this node. A damage that the log had
 /// at the start cannot have taken records of this shard or of later ones.
 ///
 /// The node opens only shards whose creation it has seen in the log of the default shard. When its
 /// replica of that shard is trusted, the log has all committed entries from before the start.
+///
+/// The log may have lost all records of an earlier shard, so that nothing marks its replica as
+/// suspect. So the evidence of the loss stays on the disk until each such shard has records of its
+/// own: the stored suspicion of the default shard, or else the damaged segment.
 public final class LogLossHorizon {
   private final ReplicaHost host;
   private final Replica replica;
@@ -18,12 +23,33 @@ public final class LogLossHorizon {
   private long trustedEnd = -1;
 
   private boolean found;
+  private boolean keepsEvidence;
 
   /// @param replica that of the default shard, with its `state`
   public LogLossHorizon(ReplicaHost host, Replica replica, ShardStateMachine state) {
     this.host = host;
     this.replica = replica;
     this.state = state;
+    if (replica.status().suspect()) {
+      keepsEvidence = true;
+      host.assumeLostGroups();
+      replica.keepStoredSuspicion(true);
+    } else if (!host.damages().isEmpty()) {
+      keepsEvidence = true;
+      host.keepSegments(true);
+    }
+  }
+
+  /// Releases the evidence of a loss once no replica needs it.
+  ///
+  /// @param allStarted whether each replica that the shard map places on this node has started
+  public void release(BooleanSupplier allStarted) {
+    if (keepsEvidence && found && allStarted.getAsBoolean()) {
+      keepsEvidence = false;
+      // The log stores this change after the first records of the replicas.
+      replica.keepStoredSuspicion(false);
+      host.sync(() -> host.keepSegments(false));
+    }
   }
 
   public void sweep() {

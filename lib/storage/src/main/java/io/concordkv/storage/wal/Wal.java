@@ -77,6 +77,9 @@ public final class Wal implements AutoCloseable {
   /// The free bytes of the newest segment behind `durable`.
   private long room;
 
+  /// Whether the current group takes all records up to the next sync.
+  private boolean joining;
+
   private boolean writing;
   private long writeStartNanos;
   private boolean verifying;
@@ -176,12 +179,19 @@ public final class Wal implements AutoCloseable {
     if (filling.records() > 0
         && (filling.size() + bytes > groupBytes
             || filling.records() >= options.segmentRecords()
-            || env.fault("wal/small-group"))) {
+            || env.fault("wal/small-group"))
+        && !joining) {
       endGroup();
     }
     filling.add(record);
     end = filling.end();
     return end;
+  }
+
+  /// Puts all records up to the next [#sync(long, Runnable)] into one group, whatever its size. A
+  /// crash keeps all of them or none.
+  public void joinUntilSync() {
+    joining = true;
   }
 
   /// An empty writer for a payload of about `bytes`. Its buffer may be reused, so append the
@@ -206,6 +216,7 @@ public final class Wal implements AutoCloseable {
   public void sync(long position, Runnable then) {
     Check.that(!closed, "the log is closed: it cannot sync");
     Check.that(position <= end, "position %d is not appended yet, the end is %d", position, end);
+    joining = false;
     if (position <= durable && waiters.isEmpty()) {
       env.loop().post(then);
       return;
