@@ -16,6 +16,7 @@ import io.concordkv.node.copy.ClusterCall;
 import io.concordkv.node.copy.ClusterLink;
 import io.concordkv.node.journal.PairState;
 import io.concordkv.node.standby.PairRules;
+import io.concordkv.sim.net.FrameObserver;
 import io.concordkv.sim.net.SimNetwork;
 import io.concordkv.storage.wal.WalOptions;
 import io.concordkv.testkit.SimEnv;
@@ -23,6 +24,7 @@ import io.concordkv.testkit.Simulation;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -44,6 +46,9 @@ public final class SimSite {
 
   public final String name;
   final SimNetwork network;
+
+  /// Observers of the frames between the members of this site.
+  final List<FrameObserver> taps = new ArrayList<>();
 
   /// Whether the messages from this site to the other one are lost.
   public boolean mute;
@@ -95,7 +100,7 @@ public final class SimSite {
     this.name = name;
     this.config = config;
     random = simulation.random(name);
-    network = new SimNetwork(simulation, (_, _, _) -> {});
+    network = new SimNetwork(simulation, FrameObserver.all(taps));
     for (int i = 0; i < size; i++) {
       members.put(name + i, List.of("http://" + token + i + ":2380"));
       simulation.clock(name + i).drift(random.nextInt(-20_000, 20_000));
@@ -212,14 +217,20 @@ public final class SimSite {
 
   /// Cuts the power of a member, which soon starts again.
   public void crash(String member) {
-    if (envs.remove(member) != null) {
+    if (envs.containsKey(member)) {
       simulation.powerCut(machine(member));
-      var node = nodes.remove(member);
-      if (node != null) {
-        network.hangUp(node.id());
-      }
-      simulation.world().after(Duration.ofMillis(random.nextInt(100, 3000)), () -> start(member));
+      restart(member);
     }
+  }
+
+  /// Soon starts a member again whose process has ended.
+  void restart(String member) {
+    envs.remove(member);
+    var node = nodes.remove(member);
+    if (node != null) {
+      network.hangUp(node.id());
+    }
+    simulation.world().after(Duration.ofMillis(random.nextInt(100, 3000)), () -> start(member));
   }
 
   public List<SimEnv> envs() {

@@ -49,6 +49,12 @@ final class TwoSites {
   }
 
   TwoSites(long journalBytes, MemberRules rules, int size) {
+    this(journalBytes, rules, size, (_, _) -> {});
+  }
+
+  /// @param prepareWest runs before the first start of the second cluster
+  TwoSites(
+      long journalBytes, MemberRules rules, int size, BiConsumer<Simulation, SimSite> prepareWest) {
     config =
         NodeConfig.builder()
             .members(rules)
@@ -62,6 +68,7 @@ final class TwoSites {
     east = new SimSite(simulation, "east", size, config);
     west = new SimSite(simulation, "west", size, config);
     east.pairWith(west);
+    prepareWest.accept(simulation, west);
     east.start();
     west.start();
     pass(3);

@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.sim.recovery;
+
+import org.jspecify.annotations.NullMarked;
