@@ -279,6 +279,11 @@ final class HostedShards {
     return follower.hasStartedAll();
   }
 
+  /// Whether this node is a witness that has fetched a shard map.
+  boolean hasFetchedMap() {
+    return follower.hasFetchedMap();
+  }
+
   /// All shards with a replica here, in order of id.
   Collection<HostedShard> all() {
     return Collections.unmodifiableCollection(shards.values());

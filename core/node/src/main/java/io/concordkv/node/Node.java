@@ -562,7 +562,7 @@ public final class Node {
       introductions.sweep();
       calls.sweep();
       var due = shards.sweep();
-      lossHorizon.release(shards::hasStartedAll);
+      lossHorizon.release(shards.hasFetchedMap(), shards.hasStartedAll());
       control.sweep();
       ids.sweep();
       upgrade.sweep();

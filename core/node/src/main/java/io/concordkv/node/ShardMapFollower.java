@@ -118,6 +118,10 @@ final class ShardMapFollower {
     return unopened.isEmpty() && opening.isEmpty();
   }
 
+  boolean hasFetchedMap() {
+    return fetched != null;
+  }
+
   /// No replica opens any more.
   void stop() {
     closed = true;

@@ -3,7 +3,6 @@ package io.concordkv.node.maintenance;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.replica.Replica;
 import io.concordkv.replica.ReplicaHost;
-import java.util.function.BooleanSupplier;
 
 /// Finds the first shard that was created after the start of this node. A damage that the log had
 /// at the start cannot have taken records of this shard or of later ones.
@@ -14,7 +13,14 @@ import java.util.function.BooleanSupplier;
 /// The log may have lost all records of an earlier shard, so that nothing marks its replica as
 /// suspect. So the evidence of the loss stays on the disk until each such shard has records of its
 /// own: the stored suspicion of the default shard, or else the damaged segment.
+///
+/// A witness has no shard map in its state, so it finds no such shard. Until its next start, each
+/// of its new replicas begins as a suspect member.
 public final class LogLossHorizon {
+  /// The sweeps, about a minute, for which a trusted witness waits for a shard map. The members
+  /// announce it every second, unless the witness is in no datacenter and so has no replicas.
+  private static final int MAP_SWEEPS = 600;
+
   private final ReplicaHost host;
   private final Replica replica;
   private final ShardStateMachine state;
@@ -24,6 +30,7 @@ public final class LogLossHorizon {
 
   private boolean found;
   private boolean keepsEvidence;
+  private int sweepsWithoutMap;
 
   /// @param replica that of the default shard, with its `state`
   public LogLossHorizon(ReplicaHost host, Replica replica, ShardStateMachine state) {
@@ -42,9 +49,14 @@ public final class LogLossHorizon {
 
   /// Releases the evidence of a loss once no replica needs it.
   ///
+  /// @param hasFetchedMap whether this node is a witness that has a shard map
   /// @param allStarted whether each replica that the shard map places on this node has started
-  public void release(BooleanSupplier allStarted) {
-    if (keepsEvidence && found && allStarted.getAsBoolean()) {
+  public void release(boolean hasFetchedMap, boolean allStarted) {
+    if (!keepsEvidence || !found) {
+      return;
+    }
+    boolean awaitsMap = isWitness() && !hasFetchedMap && ++sweepsWithoutMap < MAP_SWEEPS;
+    if (allStarted && !awaitsMap) {
       keepsEvidence = false;
       // The log stores this change after the first records of the replicas.
       replica.keepStoredSuspicion(false);
@@ -64,7 +76,14 @@ public final class LogLossHorizon {
     trustedEnd = Math.min(trustedEnd, status.last().index());
     if (trustedEnd >= 0 && state.applied().last().index() >= trustedEnd) {
       found = true;
-      host.intactFrom(state.shardMap().nextShard());
+      if (!isWitness()) {
+        host.intactFrom(state.shardMap().nextShard());
+      }
     }
+  }
+
+  private boolean isWitness() {
+    var status = replica.status();
+    return status.configuration().witnesses().contains(status.id());
   }
 }
