@@ -10,7 +10,9 @@ import io.concordkv.tls.TlsSettings;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -24,23 +26,71 @@ class ClusterEndpointsTest {
     idle.shutdownNow();
   }
 
+  private ClusterEndpoints endpoints(String given) {
+    return new ClusterEndpoints(
+        List.of(Endpoint.parse(given)),
+        each ->
+            new MemberConnection(
+                each,
+                slots -> idle,
+                each.secure(false)
+                    ? TlsContext.client(
+                        TlsSettings.DEFAULT.withoutVerification(), "", true, ignored -> {})
+                    : null,
+                ProxyRule.DEFAULT,
+                Duration.ofSeconds(1),
+                new PrimaryGenerations()));
+  }
+
   private List<String> followed(String given, String... listed) {
-    var endpoints =
-        new ClusterEndpoints(
-            List.of(Endpoint.parse(given)),
-            each ->
-                new MemberConnection(
-                    each,
-                    slots -> idle,
-                    each.secure(false)
-                        ? TlsContext.client(
-                            TlsSettings.DEFAULT.withoutVerification(), "", true, ignored -> {})
-                        : null,
-                    ProxyRule.DEFAULT,
-                    Duration.ofSeconds(1),
-                    new PrimaryGenerations()));
+    var endpoints = endpoints(given);
     endpoints.follow(List.of(Member.newBuilder().addAllClientURLs(List.of(listed)).build()));
-    return endpoints.order().stream().map(member -> member.endpoint().text()).toList();
+    return texts(endpoints.order());
+  }
+
+  private static List<String> texts(List<MemberConnection> members) {
+    return members.stream().map(member -> member.endpoint().text()).toList();
+  }
+
+  @Test
+  void random_changes_rotate_the_endpoints_as_a_ring() {
+    var urls = List.of("http://a.example:1", "http://b.example:1", "http://c.example:1");
+    for (int seed = 1; seed <= 50; seed++) {
+      var random = new SplittableRandom(seed);
+      var endpoints = endpoints(urls.get(0));
+      var ring = new ArrayList<>(urls.subList(0, 1));
+      for (int step = 0; step < 30; step++) {
+        int chosen = random.nextInt(ring.size());
+        int action = random.nextInt(3);
+        int turns = 0;
+        if (action == 0) {
+          endpoints.prefer(endpoints.order().get(chosen));
+          turns = chosen;
+        } else if (action == 1) {
+          endpoints.moveOnFrom(endpoints.order().get(chosen));
+          turns = chosen == 0 ? 1 : 0;
+        } else {
+          var members = new ArrayList<Member>();
+          var voters = new ArrayList<>(urls.subList(0, 1));
+          for (int left = random.nextInt(5); left > 0; left--) {
+            var url = urls.get(random.nextInt(urls.size()));
+            boolean learner = random.nextInt(4) == 0;
+            members.add(Member.newBuilder().addClientURLs(url).setIsLearner(learner).build());
+            if (!learner) {
+              voters.add(url);
+            }
+          }
+          var dropped = ring.stream().filter(url -> !voters.contains(url)).toList();
+          assertThat(texts(endpoints.follow(members))).as("seed %d", seed).isEqualTo(dropped);
+          ring.removeAll(dropped);
+          ring.addAll(voters.stream().distinct().filter(url -> !ring.contains(url)).toList());
+        }
+        for (; turns > 0; turns--) {
+          ring.add(ring.remove(0));
+        }
+        assertThat(texts(endpoints.order())).as("seed %d, step %d", seed, step).isEqualTo(ring);
+      }
+    }
   }
 
   @Test

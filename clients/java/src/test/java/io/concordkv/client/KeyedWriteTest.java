@@ -272,6 +272,26 @@ final class KeyedWriteTest {
   }
 
   @Test
+  void the_first_request_goes_to_no_other_member_after_a_resent_one() throws Exception {
+    BlockingQueue<Sent> sent = new LinkedBlockingQueue<>();
+    try (var one = new TestMember();
+        var other = new TestMember();
+        var left = new Relay(one.port());
+        var right = new Relay(other.port());
+        var client = open(sent::add, left.endpoint(), right.endpoint())) {
+      var put = client.kv().putAsync(PUT);
+      var first = sent.take();
+      var silent = first.member().equals(left.endpoint()) ? left : right;
+      silent.freeze();
+      sent.take().end().accept("RESPONSE_LOST");
+      first.end().accept("NO_LEADER");
+      silent.thaw();
+      assertThatThrownBy(put::get).hasCauseInstanceOf(OutcomeUnknown.class);
+      assertThat(sent).isEmpty();
+    }
+  }
+
+  @Test
   void a_member_without_keys_keeps_its_place() throws Exception {
     BlockingQueue<Sent> sent = new LinkedBlockingQueue<>();
     try (var one = new TestMember();

@@ -54,10 +54,16 @@ final class TestMember extends KVGrpc.KVImplBase implements ServerInterceptor, A
 
   /// @param port 0: any free port
   TestMember(int port, BindableService... others) {
+    this(port, Integer.MAX_VALUE, others);
+  }
+
+  /// @param maxStreams the limit of concurrent calls on one connection
+  TestMember(int port, int maxStreams, BindableService... others) {
     var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
     try {
       server =
           NettyServerBuilder.forAddress(address)
+              .maxConcurrentCallsPerConnection(maxStreams)
               .addService(this)
               .addService(new Health())
               .addService(new Maintenance())
