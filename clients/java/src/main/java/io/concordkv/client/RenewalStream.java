@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// One stream for the renewals of all leases of a client. It has a connection of its own to the
@@ -25,6 +26,7 @@ final class RenewalStream {
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private final CallRouter calls;
+  private final LongSupplier clockNanos;
 
   // Guarded by this.
   private @Nullable Stream current;
@@ -33,7 +35,12 @@ final class RenewalStream {
   private record Renewal(long id, long sentNanos, CompletableFuture<LeaseKeepAliveResponse> done) {}
 
   RenewalStream(CallRouter calls) {
+    this(calls, System::nanoTime);
+  }
+
+  RenewalStream(CallRouter calls, LongSupplier clockNanos) {
     this.calls = calls;
+    this.clockNanos = clockNanos;
   }
 
   synchronized void add(Lease lease) {
@@ -63,7 +70,7 @@ final class RenewalStream {
   }
 
   CompletableFuture<LeaseKeepAliveResponse> renew(long id) {
-    var renewal = new Renewal(id, System.nanoTime(), new CompletableFuture<>());
+    var renewal = new Renewal(id, clockNanos.getAsLong(), new CompletableFuture<>());
     var member = calls.members().get(0);
     Stream old;
     Stream used;
@@ -104,7 +111,7 @@ final class RenewalStream {
       var oldest = pending.peek();
       return preferred.equals(member)
           && (call == null || !connection.isOutdated())
-          && (oldest == null || System.nanoTime() - oldest.sentNanos < PATIENCE_NANOS);
+          && (oldest == null || clockNanos.getAsLong() - oldest.sentNanos < PATIENCE_NANOS);
     }
 
     void add(Renewal renewal) {

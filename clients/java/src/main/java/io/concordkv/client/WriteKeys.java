@@ -20,6 +20,8 @@ final class WriteKeys {
   private static final int MAX_KEY_BYTES = 255;
   private static final int MAX_FREE_SLOTS = 4096;
 
+  private final int maxFreeSlots;
+
   /// The last key of each free slot, the latest one first.
   private final Deque<Generated> free = new ArrayDeque<>();
 
@@ -41,6 +43,14 @@ final class WriteKeys {
     }
   }
 
+  WriteKeys() {
+    this(MAX_FREE_SLOTS);
+  }
+
+  WriteKeys(int maxFreeSlots) {
+    this.maxFreeSlots = maxFreeSlots;
+  }
+
   /// Returns the key for a new write.
   Generated acquire() {
     Generated last;
@@ -52,7 +62,7 @@ final class WriteKeys {
 
   /// Frees the slot of a write whose outcome is known.
   synchronized void release(Generated used) {
-    if (free.size() < MAX_FREE_SLOTS) {
+    if (free.size() < maxFreeSlots) {
       free.addFirst(used);
     }
   }

@@ -32,6 +32,17 @@ public final class StreamSlots implements ClientInterceptor {
   /// That of the latest connection.
   private volatile @Nullable ChannelPipeline pipeline;
 
+  private final int initialLimit;
+
+  public StreamSlots() {
+    this(Integer.MAX_VALUE);
+  }
+
+  /// @param initialLimit the number of streams while no connection reports a limit
+  StreamSlots(int initialLimit) {
+    this.initialLimit = initialLimit;
+  }
+
   /// Follows the calls and the connections of a channel.
   public void observe(NettyChannelBuilder builder, boolean unix) {
     builder
@@ -49,7 +60,7 @@ public final class StreamSlots implements ClientInterceptor {
   private int limit() {
     var current = pipeline;
     var http2 = current == null ? null : current.get(Http2ConnectionHandler.class);
-    return http2 == null ? Integer.MAX_VALUE : http2.connection().local().maxActiveStreams();
+    return http2 == null ? initialLimit : http2.connection().local().maxActiveStreams();
   }
 
   /// Whether a new call would have to wait.

@@ -34,6 +34,8 @@ public final class HotKeyQueues {
   static final long MAX_GUESS_NANOS = 100_000_000L;
 
   final LongSupplier clockNanos;
+  private final int maxKeys;
+  private final int maxGroupKeys;
 
   /// Guards all state, also that of the groups.
   private final ReentrantLock lock = new ReentrantLock();
@@ -84,7 +86,13 @@ public final class HotKeyQueues {
   }
 
   public HotKeyQueues(LongSupplier clockNanos) {
+    this(clockNanos, MAX_KEYS, MAX_GROUP_KEYS);
+  }
+
+  HotKeyQueues(LongSupplier clockNanos, int maxKeys, int maxGroupKeys) {
     this.clockNanos = clockNanos;
+    this.maxKeys = maxKeys;
+    this.maxGroupKeys = maxGroupKeys;
   }
 
   boolean isEmpty() {
@@ -108,7 +116,7 @@ public final class HotKeyQueues {
               .orElseGet(Group::new);
       for (var key : contended) {
         var known = keys.remove(key);
-        if (known != null || group.keys.size() < MAX_GROUP_KEYS) {
+        if (known != null || group.keys.size() < maxGroupKeys) {
           var own = known == null ? group : known.group;
           own.keys.add(key);
           keys.put(key, new HotKey(own, clockNanos.getAsLong(), true));
@@ -125,7 +133,7 @@ public final class HotKeyQueues {
     long now = clockNanos.getAsLong();
     for (var oldest = keys.entrySet().iterator(); oldest.hasNext(); ) {
       var entry = oldest.next();
-      if (keys.size() <= MAX_KEYS && now - entry.getValue().conflictNanos < REMEMBERED_NANOS) {
+      if (keys.size() <= maxKeys && now - entry.getValue().conflictNanos < REMEMBERED_NANOS) {
         break;
       }
       entry.getValue().group.keys.remove(entry.getKey());

@@ -19,18 +19,31 @@ final class ContendedKeys {
   private static final int MAX_SETS = 1000;
   private static final int MAX_KEYS = 100;
 
+  private final int maxSets;
+  private final int maxKeys;
+
   /// By the first key that the transaction reads.
   private final LinkedHashMap<KeyRange, KeySet> sets = new LinkedHashMap<>();
 
   /// The keys of similar transactions.
   record KeySet(List<KeyRange> written, List<KeyRange> read, long endNanos) {}
 
+  ContendedKeys() {
+    this(MAX_SETS, MAX_KEYS);
+  }
+
+  /// @param maxKeys the limit of the written and read keys of one set
+  ContendedKeys(int maxSets, int maxKeys) {
+    this.maxSets = maxSets;
+    this.maxKeys = maxKeys;
+  }
+
   /// Notes a transaction that met a conflict. Only one that changes the first key it reads counts:
   /// others can have a common first key and nothing else.
   ///
   /// @param read in the order of the reads
   synchronized void add(Collection<KeyRange> written, Collection<KeyRange> read, long nowNanos) {
-    if (read.isEmpty() || written.size() + read.size() > MAX_KEYS) {
+    if (read.isEmpty() || written.size() + read.size() > maxKeys) {
       return;
     }
     var first = read.iterator().next();
@@ -45,7 +58,7 @@ final class ContendedKeys {
             earlier == null ? List.copyOf(written) : common(written, earlier.written),
             earlier == null ? List.copyOf(read) : common(read, earlier.read),
             nowNanos + VALID_NANOS));
-    if (sets.size() > MAX_SETS) {
+    if (sets.size() > maxSets) {
       sets.remove(sets.keySet().iterator().next());
     }
   }

@@ -28,6 +28,7 @@ public final class WatchBuffer {
 
   private record Unread(WatchResponse message, Cursor before, int bytes) {}
 
+  private final int maxBytes;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
   private final ArrayDeque<Unread> unread = new ArrayDeque<>(0);
@@ -41,6 +42,11 @@ public final class WatchBuffer {
   private volatile @Nullable RuntimeException failure;
 
   public WatchBuffer(Cursor start) {
+    this(start, MAX_BYTES);
+  }
+
+  WatchBuffer(Cursor start, int maxBytes) {
+    this.maxBytes = maxBytes;
     latest = start;
   }
 
@@ -108,12 +114,12 @@ public final class WatchBuffer {
   }
 
   public boolean isFull() {
-    return bytes.get() > MAX_BYTES;
+    return bytes.get() > maxBytes;
   }
 
   /// Whether the reader has taken its failure, and enough messages for a paused watch to resume.
   public boolean hasRoom() {
-    return failure == null && bytes.get() <= MAX_BYTES / 2;
+    return failure == null && bytes.get() <= maxBytes / 2;
   }
 
   /// Returns the next message, or null after the timeout.
