@@ -127,15 +127,16 @@ final class ScriptedMember implements AutoCloseable {
   }
 
   private BindableService service(ServiceDescriptor descriptor) {
-    var service = ServerServiceDefinition.builder(descriptor);
+    var service = ServerServiceDefinition.builder(descriptor.getName());
     descriptor.getMethods().forEach(method -> addMethod(service, method));
     return service::build;
   }
 
   private <Q, A> void addMethod(
       ServerServiceDefinition.Builder service, MethodDescriptor<Q, A> method) {
+    // A unary method could not end without a response.
     service.addMethod(
-        method,
+        method.toBuilder().setType(MethodDescriptor.MethodType.BIDI_STREAMING).build(),
         (serverCall, headers) -> {
           var call = new Call<>(serverCall, headers);
           serverCall.request(Integer.MAX_VALUE);

@@ -13,6 +13,7 @@ import io.concordkv.proto.v1.WatchPosition;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -52,7 +53,7 @@ final class KeyScanProperty {
         .map(key ->
             KeyValue.newBuilder()
                 .setKey(key)
-                .setValue(ByteString.copyFrom(new byte[random.nextInt(3) * 8]))
+                .setValue(ByteString.copyFrom(new byte[random.nextInt(3) == 0 ? 300 : 0]))
                 .build())
         .toList();
   }
@@ -82,8 +83,17 @@ final class KeyScanProperty {
       var pairs = draw(random, random.nextInt(20));
       int mostPairs = 1 + random.nextInt(8);
       // A share of 2^20 has pages of 8 bytes.
-      int shares = List.of(1, 16, 1 << 18, 1 << 19, 1 << 20).get(random.nextInt(5));
-      Function<RangeRequest, RangeResponse> calls = request -> serve(pairs, request, mostPairs);
+      int shares = List.of(1, 16, 1 << 16, 1 << 17, 1 << 20).get(random.nextInt(5));
+      var served = new HashSet<KeyValue>();
+      Function<RangeRequest, RangeResponse> calls =
+          request -> {
+            var page = serve(pairs, request, mostPairs);
+            if (!Collections.disjoint(served, page.getKvsList())) {
+              cases.add("trimmed");
+            }
+            served.addAll(page.getKvsList());
+            return page;
+          };
       var first = ScanPages.read(calls, ScanPages.firstRequest(ALL, shares));
       var scan = new ScanPages(calls, ALL, shares, first).pairs();
       for (var pair : pairs) {
@@ -91,7 +101,7 @@ final class KeyScanProperty {
       }
       assertThat(scan.hasNext()).as("seed %d", seed).isFalse();
     }
-    assertThat(cases).contains("too large");
+    assertThat(cases).contains("too large", "trimmed");
   }
 
   /// Returns a shard with the pairs of the buckets from `from` to before `to`, out of 4.
