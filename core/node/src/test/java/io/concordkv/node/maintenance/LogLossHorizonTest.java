@@ -2,8 +2,10 @@ package io.concordkv.node.maintenance;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.base.CorruptionError;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Result;
 import io.concordkv.node.HostedShard;
@@ -18,6 +20,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -63,7 +66,7 @@ final class LogLossHorizonTest {
     nodes.<Result>ask(reply -> shard.write(put, reply));
   }
 
-  private void restartDamaged(Place place) {
+  private void damage(Place place) {
     for (int i = 0; i < 20; i++) {
       put(node("n0").defaultShard(), "value-" + i + ".");
     }
@@ -77,6 +80,10 @@ final class LogLossHorizonTest {
             ? content.indexOf("value-10.")
             : content.replaceFirst("(?<!\0)\0+$", "").length() - 1;
     disk.corrupt(segment.orElseThrow(), at, 0x40);
+  }
+
+  private void restartDamaged(Place place) {
+    damage(place);
     nodes.start(DAMAGED);
     assertThat(node(DAMAGED).defaultShard().replica().status().suspect()).isTrue();
     nodes.until("it is repaired", () -> !node(DAMAGED).defaultShard().replica().status().suspect());
@@ -113,5 +120,26 @@ final class LogLossHorizonTest {
     assertThat(replica.replica().status().suspect()).isTrue();
     nodes.until("it is the only replica", () -> node("n0").hosted(shard) == null);
     put(replica, "w");
+  }
+
+  /// The lost end may have had acknowledged writes of that keyspace.
+  @Test
+  void with_the_only_replica_of_a_keyspace_it_stops_at_each_start_until_that_is_dropped() {
+    put(replica(DAMAGED, create(DAMAGED)), "v");
+    damage(Place.END);
+    for (int start = 0; start < 2; start++) {
+      nodes.start(DAMAGED);
+      assertThatThrownBy(() -> nodes.simulation.runFor(Duration.ofSeconds(10)))
+          .isInstanceOf(CorruptionError.class)
+          .hasMessageContaining("no other voter");
+      nodes.kill(DAMAGED);
+    }
+    var ends = new ArrayList<Object>();
+    node("n0").keyspaces().dropByForce("a", Reply.from(ends::add, ends::add));
+    nodes.until("the drop ends", () -> !ends.isEmpty());
+    nodes.start(DAMAGED);
+    nodes.simulation.runFor(Duration.ofSeconds(10));
+    assertThat(node(DAMAGED).hosted()).hasSize(1);
+    assertThat(node(DAMAGED).defaultShard().replica().status().suspect()).isFalse();
   }
 }
