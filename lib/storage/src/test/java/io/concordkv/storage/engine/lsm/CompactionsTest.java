@@ -126,6 +126,8 @@ final class CompactionsTest {
   @Tag("long")
   @Test
   void a_long_merge_far_below_does_not_hold_up_level_0() {
+    // Tiny steps would make all merges much slower.
+    simulation.withoutFaultSites();
     for (var strategy : List.of("compaction=tiered tier-runs=2", "level1-bytes=1MiB")) {
       var engine =
           LsmEngine.open(
