@@ -119,7 +119,7 @@ public final class SavedUsers {
       case AuthChange.DeleteRole(var role) -> roles.values().forEach(each -> each.remove(role));
       case AuthChange.ResetRoot(var password) -> {
         users.put(AuthUser.ROOT, password);
-        roles.put(AuthUser.ROOT, new TreeSet<>(Set.of(AuthRole.ROOT)));
+        roles.put(AuthUser.ROOT, new TreeSet<>(List.of(AuthRole.ROOT)));
         enabled = true;
       }
       default -> {}
