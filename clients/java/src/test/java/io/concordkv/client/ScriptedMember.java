@@ -140,7 +140,7 @@ final class ScriptedMember implements AutoCloseable {
         (serverCall, headers) -> {
           var call = new Call<>(serverCall, headers);
           serverCall.request(Integer.MAX_VALUE);
-          return new ServerCall.Listener<>() {
+          return new ServerCall.Listener<Q>() {
             @Override
             public void onMessage(Q message) {
               script(method).accept(new Request<>(message, call));
