@@ -24,15 +24,12 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// The requests that follow a failed commit or lock request.
-@Timeout(60)
-final class CommitRetriesTest {
+final class CommitRetriesTest extends ScriptedClient {
   private static final MethodDescriptor<CommitRequest, CommitResponse> COMMIT =
       StoreGrpc.getCommitMethod();
   private static final MethodDescriptor<TxnRequest, TxnResponse> TXN = KVGrpc.getTxnMethod();
@@ -40,14 +37,6 @@ final class CommitRetriesTest {
       CommitResponse.newBuilder().setCommitted(true).build();
 
   private final AtomicInteger runs = new AtomicInteger();
-  private final ScriptedMember member = new ScriptedMember();
-  private final ConcordClient client = ConcordClient.open(member.options());
-
-  @AfterEach
-  void close() {
-    client.close();
-    member.close();
-  }
 
   private int transact() {
     return client.transact(tx -> {

@@ -34,16 +34,13 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Locks and elections after lost responses, deletions and compactions. The lease has the ID 7.
-@Timeout(60)
-final class CoordinationTest {
+final class CoordinationTest extends ScriptedClient {
   private static final MethodDescriptor<RangeRequest, RangeResponse> RANGE =
       KVGrpc.getRangeMethod();
   private static final MethodDescriptor<TxnRequest, TxnResponse> TXN = KVGrpc.getTxnMethod();
@@ -52,15 +49,6 @@ final class CoordinationTest {
   private static final Duration LONG = ScriptedMember.LONG;
   private static final KeyValue OWN = pair("job/7", "", 5);
   private static final KeyValue OTHER = pair("job/3", "other", 4);
-
-  private final ScriptedMember member = new ScriptedMember();
-  private final ConcordClient client = ConcordClient.open(member.options());
-
-  @AfterEach
-  void close() {
-    client.close();
-    member.close();
-  }
 
   @BeforeEach
   void serveLeases() {

@@ -17,30 +17,18 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.concurrent.CancellationException;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// A transaction with a chosen idempotency key never hides an earlier commit of that key.
-@Timeout(60)
-final class KeyedBlockTest {
+final class KeyedBlockTest extends ScriptedClient {
   private static final String KEY = "order 7";
   private static final MethodDescriptor<CommitRequest, CommitResponse> COMMIT =
       StoreGrpc.getKeyedCommitMethod();
   private static final CommitRequest LOOKUP = CommitRequest.newBuilder().setOfBlock(true).build();
   private static final CommitResponse COMMITTED =
       CommitResponse.newBuilder().setCommitted(true).build();
-
-  private final ScriptedMember member = new ScriptedMember();
-  private final ConcordClient client = ConcordClient.open(member.options());
-
-  @AfterEach
-  void close() {
-    client.close();
-    member.close();
-  }
 
   private int write() {
     return client.transact(

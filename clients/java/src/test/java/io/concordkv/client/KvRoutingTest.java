@@ -25,22 +25,10 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /// The requests for reads of several keys and for reads with bounded staleness.
-@Timeout(60)
-final class KvRoutingTest {
-  private final ScriptedMember member = new ScriptedMember();
-  private final ConcordClient client = ConcordClient.open(member.options());
-
-  @AfterEach
-  void close() {
-    client.close();
-    member.close();
-  }
-
+final class KvRoutingTest extends ScriptedClient {
   @Test
   void keys_of_several_shards_are_read_at_one_point_in_time() {
     member.on(KVGrpc.getTxnMethod(), failing(Status.FAILED_PRECONDITION, "KEYSPACE_IS_SHARDED"));

@@ -15,24 +15,12 @@ import io.concordkv.proto.etcdserverpb.LeaseKeepAliveResponse;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.grpc.Status;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// The grants, revocations and bulk renewals of leases after failures.
-@Timeout(60)
-final class LeaseClientTest {
-  private final ScriptedMember member = new ScriptedMember();
-  private final ConcordClient client = ConcordClient.open(member.options());
-
-  @AfterEach
-  void close() {
-    client.close();
-    member.close();
-  }
-
+final class LeaseClientTest extends ScriptedClient {
   private static LeaseGrantResponse granted(long id) {
     return LeaseGrantResponse.newBuilder().setID(id).setTTL(3600).build();
   }

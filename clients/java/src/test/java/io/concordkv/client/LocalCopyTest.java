@@ -23,15 +23,12 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// A local copy has the pairs of its range, or reports that it is stale.
-@Timeout(60)
-final class LocalCopyTest {
+final class LocalCopyTest extends ScriptedClient {
   private static final MethodDescriptor<RangeRequest, RangeResponse> RANGE =
       KVGrpc.getRangeMethod();
 
@@ -39,15 +36,6 @@ final class LocalCopyTest {
 
   private record Opened(
       LocalCopy copy, ScriptedMember.Call<WatchResponse> stream, BlockingQueue<State> states) {}
-
-  private final ScriptedMember member = new ScriptedMember();
-  private final ConcordClient client = ConcordClient.open(member.options());
-
-  @AfterEach
-  void close() {
-    client.close();
-    member.close();
-  }
 
   /// Registers the watch at revision 5. A listener notes each state of the copy.
   private Opened open(long maxBytes) throws Exception {

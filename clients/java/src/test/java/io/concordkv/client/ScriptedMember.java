@@ -15,6 +15,7 @@ import io.concordkv.proto.etcdserverpb.WatchResponse;
 import io.concordkv.proto.mvccpb.Event;
 import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.proto.v1.KeyedKVGrpc;
+import io.concordkv.proto.v1.KeyspacesGrpc;
 import io.concordkv.proto.v1.StoreGrpc;
 import io.grpc.BindableService;
 import io.grpc.Metadata;
@@ -66,6 +67,9 @@ final class ScriptedMember implements AutoCloseable {
         if (!history.isEmpty()) {
           sent.put(HISTORY, history);
         }
+        if (sharded) {
+          sent.put(ShardDiscovery.MEMBER, "1");
+        }
         call.sendHeaders(sent);
       }
       call.sendMessage(response);
@@ -107,6 +111,9 @@ final class ScriptedMember implements AutoCloseable {
   /// The history ID in the headers of responses; empty: none.
   volatile String history = "";
 
+  /// Whether the responses have the header of a sharded keyspace.
+  volatile boolean sharded;
+
   private final Map<String, Script<?, ?>> scripts = new ConcurrentHashMap<>();
 
   ScriptedMember() {
@@ -121,6 +128,7 @@ final class ScriptedMember implements AutoCloseable {
             maxStreams,
             service(KVGrpc.getServiceDescriptor()),
             service(KeyedKVGrpc.getServiceDescriptor()),
+            service(KeyspacesGrpc.getServiceDescriptor()),
             service(LeaseGrpc.getServiceDescriptor()),
             service(StoreGrpc.getServiceDescriptor()),
             service(WatchGrpc.getServiceDescriptor()));

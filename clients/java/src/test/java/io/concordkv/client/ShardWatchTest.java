@@ -14,23 +14,11 @@ import io.concordkv.proto.v1.WatchPosition;
 import io.concordkv.proto.v1.WatchRangeResponse;
 import io.grpc.Status;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /// A watch over two shards continues at its cursor on each new stream.
-@Timeout(60)
-final class ShardWatchTest {
+final class ShardWatchTest extends ScriptedClient {
   private static final Event EVENT = putEvent("k", "v", 6).getEvents(0);
-
-  private final ScriptedMember member = new ScriptedMember();
-  private final ConcordClient client = ConcordClient.open(member.options());
-
-  @AfterEach
-  void close() {
-    client.close();
-    member.close();
-  }
 
   private static WatchPosition lower(long revision) {
     return WatchPosition.newBuilder().setTo(bytes("m")).setRevision(revision).build();

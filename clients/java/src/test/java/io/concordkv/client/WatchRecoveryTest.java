@@ -18,27 +18,15 @@ import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// A watch that reconnects to a lagging member continues, and one that meets another history ends.
-@Timeout(60)
-final class WatchRecoveryTest {
+final class WatchRecoveryTest extends ScriptedClient {
   private static final MethodDescriptor<RangeRequest, RangeResponse> RANGE =
       KVGrpc.getRangeMethod();
-
-  private final ScriptedMember member = new ScriptedMember();
-  private final ConcordClient client = ConcordClient.open(member.options());
-
-  @AfterEach
-  void close() {
-    client.close();
-    member.close();
-  }
 
   /// Delivers revision 8 of the history "first", and ends the stream.
   private Watcher interruptedWatch(ConcordClient used) throws InterruptedException {
