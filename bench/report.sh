@@ -5,7 +5,7 @@
 # The commands must print only Markdown tables to standard output; diagnostics belong on standard error.
 set -eu
 cd "$(dirname -- "$0")/.."
-pages=$(find docs -name '*benchmarks.md' | sort)
+pages=$(find docs/internals -name '*benchmarks.md' | sort)
 known=$(echo "$pages" | xargs sed -n 's/^<!-- results: \(.*\) -->$/\1/p' | xargs)
 fail() { echo "bench-report: $1" >&2; exit 1; }
 
@@ -79,5 +79,5 @@ for part in ${*:-$known}; do
     !old { print }
     $0 == mark { old = 1; while ((getline line <file) > 0) print line; print "" }' "$page" >"$out.page"
   cp "$out.page" "$page"
-  [ "$page" != docs/benchmarks.md ] || make chart
+  [ "$page" != docs/internals/cluster-benchmarks.md ] || make chart
 done

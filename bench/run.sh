@@ -6,7 +6,7 @@
 # WITH=tls, WITH=auth or WITH=tls,auth measures secured clusters.
 # AT=0 asks the leader only, AT=1 a follower, AT=3 a learner (which takes WORKLOADS=get-serializable).
 # BEFORE=path/bin/etcd measures an earlier build in place of etcd.
-# BENCH_ENDPOINTS=urls and BENCH_ETCD_ENDPOINTS=urls measure existing clusters: see docs/benchmarks.md.
+# BENCH_ENDPOINTS=urls and BENCH_ETCD_ENDPOINTS=urls measure existing clusters: see docs/internals/cluster-benchmarks.md.
 # OURS=path measures another launcher of ours; JSON=file keeps the figures as JSON lines.
 root=$(CDPATH='' cd -- "$(dirname -- "$0")/.." && pwd -P) || exit 1
 home=$("$root/bin/find-jdk") || exit $?

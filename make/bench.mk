@@ -10,8 +10,9 @@ bench-tls: cache $(bench-jar) ## measure puts, lists, watches and a rolling rest
 bench-report: stamp $(bench-jar) cache ## measure again beside ETCD=path, and write the benchmark pages and the chart; only some: PARTS='cluster backups'
 	@ETCD='$(ETCD)' bench/report.sh $(PARTS)
 
-chart: $(bench-jar) ## draw the chart of all ratios to etcd from docs/benchmarks.md, or from RUN=file with the output of a benchmark
-	@$(java) $(bench) io.concordkv.bench.chart.RatioChart '$(or $(RUN),docs/benchmarks.md)' docs/images/beside-etcd.svg
+chart: $(bench-jar) ## draw the charts of the ratios to etcd from docs/internals/cluster-benchmarks.md, or from RUN=file with the output of a benchmark
+	@$(java) $(bench) io.concordkv.bench.chart.RatioChart '$(or $(RUN),docs/internals/cluster-benchmarks.md)' \
+	  docs/images/beside-etcd.svg $(if $(RUN),,docs/images/beside-etcd-summary.svg)
 
 bench-clients: build-tests cache ## measure CPU time and memory of the clients, beside the usual etcd clients: LANGUAGES='java go' COUNT=3000 ROUNDS=3
 	@COUNT='$(COUNT)' ROUNDS='$(ROUNDS)' python3 bench/clients.py $(LANGUAGES)

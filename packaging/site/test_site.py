@@ -15,9 +15,8 @@ ROOT = Path(__file__).resolve().parents[2]
 SITE = ROOT / "target/site"
 PHONE = {"width": 375, "height": 740}
 PAGES = {
-    file: SITE / file.relative_to(ROOT / "docs").with_name(file.stem.replace("README", "index") + ".html")
-    for file in sorted((ROOT / "docs").rglob("*.md"))
-}
+    file: SITE / file.relative_to(ROOT / "docs").with_suffix(".html") for file in sorted((ROOT / "docs").rglob("*.md"))
+} | {ROOT / "docs/README.md": SITE / "index.html", ROOT / "docs/internals/README.md": SITE / "internals.html"}
 DIAGRAMS = [site for source, site in PAGES.items() if "```mermaid\n" in source.read_text()]
 expect.set_options(timeout=60_000)
 
@@ -118,6 +117,17 @@ def search(page, words):
         ("C++", "clients/cpp.html"),
         ("upgrade notes", "reference/upgrade-notes.html"),
         ("troublesh", "operate/troubleshooting.html"),
+        ("slow", "operate/troubleshooting.html#slow"),
+        ("high CPU", "operate/troubleshooting.html"),
+        ("OOM", "operate/troubleshooting.html"),
+        ("crash", "operate/troubleshooting.html"),
+        ("SSL", "operate/troubleshooting.html"),
+        ("hardware requirements", "operate/sizing.html"),
+        ("noisy neighbor", "operate/overload.html"),
+        ("GUI", "operate/console.html"),
+        ("mutex", "concepts/data-model.html"),
+        ("scale out", "operate/members.html"),
+        ("MinIO", "operate/backups.html"),
     ],
 )
 def test_an_answer_is_among_the_first_five_results(page, words, answer):
@@ -144,8 +154,12 @@ def test_the_plus_signs_of_a_language_are_part_of_its_name(page):
     expect(search(page, "C++").first.locator("mark").first).to_have_text("C++")
 
 
-def test_the_internals_follow_the_pages_for_users(page):
-    expect(search(page, "no leader").first).not_to_contain_text("Internals")
+@pytest.mark.parametrize(("prefix", "expected"), [("", False), ("internals: ", True)])
+def test_a_search_covers_one_book(page, prefix, expected):
+    results = search(page, prefix + "simulator")
+    expect(results.first).to_be_visible()
+    second_book = re.compile(r"/(internals|formats|decisions|clients/contract)[/.]")
+    assert {bool(second_book.search(result.get_attribute("href"))) for result in results.all()} == {expected}
 
 
 def test_an_excerpt_shows_the_matching_row_of_a_long_table(page):
@@ -181,12 +195,26 @@ def test_a_chosen_language_applies_to_all_examples(page):
 def test_the_navigation_leads_to_the_javadoc_and_the_indexes(page):
     page.goto((SITE / "index.html").as_uri())
     tabs, menu = page.locator(".md-tabs"), page.locator(".md-sidebar--primary")
-    tabs.get_by_role("link", name="Internals").click()
+    tabs.get_by_role("link", name="For contributors").click()
     menu.get_by_role("link", name="Design decisions").click()
     expect(page.locator("article li")).to_have_count(len(list((ROOT / "docs/decisions").iterdir())))
     tabs.get_by_role("link", name="Reference").click()
     menu.get_by_role("link", name="Javadoc").click()
     expect(page.get_by_role("link", name="io.concordkv.client", exact=True)).to_be_visible()
+
+
+def test_the_guides_are_grouped_by_task(page):
+    page.goto((SITE / "operate/backups.html").as_uri())
+    group = page.locator(".md-sidebar--primary .md-nav__item--section", has_text="Protect data").last
+    expect(group.get_by_role("link", name="Standby clusters")).to_be_visible()
+    expect(group.get_by_role("link", name="Monitoring")).to_have_count(0)
+
+
+@pytest.mark.parametrize("name", ["shop", "operate/production", "operate/kubernetes", "develop/http"])
+def test_commands_stay_in_their_boxes(page, name):
+    page.goto((SITE / f"{name}.html").as_uri())
+    blocks = page.locator(".highlight:not(.language-text) code")
+    assert set(blocks.evaluate_all("all => all.map(code => code.scrollWidth - code.clientWidth)")) == {0}
 
 
 @pytest.mark.parametrize("file", DIAGRAMS, ids=lambda file: file.stem)
@@ -197,7 +225,9 @@ def test_diagrams_are_drawn_and_fit_a_phone(page, file):
     assert page.evaluate("document.documentElement.scrollWidth") <= PHONE["width"]
 
 
-@pytest.mark.parametrize("name", ["index", "shop", "benchmarks", "reference/settings", "develop/examples"])
+@pytest.mark.parametrize(
+    "name", ["index", "shop", "internals/cluster-benchmarks", "reference/settings", "develop/examples"]
+)
 def test_wide_tables_and_commands_do_not_widen_the_page_of_a_phone(page, name):
     page.set_viewport_size(PHONE)
     page.goto((SITE / f"{name}.html").as_uri())

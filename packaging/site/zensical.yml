@@ -23,6 +23,7 @@ theme:
     - content.tabs.link
     - navigation.footer
     - navigation.prune
+    - navigation.sections
     - navigation.tabs
     - search.highlight
   palette:
@@ -44,7 +45,8 @@ markdown_extensions:
   - toc:
       permalink: true
       slugify: !!python/object/apply:pymdownx.slugs.slugify { kwds: { case: lower } }
-  - pymdownx.highlight
+  - pymdownx.highlight:
+      pygments_lang_class: true
   - pymdownx.superfences:
       custom_fences:
         - { name: mermaid, class: mermaid, format: !!python/name:pymdownx.superfences.fence_code_format "" }

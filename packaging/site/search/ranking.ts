@@ -24,10 +24,16 @@ export interface Hit {
 const MAX_HITS = 40;
 const MAX_TERMS = 20;
 
-/** Most readers use the product, so pages on its implementation or its past count less. */
-function weightOf({ path, location }: Section): number {
-  const background = /\/(CHANGELOG|upgrade-notes|benchmarks|contract)\.html|\/javadoc\/legal\//.test(location);
-  return background || path[0] === "Internals" ? 0.25 : 1;
+/** A query with this prefix searches the book for contributors. Any other one searches the rest. */
+const INTERNALS = /^\s*internals:/i;
+
+function isForContributors({ path }: Section): boolean {
+  return path[0] === "For contributors";
+}
+
+/** Pages on the past of the product count less. */
+function weightOf({ location }: Section): number {
+  return /\/(CHANGELOG|upgrade-notes)\.html|\/javadoc\/legal\//.test(location) ? 0.25 : 1;
 }
 
 function pairsOf(terms: string[]): string[] {
@@ -46,11 +52,16 @@ function spread(hits: Hit[]): Hit[] {
   return hits.sort(byScore);
 }
 
-export class Ranking {
+/** The index of one book. */
+class Book {
   private readonly index = new MiniSearch({ fields: ["title", "page", "text"], tokenize: termsOf });
 
-  constructor(private readonly sections: Section[]) {
-    this.index.addAll(sections.map(({ title, text, path }, id) => ({ id, title, text, page: path.at(-1) })));
+  constructor(
+    private readonly sections: Section[],
+    forContributors: boolean,
+  ) {
+    const documents = sections.map(({ title, text, path }, id) => ({ id, title, text, page: path.at(-1) }));
+    this.index.addAll(documents.filter(({ id }) => isForContributors(sections[id]) === forContributors));
   }
 
   search(query: string): Hit[] {
@@ -78,5 +89,19 @@ export class Ranking {
         return { id, section, terms: new Set(matched), score: score * (1 + shared) * queryTerms.length };
       });
     return spread(hits);
+  }
+}
+
+export class Ranking {
+  // Each page starts a worker, and without a web server it shares the page's thread. So only a query builds an index.
+  private readonly books = new Map<boolean, Book>();
+
+  constructor(private readonly sections: Section[]) {}
+
+  search(query: string): Hit[] {
+    const forContributors = INTERNALS.test(query);
+    const book = this.books.get(forContributors) ?? new Book(this.sections, forContributors);
+    this.books.set(forContributors, book);
+    return book.search(query.replace(INTERNALS, ""));
   }
 }

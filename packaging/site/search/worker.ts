@@ -12,8 +12,7 @@ const PASSAGE_CHARACTERS = 100;
 
 type Message = { type: typeof SETUP; data: { items: Section[] } } | { type: typeof QUERY; data: { input: string } };
 
-let sections: Section[] = [];
-let ranking: Ranking | undefined;
+let ranking = new Ranking([]);
 
 /** The excerpt starts near the first mark, so this omits the words before the passage with the most terms. */
 function fromBestPassage(words: Word[]): Word[] {
@@ -36,19 +35,12 @@ function item({ id, section, terms }: Hit) {
   return { id, matches };
 }
 
-function search(query: string): Hit[] {
-  if (!query) return [];
-  // Each page starts a worker, and without a web server it shares the page's thread. So only a query builds the index.
-  ranking ??= new Ranking(sections);
-  return ranking.search(query);
-}
-
 self.onmessage = ({ data: message }: MessageEvent<Message>) => {
   if (message.type === SETUP) {
-    sections = message.data.items;
+    ranking = new Ranking(message.data.items);
     self.postMessage({ type: READY });
   } else {
-    const items = search(message.data.input).map(item);
+    const items = message.data.input ? ranking.search(message.data.input).map(item) : [];
     self.postMessage({ type: RESULT, data: { items, pagination: { total: items.length } } });
   }
 };

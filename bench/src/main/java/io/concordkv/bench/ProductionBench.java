@@ -12,7 +12,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/// Compares clusters with mutual TLS and values of 2 KiB. docs/benchmarks.md has the method.
+/// Compares clusters with mutual TLS and values of 2 KiB. docs/internals/cluster-benchmarks.md has
+/// the method.
 ///
 /// Environment variables: ETCD and BEFORE (the programs to compare with), OURS, ROUNDS (2), STEPS
 /// (all of [ProductionRun.Step]) and BENCH_DIR.

@@ -39,7 +39,7 @@ final class ReportScriptIT {
     var script = Files.createDirectory(root.resolve("bench")).resolve("report.sh");
     Files.writeString(script, Files.readString(SCRIPT));
     var folder = Files.createDirectories(root.resolve("docs/internals"));
-    Files.writeString(root.resolve("docs/benchmarks.md"), "A page without parts.\n");
+    Files.writeString(folder.resolve("cluster-benchmarks.md"), "A page without parts.\n");
     var page = folder.resolve("engine-benchmarks.md");
     Files.writeString(page, text);
     var concord = Files.createDirectory(root.resolve("bin")).resolve("concord");

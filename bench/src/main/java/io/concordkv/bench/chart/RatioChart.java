@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 
-/// Draws all [EtcdRatios] of a page or a run as bars on a logarithmic scale: to the right if
+/// Draws the [EtcdRatios] of a page or a run as bars on a logarithmic scale: to the right if
 /// ConcordKV is better, and to the left if etcd is.
 public final class RatioChart {
   private static final int WIDTH = 760;
@@ -24,14 +24,18 @@ public final class RatioChart {
 
   private RatioChart() {}
 
-  /// Arguments: the Markdown file with the tables, and the SVG file.
+  /// Arguments: the Markdown file with the tables, the SVG file, and optionally one for the
+  /// [SummaryRatios].
   public static void main(String[] arguments) throws IOException {
     try {
-      if (arguments.length != 2 || !Files.isRegularFile(Path.of(arguments[0]))) {
+      if (arguments.length < 2 || !Files.isRegularFile(Path.of(arguments[0]))) {
         throw new IllegalArgumentException("give the file with the output of a run as RUN=file");
       }
       var ratios = EtcdRatios.of(Files.readAllLines(Path.of(arguments[0])));
       Files.writeString(Path.of(arguments[1]), svg(ratios));
+      if (arguments.length > 2) {
+        Files.writeString(Path.of(arguments[2]), summarySvg(ratios));
+      }
     } catch (IllegalArgumentException mistake) {
       System.err.println("chart: " + mistake.getMessage());
       System.exit(2);
@@ -39,6 +43,15 @@ public final class RatioChart {
   }
 
   static String svg(List<Ratio> ratios) {
+    return svg("All " + ratios.size() + " comparisons with etcd", ratios);
+  }
+
+  static String summarySvg(List<Ratio> all) {
+    var ratios = SummaryRatios.of(all);
+    return svg(ratios.size() + " of " + all.size() + " comparisons with etcd", ratios);
+  }
+
+  private static String svg(String title, List<Ratio> ratios) {
     var body = new StringBuilder();
     var section = "";
     int y = TOP;
@@ -60,10 +73,7 @@ public final class RatioChart {
         y + 12,
         WIDTH);
     add(svg, "<rect width='100%%' height='100%%' fill='white'/>");
-    add(
-        svg,
-        "<text x='12' y='22' font-size='14' font-weight='bold'>All %d comparisons with etcd</text>",
-        ratios.size());
+    add(svg, "<text x='12' y='22' font-size='14' font-weight='bold'>%s</text>", title);
     add(svg, "<text x='%d' y='44' text-anchor='end'>etcd is better by</text>", AXIS - 8);
     add(svg, "<text x='%d' y='44'>ConcordKV is better by</text>", AXIS + 8);
     add(svg, "<path d='M%d 34V%d' stroke='#1f2328'/>", AXIS, y);

@@ -19,7 +19,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Measures a shadow of etcd, with three members on each side. docs/benchmarks.md has the method.
+/// Measures a shadow of etcd, with three members on each side. docs/internals/cluster-benchmarks.md
+/// has the method.
 ///
 /// Environment variables: ETCD (the program), RATE (1,000 puts a second), SECONDS_PER (8 for each
 /// figure), ROUNDS (3 for the CPU time), COUNT (20000,200000 keys at a switch), BENCH_DIR, and ONLY

@@ -70,11 +70,19 @@ class RatioChartTest {
   }
 
   @Test
+  void a_summary_leaves_out_no_row() {
+    assertThatIllegalArgumentException().isThrownBy(() -> RatioChart.summarySvg(ratios(RUN)));
+  }
+
+  @Test
   void the_chart_shows_each_section_of_the_page_that_has_figures_of_etcd() throws IOException {
     var docs = Path.of(System.getProperty("concord.root", ".."), "docs");
-    var page = Files.readString(docs.resolve("benchmarks.md"));
+    var page = Files.readString(docs.resolve("internals/cluster-benchmarks.md"));
     var chart = Files.readString(docs.resolve("images/beside-etcd.svg"));
     assertThat(chart).as("run make chart").isEqualTo(RatioChart.svg(ratios(page)));
+    assertThat(docs.resolve("images/beside-etcd-summary.svg"))
+        .as("run make chart")
+        .hasContent(RatioChart.summarySvg(ratios(page)));
     assertThat(page.split("\n##+ ", -1))
         .filteredOn(section -> section.matches("(?s).*-- results: .*\\| etcd \\|.*-- end --.*"))
         .isNotEmpty()

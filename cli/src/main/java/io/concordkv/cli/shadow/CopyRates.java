@@ -9,7 +9,7 @@ import java.util.List;
 /// it.
 final class CopyRates {
   /// The writes per second that reverse replication sustains with small values. See
-  /// docs/benchmarks.md.
+  /// docs/internals/cluster-benchmarks.md.
   static final long WAY_BACK_LIMIT = 300;
 
   private static final Duration WINDOW = Duration.ofSeconds(10);

@@ -75,12 +75,42 @@ class DocumentsTest {
   }
 
   @Test
-  void the_table_of_contents_has_each_page() {
-    var listed = links(read(ROOT.resolve("docs/README.md"))).map(Path.of("docs")::resolve).toList();
+  void the_tables_of_contents_have_each_page() {
+    var listed =
+        Stream.of(Path.of("docs/README.md"), Path.of("docs/internals/README.md"))
+            .flatMap(book -> links(read(ROOT.resolve(book))).map(book::resolveSibling))
+            .map(Path::normalize)
+            .toList();
     assertThat(documents().keySet())
         .filteredOn(page -> page.startsWith("docs") && !page.endsWith("README.md"))
         .filteredOn(page -> listed.stream().noneMatch(page::startsWith))
         .isEmpty();
+  }
+
+  @Test
+  void the_pages_that_released_programs_name_still_exist() {
+    var named =
+        """
+        benchmarks.md develop/embedded.md operate/datacenters.md operate/kubernetes.md#events
+        operate/kubernetes.md#plain-manifests-deprecated operate/members.md operate/proxies.md
+        operate/recovery.md#lost-member operate/recovery.md#lost-quorum operate/recovery.md#lost-site
+        operate/recovery.md#lost-writes operate/security.md operate/servers.md operate/shadow.md
+        operate/sizing.md operate/standby.md reference/command-line.md reference/compatibility.md
+        reference/diagnostics.md reference/limits.md reference/settings.md shop.md
+        """;
+
+    assertThat(named.strip().split("\\s", -1))
+        .allMatch(link -> exists(ROOT.resolve("docs/README.md"), link));
+  }
+
+  @Test
+  void the_main_guides_have_at_most_1200_words() {
+    var guides =
+        "operate/backups operate/shadow operate/members operate/standby operate/security develop/clients";
+    for (var guide : guides.split(" ", -1)) {
+      var words = read(ROOT.resolve("docs/" + guide + ".md")).split("\\s+", -1);
+      assertThat(words.length).as(guide).isLessThanOrEqualTo(1200);
+    }
   }
 
   @Test

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Runs the drill of docs/operate/backups.md in a shell. Only the ports differ, through variables.
+/// Runs the restore of docs/operate/drills.md in a shell. Only the ports differ, through variables.
 @Tag("long")
 final class BackupDrillIT {
   @TempDir Path directory;
@@ -25,8 +25,8 @@ final class BackupDrillIT {
       throws IOException, InterruptedException {
     var root = Path.of(System.getProperty("concord.root", "../..")).toAbsolutePath();
     var drill =
-        Files.readString(root.resolve("docs/operate/backups.md"))
-            .split("## A drill", 2)[1]
+        Files.readString(root.resolve("docs/operate/drills.md"))
+            .split("## Restore a backup", 2)[1]
             .split("\n## ", 2)[0];
     var script =
         Pattern.compile("(?s)```sh\n(.*?)```")

@@ -28,7 +28,7 @@ final class PageExamplesIT {
     try (var terminal = new ReaderTerminal(directory)) {
       terminal.expect("ETCD='" + etcd + "'", "");
       terminal.startCluster(1);
-      terminal.follow("operate/shadow.md");
+      terminal.follow("operate/drills.md", "## Migrate from etcd");
     }
   }
 }

@@ -84,7 +84,13 @@ final class ReaderTerminal implements AutoCloseable {
 
   /// Runs all commands of `page`, a path below `docs`.
   void follow(String page) throws IOException {
-    var text = Files.readString(ROOT.resolve("docs").resolve(page));
+    follow(page, "");
+  }
+
+  /// Runs the commands of `page` from the first occurrence of `start` to its end.
+  void follow(String page, String start) throws IOException {
+    var all = Files.readString(ROOT.resolve("docs").resolve(page));
+    var text = all.substring(all.indexOf(start));
     var blocks = BLOCK.matcher(text).results().toList();
     assertThat(blocks).isNotEmpty();
     for (var block : blocks) {

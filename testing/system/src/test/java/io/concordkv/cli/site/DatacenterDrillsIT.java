@@ -25,7 +25,7 @@ final class DatacenterDrillsIT {
   @Test
   void the_drills_of_the_manual_work() throws IOException {
     try (var trial = new Trial(directory)) {
-      trial.follow("operate/datacenters.md");
+      trial.follow("Lose a datacenter");
     }
   }
 

@@ -40,7 +40,7 @@ final class StandbyDrillsIT {
   @Test
   void the_drills_of_the_manual_work() throws IOException {
     try (var trial = new Trial(directory)) {
-      trial.follow("operate/standby.md");
+      trial.follow("Fail over to a standby");
     }
   }
 

@@ -96,9 +96,10 @@ final class Trial implements AutoCloseable {
     }
   }
 
-  /// Runs the blocks of the type `console` in a page of the manual.
-  void follow(String page) throws IOException {
-    var text = Files.readString(Path.of(System.getProperty("concord.root", "../.."), "docs", page));
+  /// Runs the blocks of the type `console` in a section of the manual's drills.
+  void follow(String drill) throws IOException {
+    var page = Path.of(System.getProperty("concord.root", "../.."), "docs/operate/drills.md");
+    var text = Files.readString(page).split("\n## " + drill + "\n", 2)[1].split("\n## ", 2)[0];
     var blocks = Pattern.compile("(?s)```console\n[$] (.*?)```").matcher(text).results().toList();
     assertThat(blocks).isNotEmpty();
     for (var block : blocks) {
