@@ -35,6 +35,9 @@ final class CopyJobProperty {
     var chance = simulation.random("sink");
     var cluster = new ModelCluster(env);
     var sink = new ModelSink(() -> cluster.faults && chance.nextInt(100) == 0);
+    if (seed % 3 == 0) {
+      sink.delay = end -> env.loop().after(Duration.ofMillis(chance.nextInt(40)), end);
+    }
     var cuts = new ArrayList<ShardPositions>();
     var options =
         new CopyJob.Options(

@@ -1,21 +1,29 @@
 package io.concordkv.backup;
 
+import io.concordkv.backup.store.BackupException;
 import io.concordkv.backup.store.ObjectStore;
 import io.concordkv.base.Bytes;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// A store whose listings can be wrong, while its objects are right.
+/// A store whose listings can be wrong, and whose single objects can fail.
 final class FaultyListings implements ObjectStore {
   /// Changes each listing.
   UnaryOperator<List<String>> fault = names -> names;
 
   /// The time for which listings lack a new object.
   long delayMillis;
+
+  /// The objects whose reads fail.
+  Predicate<String> unreachable = _ -> false;
+
+  /// The objects that lose their last byte when they are written.
+  Predicate<String> damages = _ -> false;
 
   String delay = "";
 
@@ -43,7 +51,7 @@ final class FaultyListings implements ObjectStore {
 
   @Override
   public void put(String name, Bytes content) {
-    store.put(name, content);
+    store.put(name, damages.test(name) ? content.slice(0, content.length() - 1) : content);
     writtenMillis.put(name, nowMillis.getAsLong());
   }
 
@@ -54,6 +62,9 @@ final class FaultyListings implements ObjectStore {
 
   @Override
   public @Nullable Bytes get(String name, long offset, int length) {
+    if (unreachable.test(name)) {
+      throw new BackupException(BackupException.Kind.TARGET, name + " is unreachable");
+    }
     return store.get(name, offset, length);
   }
 

@@ -48,6 +48,10 @@ final class ModelCluster implements JournalSource {
   /// If set, the answer of leaders that do not know of their successors.
   @Nullable ShardPositions stale;
 
+  /// The answers of leaders that lag, by shard, to each read of records.
+  final TreeMap<Long, JournalSource.Records> reads = new TreeMap<>();
+
+  boolean unreachable;
   long leaderless;
   int keysHash;
   ShardPositions retained = ShardPositions.NONE;
@@ -263,7 +267,9 @@ final class ModelCluster implements JournalSource {
     later(() -> {
       if (shard != 0 && shard(shard).dropped) {
         reply.failed(new ConcordException(ErrorCode.KEYSPACE_NOT_FOUND));
-      } else if ((shard != 0 && shard == leaderless) || (faults && chance.nextInt(15) == 0)) {
+      } else if (unreachable
+          || (shard != 0 && shard == leaderless)
+          || (faults && chance.nextInt(15) == 0)) {
         reply.failed(new ConcordException(ErrorCode.NO_LEADER));
       } else {
         var value = result.get();
@@ -369,6 +375,11 @@ final class ModelCluster implements JournalSource {
 
   @Override
   public void records(long id, long after, Completion<JournalSource.Records> reply) {
+    var lagging = reads.get(id);
+    if (lagging != null) {
+      later(() -> reply.done(lagging));
+      return;
+    }
     var shard = shard(id);
     answer(
         id,

@@ -13,7 +13,9 @@ import io.concordkv.base.ErrorCode;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// A sink that checks the order of the items, and keeps only their positions.
@@ -21,6 +23,14 @@ final class ModelSink implements RestoreSink {
   private final BooleanSupplier fails;
   private final TreeMap<Long, Long> positions = new TreeMap<>();
   private final TreeMap<Long, Long> pieces = new TreeMap<>();
+  private final TreeSet<Long> announced = new TreeSet<>();
+
+  /// Whether a catalog or a commit is under way.
+  private boolean busy;
+
+  /// Runs the end of each catalog and commit.
+  Consumer<Runnable> delay = Runnable::run;
+
   ShardPositions cut = ShardPositions.NONE;
   @Nullable List<Bytes> promoted;
 
@@ -30,6 +40,7 @@ final class ModelSink implements RestoreSink {
 
   @Override
   public void open(Completion<ShardPositions> reply) {
+    busy = false;
     pieces.clear();
     positions.clear();
     positions.putAll(cut.byShard());
@@ -38,12 +49,14 @@ final class ModelSink implements RestoreSink {
 
   @Override
   public void catalog(ClusterCatalog catalog, Completion<Boolean> reply) {
-    answer(reply);
+    announced.addAll(catalog.shardIds());
+    answerAlone(reply);
   }
 
   @Override
   public void append(long shard, List<JournalItem> items, Completion<Boolean> reply) {
     for (var item : items) {
+      assertThat(item instanceof JournalItem.Drop || announced.contains(shard)).isTrue();
       long open = Objects.requireNonNullElse(pieces.remove(shard), 0L);
       switch (item) {
         case JournalItem.BasePiece piece -> {
@@ -65,7 +78,7 @@ final class ModelSink implements RestoreSink {
   public void commit(ShardPositions next, Completion<Boolean> reply) {
     assertThat(next.contains(cut) && new ShardPositions(positions).contains(next)).isTrue();
     cut = next;
-    answer(reply);
+    answerAlone(reply);
   }
 
   @Override
@@ -77,6 +90,15 @@ final class ModelSink implements RestoreSink {
   @Override
   public void cancel(Completion<Boolean> reply) {
     reply.done(false);
+  }
+
+  private void answerAlone(Completion<Boolean> reply) {
+    assertThat(busy).as("catalogs and commits overlap").isFalse();
+    busy = true;
+    delay.accept(() -> {
+      busy = false;
+      answer(reply);
+    });
   }
 
   private void answer(Completion<Boolean> reply) {

@@ -170,6 +170,14 @@ final class WriterLeaseTest {
   }
 
   @Test
+  void a_takeover_needs_a_higher_token_than_that_of_the_last_writer() {
+    var lease = new WriterLease(owner.repository, 0, WriterLease.Takeover.ALWAYS);
+    long token = lease.look(2).token();
+    assertThat(lease.renew(token, 2, 0, 1000, "")).isFalse();
+    assertThat(lease.renew(token + 1, 2, 0, 1000, "")).isTrue();
+  }
+
+  @Test
   void a_missing_or_damaged_lease_needs_no_operator() {
     var backup = owner.state.current();
     for (var harm :
