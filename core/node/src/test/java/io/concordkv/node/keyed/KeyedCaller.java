@@ -21,7 +21,11 @@ final class KeyedCaller extends Caller implements Reply<Answer<Result>> {
   final List<Object> outcome = new ArrayList<>();
 
   KeyedCaller(String key, long ageMillis) {
-    this.key = IdempotencyKey.parse(Bytes.of(key), ageMillis);
+    this(IdempotencyKey.parse(Bytes.of(key), ageMillis));
+  }
+
+  KeyedCaller(IdempotencyKey key) {
+    this.key = key;
   }
 
   static KeyedCaller first(String key) {

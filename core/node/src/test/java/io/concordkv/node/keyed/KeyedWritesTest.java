@@ -6,25 +6,33 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.budget.MemoryReservation;
+import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
+import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.HostedShard;
 import io.concordkv.node.TestNodes;
+import io.concordkv.node.api.IdempotencyKey;
 import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.auth.Principal;
+import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.KeyspaceDescriptor.HashInput;
 import io.concordkv.node.cluster.KeyspaceDescriptor.Partitioning;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.command.FinalizeUpgrade;
+import io.concordkv.node.command.WriteKey;
 import io.concordkv.node.intent.WriteResults;
 import io.concordkv.node.protocol.ClusterFeature;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /// Copies of writes at any member and at any time.
@@ -181,6 +189,63 @@ final class KeyedWritesTest {
     assertThat(results("n0").memoryBytes()).isLessThan(100 << 10);
   }
 
+  @Test
+  void another_request_with_the_same_fingerprint_writes_nothing() {
+    var other = new Operation.DeleteRange(Span.of(Bytes.of("k")), false);
+    var colliding =
+        IdempotencyKey.parse(Bytes.of("a"), IdempotencyKey.FIRST)
+            .binding(WriteKey.fingerprint(Principal.NOBODY.name(), other));
+    assertThat(new KeyedCaller(colliding).send(shard("n0"), put("k", "1")).await(nodes))
+        .isEqualTo(at(2));
+    assertThat(send("a", other)).isEqualTo(ErrorCode.IDEMPOTENCY_KEY_REUSED);
+    assertThat(nodes.keys(nodes.one("n0"))).isOne();
+  }
+
+  private static Operation.GuardedCommit commit(Operation... operations) {
+    return new Operation.GuardedCommit(List.of(), List.of(operations), List.of());
+  }
+
+  @Test
+  void a_copy_reads_a_past_revision_again_but_not_between_two_changes() {
+    var _ = send("a", put("k", "1"));
+    var _ = send("b", put("k", "2"));
+    var all = RangeQuery.of(Span.prefix(Bytes.EMPTY));
+    var past = commit(put("k", "3"), new Operation.Range(all.at(2)), put("l", "3"));
+    var between = commit(put("k", "4"), new Operation.Range(all), put("l", "4"));
+    var response = send("past", past);
+    assertThat(List.of(response, send("between", between))).hasOnlyElementsOfType(Result.class);
+    assertThat(resend("past", 10, past)).isEqualTo(response);
+    assertThat(resend("between", 10, between)).isEqualTo(ErrorCode.RESPONSE_LOST);
+  }
+
+  /// Other errors would tell the client that the write had no effect.
+  @Test
+  void a_member_that_cannot_read_the_response_again_does_not_deny_the_write() {
+    nodes = TestNodes.of(3, NodeConfig.DEFAULT);
+    nodes.configs.put(
+        "n1",
+        NodeConfig.builder().mvcc(NodeConfig.DEFAULT.mvcc().withMaxAnswerBytes(100_000)).build());
+    nodes.heaps.put("n2", 256L << 20);
+    NAMES.forEach(nodes::start);
+    nodes.settle();
+    var _ = send("a", put("k", "v".repeat(500_000)));
+    var swap = new Operation.Put(Bytes.of("k"), Bytes.EMPTY, 0, true, false, false);
+    var response = send("b", swap);
+    pass(Duration.ofSeconds(1));
+    assertThat(resend("b", 1000, swap)).isEqualTo(ErrorCode.ANSWER_LEFT_OUT);
+
+    var account =
+        nodes
+            .one("n2")
+            .env()
+            .memory()
+            .account(MemoryUse.ANSWERS, "#" + KeyspaceDescriptor.DEFAULT.id());
+    var answers = Stream.generate(account::open).takeWhile(each -> each.tryAdd(100_000)).toList();
+    assertThat(first("b").send(shard("n2"), swap).await(nodes)).isEqualTo(ErrorCode.TIMEOUT);
+    answers.forEach(MemoryReservation::close);
+    assertThat(first("b").send(shard("n2"), swap).await(nodes)).isEqualTo(response);
+  }
+
   private void holdUpgrade() {
     var held =
         NodeConfig.builder()
@@ -246,6 +311,13 @@ final class KeyedWritesTest {
     for (int i = 0; i < 20; i++) {
       var _ = first(generated(i, 1)).send(parent, put("k" + i, "")).await(nodes);
     }
+    var single = new Operation.DeleteRange(Span.of(Bytes.of("k0")), false);
+    var several =
+        commit(new Operation.DeleteRange(Span.prefix(Bytes.of("k1")), false), put("l", ""));
+    var responses =
+        List.of(
+            first("single").send(parent, single).await(nodes),
+            first("several").send(parent, several).await(nodes));
     var clear = new Operation.DeleteRange(Span.prefix(Bytes.of("k")), false);
     var _ = first("clear").send(parent, clear).await(nodes);
     node.splits().begin(parent.id(), Reply.ofCluster(_ -> {}, _ -> {}));
@@ -256,8 +328,13 @@ final class KeyedWritesTest {
     for (var half : shards()) {
       assertThat(new KeyedCaller(generated(3, 1), 10_000).send(half, put("k3", "")).await(nodes))
           .isEqualTo(at(5));
+      assertThat(
+              List.of(
+                  first("single").send(half, single).await(nodes),
+                  first("several").send(half, several).await(nodes)))
+          .isEqualTo(responses);
       deleted += ((Result.Deleted) first("clear").send(half, clear).await(nodes)).count();
     }
-    assertThat(deleted).isEqualTo(20);
+    assertThat(deleted).isEqualTo(8);
   }
 }
