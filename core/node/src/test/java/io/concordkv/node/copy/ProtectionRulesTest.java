@@ -15,6 +15,7 @@ import io.concordkv.node.cluster.KeyspaceSettings;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -119,5 +120,58 @@ final class ProtectionRulesTest {
         2,
         List.of(new AuthUser(name, PasswordHash.NONE, true, List.of("r"), 2)),
         List.of(role));
+  }
+
+  /// A user is a name and a password. Users of different owners may both lack a password.
+  @ParameterizedTest
+  @CsvSource({
+    // present users, saved users, saved protection, refused
+    "ann=1 bob=2, ann=1, users, false",
+    "ann=2, ann=1, users, true",
+    "ann=none, ann=none bob=1, users, false",
+    "ann=none bob=none, ann=none, users, true",
+    "ann=external bob=external, ann=external, users, true",
+    "ann=none, ann=none bob=1, closed, true",
+    "ann=2, ann=1, open, false",
+  })
+  void a_namesake_gets_protected_data_only_if_it_has_the_same_owner(
+      String present, String saved, String protection, boolean refused) {
+    var rules = new ProtectionRules("ann", keyspace("open"), keyspace("ann"), null, false);
+    var guard = new ProtectionRules.Guard("ann", withPasswords(true, present));
+    Runnable check =
+        () ->
+            rules.requireOwner(
+                keyspace("ann"),
+                guard,
+                keyspace(protection),
+                withPasswords(protection.equals("users"), saved));
+    if (refused) {
+      assertThatThrownBy(check::run).hasMessageContaining("may have another owner");
+    } else {
+      check.run();
+    }
+  }
+
+  private static AuthCopy withPasswords(boolean enabled, String users) {
+    var special = Map.of("none", PasswordHash.NONE, "external", PasswordHash.EXTERNAL);
+    var all =
+        Stream.of(users.split(" ", -1))
+            .map(each -> each.split("=", -1))
+            .map(each ->
+                new AuthUser(
+                    each[0],
+                    special.getOrDefault(each[1], new PasswordHash(Bytes.of(each[1]))),
+                    false,
+                    List.of(),
+                    2));
+    return new AuthCopy(enabled, 2, all.toList(), List.of());
+  }
+
+  @Test
+  void a_tenant_may_take_a_copy_of_default_that_has_its_users() {
+    var rules =
+        new ProtectionRules("ann", keyspace("open"), keyspace("ann"), keyspace("default"), false);
+    assertThat(rules.choose(users("ann"), tenants))
+        .isEqualTo(new ProtectionRules.Guard("ann", users("ann")));
   }
 }

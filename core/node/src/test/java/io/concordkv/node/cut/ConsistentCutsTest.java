@@ -28,9 +28,11 @@ import io.concordkv.txn.Priority;
 import io.concordkv.txn.TransactionId;
 import io.concordkv.txn.TransactionRank;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -357,5 +359,48 @@ final class ConsistentCutsTest {
     delay(200, frame -> frame.group() == ShardMap.DEFAULT_SHARD && message(frame) == null);
 
     assertThat(await(start("n0"))).hasSize(SHARDS + 1);
+  }
+
+  @Test
+  void a_late_result_of_an_earlier_request_is_no_cut() {
+    var gateway = leader(remoteShard());
+    var coordinator = nodes.one(leader(FIRST));
+    var results = new ArrayList<Frame>();
+    coordinator.rewrites =
+        frame -> {
+          if (message(frame) instanceof CutMessage.Result) {
+            results.add(frame);
+            return results.size() == 2 ? results.getFirst() : frame;
+          }
+          return frame;
+        };
+    assertThat(await(start(gateway))).startsWith(1L);
+    nodes.<Result>ask(reply -> replica(gateway, FIRST).write(put(FIRST), reply));
+    assertThat(await(start(gateway))).startsWith(2L);
+    assertThat(results).hasSizeGreaterThan(2);
+  }
+
+  @Test
+  void a_late_report_of_an_earlier_attempt_confirms_nothing() {
+    long shard = remoteShard();
+    var first = new TreeMap<Step, Frame>();
+    nodes.one(leader(shard)).rewrites =
+        frame ->
+            message(frame) instanceof CutMessage.Report report && report.shard() == shard
+                ? first.computeIfAbsent(report.step(), _ -> frame)
+                : frame;
+    assertThat(await(start("n0"))).containsOnly(1L);
+    nodes.<Result>ask(reply -> replica("n0", shard).write(put(shard), reply));
+    assertThatThrownBy(() -> await(start("n0")))
+        .hasMessageContaining("shard " + shard + " did not respond");
+  }
+
+  @Test
+  void a_cut_without_a_coordinator_names_the_first_shard() {
+    nodes.kill("n1");
+    nodes.kill("n2");
+    run(5000);
+    assertThatThrownBy(() -> await(start("n0")))
+        .hasMessageContaining("shard " + FIRST + " did not respond");
   }
 }

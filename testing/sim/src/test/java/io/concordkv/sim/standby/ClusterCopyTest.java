@@ -4,6 +4,7 @@ import static io.concordkv.sim.standby.TwoSites.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.concordkv.backup.journal.ClusterCatalog;
 import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.JournalSource;
@@ -12,8 +13,11 @@ import io.concordkv.backup.journal.RestoreSink.Scope;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.ConcordException;
 import io.concordkv.mvcc.Operation;
+import io.concordkv.mvcc.Result;
 import io.concordkv.node.UnsafeRecovery;
+import io.concordkv.node.api.Answer;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.SitePolicy;
@@ -26,7 +30,10 @@ import io.concordkv.node.copy.ClusterSource;
 import io.concordkv.node.journal.ClusterCopies;
 import io.concordkv.node.journal.JournalKeys;
 import io.concordkv.node.journal.JournalRecords;
+import io.concordkv.node.journal.PairRole;
 import io.concordkv.node.journal.PairState;
+import io.concordkv.node.journal.SinkState;
+import io.concordkv.node.standby.Standby;
 import io.concordkv.node.standby.StandbyStatus;
 import io.concordkv.node.table.ShardKeys;
 import io.concordkv.node.transaction.CommitOutcome;
@@ -40,6 +47,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -353,5 +362,171 @@ class ClusterCopyTest {
         new CommitRequest(parts, Priority.NORMAL, null, Bytes.of("0123456789abcdef"), false, 5000);
     sites.<CommitOutcome>ask(reply -> node(east).transactions().commit(request, reply));
     sites.pass(3);
+  }
+
+  @Test
+  void a_job_that_a_newer_one_has_ended_changes_nothing() {
+    var older = staged(sink(west, Scope.EMPTY_CLUSTER));
+    var newer = sink(west, Scope.EMPTY_CLUSTER);
+    long position = sites.call(newer::open).of(1);
+    fill(1);
+    sites.create(east, "a");
+    var late = List.<JournalItem>copyOf(records(position).records());
+    var catalog = sites.call(source::catalog);
+    var cut = new ShardPositions(new TreeMap<>(Map.of(1L, position + 1)));
+    for (var call :
+        List.<Consumer<Completion<Boolean>>>of(
+            reply -> older.catalog(catalog, reply),
+            reply -> older.append(1, late, reply),
+            reply -> older.commit(cut, reply))) {
+      assertThatThrownBy(() -> sites.call(call)).hasMessageContaining("another job");
+    }
+    assertThatThrownBy(() -> sites.<Boolean>call(reply -> newer.append(9, late, reply)))
+        .hasMessageContaining("no catalog has the shard 9");
+    promote(newer);
+    assertThat(sites.keys(west, "default")).isEmpty();
+    assertThat(TwoSites.names(west)).containsExactly("default");
+  }
+
+  @Test
+  void a_keyspace_without_its_base_replaces_nothing() {
+    var sink = staged(sink(east, Scope.REPLACE));
+    sites.create(east, "a");
+    sites.put(east, "a", "kept");
+    var catalog = sites.call(source::catalog);
+    sites.<Boolean>call(reply -> sink.catalog(catalog, reply));
+    assertThatThrownBy(() -> promote(sink)).hasMessageContaining("lacks shards of a");
+    assertThat(sites.keys(east, "a")).containsExactly("kept");
+  }
+
+  private static ClusterCatalog.Shard range(long id, String from, String to) {
+    return new ClusterCatalog.Shard(id, Bytes.of(from), Bytes.of(to));
+  }
+
+  @Test
+  void an_invalid_catalog_ends_its_restore() {
+    var good = sites.call(source::catalog);
+    var settings = good.keyspaces().getFirst().settings();
+    BiFunction<String, List<ClusterCatalog.Shard>, ClusterCatalog> with =
+        (name, shards) ->
+            good.withKeyspaces(
+                List.of(new ClusterCatalog.Keyspace(2, name, false, settings, shards)));
+    var layout = "invalid shard layout";
+    for (var each :
+        List.of(
+            Map.entry(
+                new ClusterCatalog(1, 1, good.featureLevel() + 100, good.keyspaces()),
+                "from a newer release"),
+            Map.entry(with.apply("A", List.of(range(2, "", ""))), "lower-case letters"),
+            Map.entry(with.apply("a", List.of()), layout),
+            Map.entry(with.apply("a", List.of(range(2, "", "mm"))), layout),
+            Map.entry(with.apply("a", List.of(range(2, "mm", ""))), layout),
+            Map.entry(with.apply("a", List.of(range(2, "", "mm"), range(3, "mm", ""))), layout))) {
+      var sink = sink(west, Scope.EMPTY_CLUSTER);
+      sites.call(sink::open);
+      assertThatThrownBy(() -> sites.<Boolean>call(reply -> sink.catalog(each.getKey(), reply)))
+          .hasMessageContaining(each.getValue());
+      assertThat(sites.call(sink::cancel)).as("a restore is left").isFalse();
+    }
+    assertThat(TwoSites.names(west)).containsExactly("default");
+  }
+
+  @Test
+  void a_restore_needs_free_disk_and_a_cluster_without_leases_and_keyspaces() {
+    sites.simulation.disk("west0").limitSpace(1L << 30);
+    var large =
+        new ClusterSink(
+            east.envs().getFirst(),
+            link(west),
+            new RestoreSink.Plan("plan", Scope.REPLACE, true, 600 << 20));
+    assertThatThrownBy(() -> sites.call(large::open)).hasMessageContaining("Enlarge the disk");
+    sites.<Answer<Result>>ask(reply -> node(west).defaultShard().grantLease(7, 600, reply));
+    sites.create(east, "a");
+    for (var site : List.of(east, west)) {
+      assertThatThrownBy(() -> sites.call(sink(site, Scope.EMPTY_CLUSTER)::open))
+          .hasMessageContaining("is not empty");
+    }
+  }
+
+  @Test
+  void a_decided_restore_is_not_cancelled_or_displaced_and_its_promotion_may_be_repeated() {
+    fill(60);
+    var sink = staged(sink(west, Scope.EMPTY_CLUSTER));
+    sink.promote(List.of(), Completion.of(_ -> {}, _ -> {}));
+    var copies = node(west).defaultShard().stateMachine().copies();
+    sites.until(() -> copies.sink().phase() == SinkState.Phase.SETTLING);
+    assertThatThrownBy(() -> sites.call(sink::cancel)).hasMessageContaining("too late");
+    assertThatThrownBy(() -> sites.call(sink(west, Scope.REPLACE)::open))
+        .hasMessageContaining("still completing");
+    promote(sink);
+    sites.put(west, "default", "new");
+    promote(sink);
+    assertThat(sites.keys(west, "default")).hasSize(61);
+  }
+
+  @Test
+  void a_restore_excludes_a_change_of_roles_and_a_standby_takes_none() {
+    var own = sink(west, Scope.EMPTY_CLUSTER);
+    sites.call(own::open);
+    assertThatThrownBy(() -> sites.follow(west, 0))
+        .hasMessageContaining("a restore is in progress");
+    sites.call(own::cancel);
+    sites.follow(west, 0);
+    assertThatThrownBy(() -> sites.call(own::open)).hasMessageContaining("Restore into east");
+
+    staged(sink(east, Scope.REPLACE));
+    assertThatThrownBy(() -> sites.run(east, Standby::switchover))
+        .hasMessageContaining("a restore is in progress");
+    assertThatThrownBy(() -> sites.run(west, Standby::switchover))
+        .isInstanceOf(ConcordException.class);
+    assertThat(east.is(pair -> pair.role() == PairRole.PRIMARY)).isTrue();
+  }
+
+  @Test
+  void a_ninth_base_ends_the_least_recently_read_one_and_the_others_stay_frozen() {
+    fill(40);
+    sites.<Boolean>call(reply -> source.retain(ShardPositions.NONE, reply));
+    var bases = new ArrayList<JournalSource.BasePart>();
+    for (int i = 0; i < 9; i++) {
+      bases.add(part(1, Bytes.EMPTY));
+      sites.put(east, "default", "k0");
+      sites.pass(1);
+      part(1, bases.getFirst().cursor());
+    }
+    var ended = bases.remove(1);
+    assertThatThrownBy(() -> part(1, ended.cursor()))
+        .hasMessageContaining("no longer has the frozen state");
+    for (var base : bases) {
+      assertThat(part(1, base.cursor()).piece().position()).isEqualTo(base.piece().position());
+    }
+  }
+
+  @Test
+  void a_read_needs_a_reader_and_the_last_of_them_can_still_renew() {
+    assertThatThrownBy(() -> records(0)).hasMessageContaining("register a reader first");
+    Consumer<String> retain =
+        name ->
+            sites.<Boolean>call(reply ->
+                new ClusterSource(link(east), name, Duration.ofMinutes(1))
+                    .retain(ShardPositions.NONE, reply));
+    for (int i = 0; i < 64; i++) {
+      retain.accept("reader" + i);
+    }
+    assertThatThrownBy(() -> retain.accept("further")).hasMessageContaining("at most 64 readers");
+    retain.accept("reader63");
+  }
+
+  @Test
+  void a_former_primary_is_saved_only_on_request() {
+    sites.follow(west, 3);
+    east.mute = true;
+    sites.failover(west, false);
+    assertThatThrownBy(() -> sites.call(source::catalog))
+        .as("without its lease")
+        .hasMessageContaining("--allow-stale");
+    east.mute = false;
+    sites.until(() -> east.is(pair -> pair.role() == PairRole.FENCED));
+    assertThatThrownBy(() -> sites.call(source::catalog)).hasMessageContaining("--allow-stale");
+    assertThat(sites.call(source.allowStale(true)::catalog).shardIds()).containsExactly(1L);
   }
 }

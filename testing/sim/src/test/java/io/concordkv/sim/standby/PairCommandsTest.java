@@ -18,21 +18,30 @@ import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.cluster.KeyspaceDescriptor;
+import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.cluster.SitePolicy;
 import io.concordkv.node.command.ShadowCommand;
 import io.concordkv.node.command.ShadowMode;
+import io.concordkv.node.copy.ClusterCall;
 import io.concordkv.node.copy.ClusterLink;
+import io.concordkv.node.cut.CutPosition;
 import io.concordkv.node.journal.PairRole;
 import io.concordkv.node.shadow.ShadowState;
+import io.concordkv.node.standby.PairRules;
 import io.concordkv.node.standby.Standby;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class PairCommandsTest {
   private TwoSites sites = new TwoSites(1 << 20);
@@ -317,5 +326,118 @@ class PairCommandsTest {
     west.mute = false;
     sites.run(east, Standby::detach);
     assertThat(sites.put(east, "default", "k")).isPositive();
+  }
+
+  @Test
+  void a_primary_that_rejects_the_call_does_not_count_as_lost_and_a_dry_run_changes_nothing() {
+    sites.follow(west, 3);
+    west.tamper =
+        _ -> (_, _, reply) -> reply.failed(new ConcordException(ErrorCode.PERMISSION_DENIED));
+    assertThatThrownBy(() -> sites.failover(west, false))
+        .hasMessage(ErrorCode.PERMISSION_DENIED.message());
+    sites.run(west, (standby, reply) -> standby.failover(true, true, reply));
+    sites.pass(5);
+    assertThat(west.is(pair -> pair.role() == PairRole.STANDBY)).isTrue();
+    sites.failover(west, true);
+    assertThat(TwoSites.serves(west)).isTrue();
+  }
+
+  @Test
+  void a_standby_that_misses_a_handover_and_its_reversal_stays_the_standby() {
+    sites.follow(west, 0);
+    node(west).standby().switchover(Reply.from(_ -> {}, _ -> {}));
+    sites.until(() -> east.is(pair -> pair.role() == PairRole.STANDBY));
+    east.mute = true;
+    sites.failover(east, true);
+    long revision = sites.put(east, "default", "kept");
+    east.mute = false;
+    sites.until(() ->
+        TwoSites.serves(west)
+            || node(west).defaultShard().stateMachine().store().revision() == revision);
+    assertThat(TwoSites.serves(west)).isFalse();
+    sites.pass(3);
+    sites.run(west, Standby::switchover);
+    assertThat(sites.keys(west, "default")).containsExactly("kept");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 2})
+  void a_keyspace_that_is_dropped_before_its_first_base_and_a_restart_leaves_nothing(int shards) {
+    sites.put(east, "default", "kept");
+    sites.follow(west, 0);
+    west.tamper =
+        link ->
+            (call, request, reply) -> {
+              if (call == ClusterCall.BASE) {
+                reply.failed(new ConcordException(ErrorCode.TIMEOUT));
+              } else {
+                link.send(call, request, reply);
+              }
+            };
+    create(east, PairClients.SETTINGS, shards);
+    sites.pass(3);
+    assertThat(TwoSites.names(west)).hasSize(2);
+    west.stop();
+    sites.<ShardMap>ask(reply -> node(east).keyspaces().drop("a", reply));
+    sites.pass(3);
+    west.tamper = link -> link;
+    west.start();
+    sites.pass(10);
+    assertThat(TwoSites.names(west)).containsExactly("default");
+    sites.run(west, Standby::switchover);
+    assertThat(sites.keys(west, "default")).containsExactly("kept");
+  }
+
+  @Test
+  void a_standby_gives_no_cut() {
+    sites.follow(west, 0);
+    assertThatThrownBy(() ->
+            sites.<List<CutPosition>>ask(
+                reply -> node(west).cuts().take(1, Duration.ofSeconds(5), reply)))
+        .hasMessageContaining("is a standby");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    // in the primary, in this cluster, whether this one closes new keyspaces, refused
+    "open, closed, false, true",
+    "open, sharded, false, true",
+    "open, absent, true, true",
+    "open, absent, false, false",
+    "open, open, true, false",
+    "closed, closed, true, false",
+    "sharded, closed, true, false",
+  })
+  void following_opens_no_protected_keyspace_without_consent(
+      String copied, String own, boolean closes, boolean refused) {
+    node(west)
+        .standby()
+        .connect(
+            new TreeMap<>(Map.of("east", node(east).journals())),
+            new PairRules(false, "", closes),
+            () -> {});
+    for (var site : List.of(east, west)) {
+      var kind = site.equals(east) ? copied : own;
+      if (!kind.equals("absent")) {
+        create(
+            site,
+            PairClients.SETTINGS.withClosed(kind.equals("closed")),
+            kind.equals("sharded") ? 1 : 0);
+      }
+      sites.enableUsers(site);
+    }
+    if (refused) {
+      assertThatThrownBy(() -> sites.follow(west, 0, Standby.Consent.DISCARD))
+          .hasMessageContaining("not closed in east: a.");
+    } else {
+      sites.follow(west, 0, Standby.Consent.DISCARD);
+    }
+  }
+
+  /// Creates the keyspace `a`; with 0 shards, an etcd keyspace.
+  private void create(SimSite site, KeyspaceSettings settings, int shards) {
+    var hashed = KeyspaceDescriptor.Partitioning.hashed(KeyspaceDescriptor.HashInput.KEY, 0);
+    sites.<ShardMap>ask(reply ->
+        node(site).keyspaces().create("a", settings, hashed, shards, SitePolicy.NONE, reply));
   }
 }

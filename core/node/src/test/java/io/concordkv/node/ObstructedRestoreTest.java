@@ -1,0 +1,143 @@
+package io.concordkv.node;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.concordkv.backup.journal.ClusterCatalog;
+import io.concordkv.backup.journal.Completion;
+import io.concordkv.backup.journal.JournalItem;
+import io.concordkv.backup.journal.JournalSource;
+import io.concordkv.backup.journal.RestoreRequest;
+import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.base.Bytes;
+import io.concordkv.node.api.Header;
+import io.concordkv.node.api.MemberRules;
+import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.auth.AuthChange;
+import io.concordkv.node.auth.PasswordHash;
+import io.concordkv.node.cluster.KeyspaceSettings;
+import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.copy.ClusterSink;
+import io.concordkv.node.copy.ClusterSource;
+import io.concordkv.node.journal.SinkState;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/// A restore that replaces a keyspace while the cluster is overloaded, lacks a leader, or holds an
+/// upgrade.
+final class ObstructedRestoreTest {
+  private static final List<String> NAMES = List.of("n0", "n1", "n2");
+
+  private TestNodes nodes = TestNodes.of(1, NodeConfig.DEFAULT);
+
+  private NodeCalls calls() {
+    return new NodeCalls(nodes, "n0");
+  }
+
+  private <T> T call(Consumer<Completion<T>> request) {
+    return calls().call(request::accept);
+  }
+
+  private HostedShard shard(String keyspace) {
+    return calls().replicas(keyspace).getFirst();
+  }
+
+  private void change(String keyspace, AuthChange change) {
+    calls().<Header>call(reply -> shard(keyspace).accounts().change(change, reply));
+  }
+
+  private void enableUsers(String keyspace) {
+    change(keyspace, new AuthChange.AddUser("root", PasswordHash.NONE, true));
+    change(keyspace, new AuthChange.GrantRole("root", "root"));
+    change(keyspace, new AuthChange.Enable());
+  }
+
+  /// Stages the current state of a keyspace, and the records of the `later` changes.
+  private ClusterSink staged(String keyspace, RestoreRequest.Users users, Runnable later) {
+    var link = calls().node().journals();
+    var source = new ClusterSource(link, "test", Duration.ofMinutes(1));
+    this.<Boolean>call(reply -> source.retain(ShardPositions.NONE, reply));
+    ClusterCatalog all = call(source::catalog);
+    var catalog = all.withKeyspaces(List.of(requireNonNull(all.keyspace(keyspace))));
+    long id = shard(keyspace).id();
+    JournalSource.BasePart base = call(reply -> source.base(id, Bytes.EMPTY, reply));
+    var items = new ArrayList<JournalItem>(List.of(base.piece(), requireNonNull(base.end())));
+    later.run();
+    items.addAll(
+        this.<JournalSource.Records>call(
+                reply -> source.records(id, base.piece().position(), reply))
+            .records());
+
+    var request = new RestoreRequest("backup", 1, keyspace, users, "", "");
+    var sink =
+        new ClusterSink(
+            nodes.one("n0").env(),
+            link,
+            new RestoreSink.Plan(request.planId(), RestoreSink.Scope.REPLACE, false, 0));
+    call(sink::open);
+    this.<Boolean>call(reply -> sink.catalog(catalog, reply));
+    this.<Boolean>call(reply -> sink.append(id, items, reply));
+    var cut = new ShardPositions(new TreeMap<>(Map.of(id, items.getLast().position())));
+    this.<Boolean>call(reply -> sink.commit(cut, reply));
+    return sink;
+  }
+
+  @Test
+  void a_replay_that_exceeds_the_limit_of_pending_requests_skips_no_record() {
+    nodes = TestNodes.found(1, NodeConfig.builder().maxPending(4).build());
+    var roles = IntStream.range(10, 30).mapToObj(i -> "r" + i).toList();
+    var sink =
+        staged(
+            "default",
+            RestoreRequest.Users.SAVED,
+            () -> roles.forEach(role -> change("default", new AuthChange.AddRole(role))));
+    change("default", new AuthChange.DeleteRole(roles.getLast()));
+    this.<Boolean>call(reply -> sink.promote(List.of(), reply));
+    assertThat(shard("default").stateMachine().auth().roleNames()).isEqualTo(roles);
+  }
+
+  @Test
+  void a_held_upgrade_refuses_a_restore_that_would_end_authentication() {
+    var rules = new MemberRules(true, 1, 0, MemberRules.REPLACE_AFTER, null, 0, false, false);
+    nodes = TestNodes.of(1, NodeConfig.builder().members(rules).build());
+    nodes.startUpgraded("n0");
+    nodes.settle();
+    assertThatThrownBy(
+            () -> staged("default", RestoreRequest.Users.PRESENT, () -> enableUsers("default")))
+        .hasMessageContaining("only when all members are upgraded");
+    assertThat(shard("default").stateMachine().auth().enabled()).isTrue();
+  }
+
+  @Test
+  void the_successor_of_a_tenant_without_a_leader_opens_only_with_its_last_users() {
+    nodes = TestNodes.found(3, NodeConfig.DEFAULT);
+    calls().create("team", KeyspaceSettings.DEFAULT, 0);
+    enableUsers("team");
+    change("team", new AuthChange.AddUser("left", PasswordHash.NONE, true));
+    long replaced = shard("team").id();
+    var sink = staged("team", RestoreRequest.Users.PRESENT, () -> {});
+    sink.promote(List.of(), Completion.of(_ -> {}, _ -> {}));
+
+    // The cluster pauses after the commit point, which has copied the users for the first time.
+    var leader = nodes.leader().node().defaultShard().stateMachine();
+    nodes.until("it is decided", () -> leader.copies().sink().phase() == SinkState.Phase.SETTLING);
+    NAMES.forEach(name -> nodes.deafen(name, ShardMap.DEFAULT_SHARD));
+    change("team", new AuthChange.DeleteUser("left"));
+    NAMES.forEach(name -> nodes.deafen(name, replaced));
+    nodes.simulation.runFor(Duration.ofSeconds(70));
+    assertThat(leader.copies().sink().isRestoring()).isTrue();
+
+    NAMES.forEach(name -> nodes.deafen(name, -1));
+    nodes.until("it ends", () -> !shard("default").stateMachine().copies().sink().isRestoring());
+    assertThat(shard("team").id()).isNotEqualTo(replaced);
+    assertThat(shard("team").stateMachine().auth().userNames()).containsExactly("root");
+  }
+}
