@@ -12,16 +12,22 @@ import io.concordkv.backup.journal.RestoreRequest;
 import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.Bytes;
+import io.concordkv.mvcc.Operation;
 import io.concordkv.node.api.Header;
 import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.auth.AuthChange;
 import io.concordkv.node.auth.PasswordHash;
+import io.concordkv.node.auth.Principal;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.command.Command;
 import io.concordkv.node.copy.ClusterSink;
 import io.concordkv.node.copy.ClusterSource;
 import io.concordkv.node.journal.SinkState;
+import io.concordkv.txn.Priority;
+import io.concordkv.txn.TransactionId;
+import io.concordkv.txn.TransactionRank;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,8 +37,8 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/// A restore that replaces a keyspace while the cluster is overloaded, lacks a leader, or holds an
-/// upgrade.
+/// A restore that replaces a keyspace while the cluster is overloaded, lacks a leader, has an open
+/// transaction, or holds an upgrade.
 final class ObstructedRestoreTest {
   private static final List<String> NAMES = List.of("n0", "n1", "n2");
 
@@ -139,5 +145,25 @@ final class ObstructedRestoreTest {
     nodes.until("it ends", () -> !shard("default").stateMachine().copies().sink().isRestoring());
     assertThat(shard("team").id()).isNotEqualTo(replaced);
     assertThat(shard("team").stateMachine().auth().userNames()).containsExactly("root");
+  }
+
+  @Test
+  void default_is_replaced_only_after_its_open_transactions() {
+    nodes = TestNodes.found(1, NodeConfig.DEFAULT);
+    calls().create("other", KeyspaceSettings.DEFAULT, 0);
+    var sink = staged("default", RestoreRequest.Users.SAVED, () -> {});
+    var part =
+        new Operation.GuardedCommit(List.of(), List.of(NodeCalls.put(Bytes.of("k"), 0)), List.of());
+    var prepare =
+        new Command.Prepare(
+            new TransactionId(shard("other").id(), 1000, 1),
+            new TransactionRank(Priority.NORMAL, 0, 0, 0),
+            part);
+    var state = shard("default").stateMachine();
+    assertThat(shard("default").steps().propose(prepare, Principal.CLUSTER, _ -> {})).isNull();
+    sink.promote(List.of(), Completion.of(_ -> {}, _ -> {}));
+    nodes.simulation.runFor(Duration.ofSeconds(20));
+    assertThat(state.transactions().intents()).hasSize(1);
+    assertThat(state.copies().sink().phase()).isEqualTo(SinkState.Phase.DRAINING);
   }
 }

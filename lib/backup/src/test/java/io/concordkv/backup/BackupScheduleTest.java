@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// The periods of a schedule, and its check of each new backup.
+/// The periods of a schedule, and its behavior beside a faulty target.
 final class BackupScheduleTest {
   @ParameterizedTest
   @CsvSource({
@@ -51,5 +51,22 @@ final class BackupScheduleTest {
     assertThat(world.state.error()).isEmpty();
     assertThat(world.repository.backups()).doesNotContain(intact);
     world.verify();
+  }
+
+  @Test
+  void the_source_keeps_its_journals_while_the_target_is_unreachable_for_minutes() {
+    var world = new ScheduledCluster(1, null);
+    world.schedule = new BackupSchedule("test", 1_000_000, 1_000_000, 300, 1);
+    world.run(1500, () -> {});
+    world.listings.unreachable = _ -> true;
+    world.cluster.put(1);
+    long written = world.cluster.now();
+    world.run(
+        130_000,
+        () -> assertThat(world.cluster.now() - world.cluster.retainedMillis).isLessThan(65_000));
+    world.listings.unreachable = _ -> false;
+    world.run(20_000, () -> {});
+    assertThat(world.at(written).cut().of(1)).isOne();
+    assertThat(world.at(written).gap()).isEmpty();
   }
 }

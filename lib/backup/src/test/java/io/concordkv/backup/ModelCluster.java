@@ -55,6 +55,7 @@ final class ModelCluster implements JournalSource {
   long leaderless;
   int keysHash;
   ShardPositions retained = ShardPositions.NONE;
+  long retainedMillis;
 
   private record Step(String kind, int commit, JournalItem.Change record) {}
 
@@ -286,6 +287,7 @@ final class ModelCluster implements JournalSource {
   @Override
   public void retain(ShardPositions durable, Completion<Boolean> reply) {
     retained = durable;
+    retainedMillis = now();
     answer(0, () -> true, reply);
   }
 

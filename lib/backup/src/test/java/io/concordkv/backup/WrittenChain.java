@@ -26,7 +26,6 @@ import java.util.stream.Stream;
 /// | `e5.2` | the end of that base, after 2 pieces |
 /// | `c6` | the record at position 6 |
 /// | `c6.3` | the same, but it needs position 3 of shard 2 |
-/// | `d` | the drop |
 final class WrittenChain {
   private static final long START_MILLIS = 1_700_000_000_000L;
 
@@ -83,9 +82,6 @@ final class WrittenChain {
   }
 
   private JournalItem item(String text) {
-    if (text.equals("d")) {
-      return new JournalItem.Drop(millis, ShardPositions.NONE);
-    }
     var numbers = Stream.of(text.substring(1).split("\\.", -1)).map(Long::valueOf).toList();
     long position = numbers.getFirst();
     var needs = numbers.size() == 1 ? Map.<Long, Long>of() : Map.of(2L, numbers.getLast());

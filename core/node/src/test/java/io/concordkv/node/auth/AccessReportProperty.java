@@ -46,7 +46,10 @@ final class AccessReportProperty {
               apply.accept(new AuthChange.GrantPermission(role, new RolePermission(type, span)));
             } else {
               var toggled = gen.oneIn(5) ? AuthRole.ROOT : role;
-              boolean grants = held.add(toggled) || !held.remove(toggled);
+              boolean grants = !held.remove(toggled);
+              if (grants) {
+                held.add(toggled);
+              }
               apply.accept(
                   grants
                       ? new AuthChange.GrantRole("ann", toggled)

@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Copies of writes at any member and at any time.
@@ -150,6 +151,26 @@ final class KeyedWritesTest {
     assertThat(resend("b", 70_000, put("k", "2"))).isEqualTo(at(3));
     pass(ResultRetention.WINDOW);
     assertThat(results("n2").oldest()).isZero();
+  }
+
+  @Test
+  @Tag("heavy")
+  void more_expired_results_than_one_entry_deletes_go_without_a_pause_and_a_younger_one_stays() {
+    nodes = TestNodes.found(1, NodeConfig.DEFAULT);
+    for (int from = 0; from < 25_000; from += 500) {
+      IntStream.range(from, from + 500)
+          .mapToObj(i -> first("w" + i).send(shard("n0"), put("k", "")))
+          .toList()
+          .forEach(each -> each.await(nodes));
+    }
+    pass(Duration.ofMinutes(2));
+    var young = send("young", put("k", "young"));
+    pass(ResultRetention.WINDOW.minusMinutes(2).minusSeconds(5));
+    nodes.until("the first ones expire", () -> results("n0").size() < 25_000);
+    assertThat(results("n0").size()).isGreaterThan(1);
+    pass(Duration.ofSeconds(5));
+    assertThat(results("n0").size()).isOne();
+    assertThat(send("young", put("k", "young"))).isEqualTo(young);
   }
 
   @Test
