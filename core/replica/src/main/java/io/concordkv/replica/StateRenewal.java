@@ -97,9 +97,9 @@ final class StateRenewal {
     return Math.max(applying.now().last().index(), raft.status().first() - 1);
   }
 
-  /// Takes a received state; false if it is too old.
+  /// Takes a received state; false if it is too old, or if applied entries could still overtake it.
   boolean offer(Arrived state) {
-    if (!active || arrived != null || index(state) < needed()) {
+    if (!active || !holding || arrived != null || index(state) < needed()) {
       return false;
     }
     arrived = state;

@@ -37,6 +37,7 @@ final class ListMachine implements StateMachine {
   int partsRead;
   int partsAdded;
   int partsKept;
+  int sinksAbandoned;
   boolean slow;
 
   /// While true, nothing is applied.
@@ -234,7 +235,9 @@ final class ListMachine implements StateMachine {
       }
 
       @Override
-      public void abandon() {}
+      public void abandon() {
+        sinksAbandoned++;
+      }
     };
   }
 
