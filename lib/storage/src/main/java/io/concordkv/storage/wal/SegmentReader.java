@@ -71,14 +71,18 @@ final class SegmentReader implements AutoCloseable {
   /// is null then.
   static @Nullable SegmentReader open(FileSystem files, String path, int windowBytes) {
     var file = files.open(path, Mode.READ);
-    var start = ByteBuffer.allocate(WalFormat.SEGMENT_HEADER_BYTES);
-    int length = file.read(0, start);
-    var header = SegmentHeader.decode(path, Bytes.wrap(start.array(), 0, length));
-    if (header == null) {
-      file.close();
-      return null;
+    SegmentReader reader = null;
+    try {
+      var start = ByteBuffer.allocate(WalFormat.SEGMENT_HEADER_BYTES);
+      int length = file.read(0, start);
+      var header = SegmentHeader.decode(path, Bytes.wrap(start.array(), 0, length));
+      reader = header == null ? null : new SegmentReader(file, header, windowBytes);
+      return reader;
+    } finally {
+      if (reader == null) {
+        file.close();
+      }
     }
-    return new SegmentReader(file, header, windowBytes);
   }
 
   /// Opens the segment at `path` although its header is damaged. The epoch is taken from the first

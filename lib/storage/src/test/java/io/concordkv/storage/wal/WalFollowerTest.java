@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 class WalFollowerTest {
@@ -95,5 +96,27 @@ class WalFollowerTest {
     var read = read(follower);
     assertThat(read.size()).isLessThan(40);
     assertThat(written().subList(written().size() - read.size(), written().size())).isEqualTo(read);
+  }
+
+  @Test
+  void skips_only_the_damaged_group_of_a_complete_segment() {
+    assertThat(world.open()).isTrue();
+    fill();
+    var first =
+        world.disk().paths().stream()
+            .filter(path -> path.endsWith(".seg"))
+            .findFirst()
+            .orElseThrow();
+    long end = Objects.requireNonNull(world.wal().completeFrom(0)).end();
+
+    for (int group = 0; world.model().get(group).position() <= end; group++) {
+      long offset = world.model().get(group).position();
+      world.disk().corrupt(first, offset, 0x55);
+      var expected = new ArrayList<>(written());
+      expected.remove(group);
+
+      assertThat(read(follower())).isEqualTo(expected);
+      world.disk().corrupt(first, offset, 0x55);
+    }
   }
 }

@@ -1,13 +1,18 @@
 package io.concordkv.storage.wal;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.base.CorruptionError;
+import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.FileSystem;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Snapshots of a log that another process owns.
 class WalSnapshotTest {
@@ -164,6 +169,101 @@ class WalSnapshotTest {
     try (var snapshot = WalSnapshot.take(files(), "wal")) {
       assertThat(read(snapshot)).isEmpty();
       assertThat(snapshot.tail()).isEqualTo(WalTail.CLEAN);
+    }
+  }
+
+  /// The owner trims while the snapshot opens the first segment, or reuses its file at once.
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_snapshot_starts_again_if_segments_are_trimmed_meanwhile(boolean reused) {
+    fill();
+    world.kill();
+    var files = disk();
+    var paths = segments();
+    world
+        .disk()
+        .watch((path, _, _) -> {
+          if (path.equals(paths.getFirst()) && segments().contains(path)) {
+            files.rename(path, "wal/reused");
+            if (reused) {
+              world.disk().corrupt("wal/reused", 50, 0x55);
+            } else {
+              files.delete(paths.get(1));
+            }
+          }
+        });
+
+    try (var snapshot = WalSnapshot.take(files, WalWorld.DIRECTORY)) {
+      assertThat(snapshot.damage()).isNull();
+      assertThat(snapshot.segments()).isEqualTo(paths.size() - (reused ? 1 : 2));
+      var found = read(snapshot);
+      assertThat(found)
+          .isNotEmpty()
+          .isEqualTo(written().subList(written().size() - found.size(), written().size()));
+    }
+    assertThat(world.disk().openFiles("wal/")).isZero();
+  }
+
+  @Test
+  void a_failed_read_is_reported_and_leaves_no_file_open() {
+    fill();
+    world.kill();
+    var files = disk();
+    var second = segments().get(1);
+    world.disk().failReads(second, 2);
+
+    assertThatThrownBy(() -> WalSnapshot.take(files, "wal")).isInstanceOf(FileException.class);
+    assertThatThrownBy(() -> WalSnapshot.ofSegment(files, "wal", second.substring("wal/".length())))
+        .isInstanceOf(FileException.class);
+    assertThat(world.disk().openFiles("wal/")).isZero();
+  }
+
+  @Test
+  void a_segment_of_another_log_at_the_same_position_is_damage() {
+    fill();
+    var second = segments().get(1);
+    var foreign = world.disk().content(second);
+    world = new WalWorld(2, OPTIONS);
+    fill();
+    world.kill();
+    assertThat(segments().get(1)).isEqualTo(second);
+    try (var file = disk().open(second, FileSystem.Mode.WRITE)) {
+      file.write(0, ByteBuffer.wrap(foreign));
+    }
+
+    try (var snapshot = snapshot()) {
+      assertThat(damage(snapshot))
+          .hasMessageContaining(second)
+          .hasMessageContaining("does not follow");
+      assertThat(read(snapshot)).isEqualTo(written().subList(0, 6));
+    }
+  }
+
+  @Test
+  void a_log_that_has_lost_all_segments_is_not_an_empty_log() {
+    fill();
+    world.kill();
+    segments().forEach(disk()::delete);
+
+    try (var snapshot = snapshot()) {
+      assertThat(damage(snapshot)).hasMessageContaining("records were acknowledged");
+    }
+  }
+
+  @Test
+  void records_that_change_after_the_snapshot_fail_its_read() {
+    world = new WalWorld(1, new WalOptions(1 << 19, 100, 1 << 20, 1 << 20));
+    assertThat(world.open()).isTrue();
+    // More than the reader keeps in memory.
+    for (int i = 0; i < 2; i++) {
+      world.append(100_000);
+      assertThat(world.syncAndWait()).isTrue();
+    }
+    world.kill();
+
+    try (var snapshot = snapshot()) {
+      world.disk().corrupt(segments().getFirst(), 1000, 0x55);
+      assertThatThrownBy(() -> read(snapshot)).isInstanceOf(CorruptionError.class);
     }
   }
 }
