@@ -10,15 +10,24 @@ import io.concordkv.raft.ConfigurationEntry;
 import io.concordkv.raft.Entry;
 import io.concordkv.raft.HardState;
 import io.concordkv.raft.LogPosition;
+import io.concordkv.raft.RaftConfig;
 import io.concordkv.raft.SnapshotMark;
 import io.concordkv.replica.wire.LogRecord;
 import io.concordkv.storage.wal.WalDamage;
+import io.concordkv.storage.wal.WalOptions;
+import io.concordkv.storage.wal.WalTail;
+import io.concordkv.testkit.Simulation;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// The log that the records of a group rebuild, also after the deletion of its oldest segments.
 final class GroupLogTest {
@@ -360,5 +369,76 @@ final class GroupLogTest {
     assertThat(same).isPositive();
     assertThat(suspect).isPositive();
     assertThat(refused).isPositive();
+  }
+
+  @Test
+  void a_log_that_cannot_belong_to_the_state_is_refused() {
+    var founders = new ConfigurationEntry(VOTERS, Bytes.EMPTY);
+    assertThatThrownBy(() -> ReplicaRecovery.of(1, founders, null, mark(1), false, "wal"))
+        .isInstanceOf(CorruptionError.class)
+        .hasMessageContaining("with it the votes");
+    var alone = new SnapshotMark(new LogPosition(4, 1), Configuration.of(List.of(1L)));
+    Map.of(
+            "has no beginning", List.of(VOTE),
+            "entry 3 lies before the log's start", List.of(start(3), append(3, 4, 1)),
+            "the state has lost durable entries", List.<LogRecord>of(new LogRecord.Start(alone)))
+        .forEach((reason, records) ->
+            assertThatThrownBy(() -> recover(records, 3))
+                .isInstanceOf(CorruptionError.class)
+                .hasMessageContaining(reason));
+  }
+
+  /// The member has crashed between the two steps of an installation. It had voted in term 2.
+  @ParameterizedTest
+  @CsvSource({"3, 2, 3", "5, 2, 3", "6, 3, 0", "7, 2, 3", "7, 3, 0"})
+  void a_state_that_the_log_does_not_lead_to_replaces_it_and_keeps_the_vote_of_its_term(
+      long index, long term, long vote) {
+    var state = new SnapshotMark(new LogPosition(index, term), VOTERS);
+    var records = new ArrayList<>(List.of(start(3), append(4, 6, 1), VOTE));
+
+    for (int life = 0; life < 2; life++) {
+      var recovery = recover(replay(records), state);
+      assertThat(recovery.start()).isEqualTo(state);
+      assertThat(recovery.entries()).isEmpty();
+      assertThat(recovery.hardState()).isEqualTo(new HardState(term, vote, index));
+      records.addAll(recovery.repair());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {3, 4, 5})
+  void entries_whose_commands_were_skipped_are_never_applied(long applied) {
+    var log = withDamage(start(3));
+    log.add(log.withoutCommands(append(4, 6, 1), 5), 0);
+
+    if (applied < 5) {
+      assertThatThrownBy(() -> recover(log, mark(applied)))
+          .hasMessageContaining("start the member again");
+    } else {
+      assertThat(recover(log, mark(applied)).entries()).isEqualTo(entries(6, 6));
+    }
+  }
+
+  /// All its records may have been in the damaged part, unless the group is younger than that.
+  @ParameterizedTest
+  @CsvSource({"0, refused", "8, suspect", "7, trusted"})
+  void a_group_without_records_in_a_damaged_log_is_not_taken_for_a_new_one(
+      long firstIntact, String expected) {
+    var host =
+        new HostConfig(
+            1, "wal", Duration.ofMillis(10), 10, new WalOptions(4096, 10, 4096, 4096), 0);
+    var logs = new RecoveredLogs(new Simulation(1).env("n"), host, new ReplicaTombstones());
+    logs.damaged(DAMAGE);
+    logs.intactFrom(firstIntact);
+    var config = new ReplicaConfig(7, VOTERS, RaftConfig.of(1), 10, 10, 10);
+    var empty = new SnapshotMark(LogPosition.START, VOTERS);
+
+    if (expected.equals("refused")) {
+      assertThatThrownBy(() -> logs.take(config, empty, WalTail.CLEAN))
+          .hasMessageContaining("vote twice");
+    } else {
+      assertThat(logs.take(config, empty, WalTail.CLEAN).suspect())
+          .isEqualTo(expected.equals("suspect"));
+    }
   }
 }
