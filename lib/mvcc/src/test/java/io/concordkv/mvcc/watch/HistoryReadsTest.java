@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /// Watches that need rows of the engine: past events, and previous pairs that are not cached.
@@ -117,5 +118,42 @@ final class HistoryReadsTest {
             assertThat(Objects.requireNonNull(event.previous()).value())
                 .isEqualTo(Bytes.of("old" + (event.pair().createRevision() - 2))));
     assertThat(simulation.marks()).doesNotContain("watch/fell-behind");
+  }
+
+  @Test
+  void an_event_whose_previous_pair_is_damaged_is_not_sent_without_it() {
+    // The cache keeps no value of this size.
+    apply(put("k", "v".repeat(5000)));
+    var row = engine.content().firstKey();
+    engine.write(new WriteBatch().put(row, Bytes.of("unknown flags")));
+    var client = new Client(ALL, 0, true);
+
+    apply(put("k", "new"));
+
+    assertThat(client.read()).isEmpty();
+    assertThat(damages).hasSize(1);
+  }
+
+  @Test
+  void watches_that_try_an_oversized_revision_one_by_one_all_get_their_turn() {
+    env.limitMemory(64 << 20);
+    var large = "v".repeat((int) env.memory().limitBytes(MemoryUse.WATCHES) / 3);
+    apply(put("k", "first"));
+    apply(
+        new Operation.GuardedCommit(
+            List.of(), List.of(put("k0", large), put("k1", large)), List.of()));
+    var _ = new Client(Span.of(Bytes.of("k")), 2, false);
+
+    var clients =
+        Stream.of("k0", "k1", "k0")
+            .map(key -> new Client(Span.of(Bytes.of(key)), 3, false))
+            .toList();
+    apply(put("k0", "next"), put("k1", "next"));
+
+    for (var client : clients) {
+      assertThat(client.read())
+          .extracting(event -> event.pair().modRevision() == 3)
+          .containsExactly(true, false);
+    }
   }
 }

@@ -14,6 +14,7 @@ import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.testkit.Simulation;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -117,5 +118,34 @@ final class WatchProgressTest {
     assertThat(answers.subList(2, answers.size()))
         .extracting(WatchAnswer::watchId, WatchAnswer::canceled, WatchAnswer::revision)
         .containsExactly(tuple(0L, true, 0L), tuple(-1L, false, store.revision()));
+  }
+
+  /// A position before its events would let a client that resumes there miss them.
+  @Test
+  void no_position_overtakes_an_event_that_waits_for_its_previous_pair() {
+    var key = Bytes.of("busy");
+    // The cache keeps no value of this size.
+    apply(new Operation.Put(key, Bytes.wrap(new byte[5000]), 0, false, false, false));
+    var answers = new ArrayList<WatchAnswer>();
+    var sink = new BoundedSink(100, answers::add);
+    var stream = hub.open(sink);
+    stream.create(new WatchRequest(Span.of(key), 0, 1, true, false, false, false, false));
+    stream.create(quiet(2, true));
+    apply(new Operation.Put(key, Bytes.EMPTY, 0, false, false, false));
+    apply(new Mutation.Compact(3));
+    for (int i = 0; i < 40; i++) {
+      stream.progress();
+    }
+    assertThat(sink.held()).isEqualTo(2);
+
+    simulation.runFor(Duration.ofSeconds(1));
+    sink.drain(100);
+
+    var expected = new ArrayList<>(List.of(1L, 2L));
+    expected.addAll(Collections.nCopies(32, -1L));
+    assertThat(answers.subList(2, answers.size()))
+        .allMatch(answer -> answer.revision() == 3)
+        .extracting(WatchAnswer::watchId)
+        .isEqualTo(expected);
   }
 }
