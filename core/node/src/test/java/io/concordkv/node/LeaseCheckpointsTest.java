@@ -6,7 +6,11 @@ import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Result;
 import io.concordkv.node.api.BackgroundLimits;
 import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.api.Reply;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -99,5 +103,24 @@ final class LeaseCheckpointsTest {
 
   private long applied() {
     return nodes.leader().node().defaultShard().stateMachine().applied().last().index();
+  }
+
+  @Test
+  void more_leases_than_fit_into_an_entry_are_recorded_and_renewed() {
+    var shard = nodes.leader().node().defaultShard();
+    var ids = LongStream.rangeClosed(1, 1100).boxed().toList();
+    ids.forEach(id -> shard.grantLease(id, TTL_MINUTES * 60L, Reply.from(_ -> {}, _ -> {})));
+    run(7);
+    var times = shard.stateMachine().tables().leaseTimes();
+    assertThat(List.copyOf(times.all().keySet())).isEqualTo(ids);
+
+    // A renewal that is confirmed while its old time is recorded ends early at the next leader.
+    var recordedAtRenewal = new ArrayList<Boolean>();
+    ids.forEach(id ->
+        shard.keepAlive(
+            id, Reply.from(_ -> recordedAtRenewal.add(times.all().containsKey(id)), _ -> {})));
+    nodes.until("all are renewed", () -> recordedAtRenewal.size() == ids.size());
+
+    assertThat(recordedAtRenewal).containsOnly(false);
   }
 }

@@ -6,7 +6,6 @@ import io.concordkv.txn.TransactionOutput.Propose;
 import io.concordkv.txn.TransactionOutput.Send;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.TreeMap;
@@ -351,11 +350,9 @@ final class TransactionCoordinator {
 
   /// This node lost the leadership.
   void end() {
-    for (var id : new ArrayList<>(running.keySet())) {
-      var transaction = running.get(id);
-      if (transaction == null) {
-        continue;
-      }
+    for (var each : new LinkedHashMap<>(running).entrySet()) {
+      var id = each.getKey();
+      var transaction = each.getValue();
       if (transaction.deciding) {
         running.remove(id);
         out.accept(new Answer(id, new AttemptResult.Unknown()));

@@ -449,4 +449,19 @@ final class StoredTransactionsTest {
     resolve(new TransactionId(9, 5, 0), false);
     assertThat(prepare(TWO, part(List.of(), put("a", value)))).isEqualTo(done(2));
   }
+
+  @Test
+  void an_intent_excludes_a_write_in_either_branch_of_a_nested_commit() {
+    prepare(ONE, part(List.of(missing("a")), put("b", "1")));
+    var write = List.<Operation>of(put("a", "2"));
+
+    assertThat(
+            shard.change(part(List.of(), new Operation.GuardedCommit(List.of(), write, List.of()))))
+        .isEqualTo(ErrorCode.LOCK_TIMEOUT);
+    assertThat(
+            shard.change(part(List.of(), new Operation.GuardedCommit(List.of(), List.of(), write))))
+        .isEqualTo(ErrorCode.LOCK_TIMEOUT);
+    assertThat(shard.change(part(List.of(), part(List.of(), put("c", "3"))))).isNull();
+    assertThat(shard.keys()).containsExactly("c=3@2");
+  }
 }

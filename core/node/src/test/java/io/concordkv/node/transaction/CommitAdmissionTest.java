@@ -16,6 +16,8 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class CommitAdmissionTest {
   private static final List<Priority> CLASSES =
@@ -195,5 +197,26 @@ final class CommitAdmissionTest {
 
   private static long p99(List<Long> latencies) {
     return latencies.stream().sorted().skip(latencies.size() * 99L / 100).findFirst().orElseThrow();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_commit_that_is_cancelled_in_the_queue_is_never_executed(boolean swept) {
+    var caller = new GatewayWorld();
+    enter(Priority.LOW, ConcurrencyLimit.FIRST);
+    admission.enter(request(Priority.HIGH), caller.reply());
+    enter(Priority.LOW, 1);
+    caller.cancelled = true;
+
+    if (swept) {
+      pass(Duration.ofSeconds(1));
+    }
+    executing.removeFirst().end();
+
+    assertThat(caller.results).containsExactly(ErrorCode.CANCELED);
+    assertThat(executing)
+        .hasSize(ConcurrencyLimit.FIRST)
+        .allMatch(each -> each.request.priority() == Priority.LOW);
+    assertThat(admission.isIdle()).isTrue();
   }
 }
