@@ -32,7 +32,8 @@ final class ReleasedFeaturesIT {
         "features.zip.base64",
         "features-7.zip.base64",
         "features-9.zip.base64",
-        "features-10.zip.base64"
+        "features-10.zip.base64",
+        "features-11.zip.base64"
       })
   void the_node_its_backup_and_a_further_backup_give_the_released_answers(String sample)
       throws IOException {
