@@ -95,7 +95,8 @@ final class ReaderTerminal implements AutoCloseable {
     assertThat(blocks).isNotEmpty();
     for (var block : blocks) {
       for (var step : block.group(1).split("\n[$] ", -1)) {
-        var parts = step.split("\n", 2);
+        // A command continues after a backslash.
+        var parts = step.split("(?<!\\\\)\n", 2);
         expect(parts[0], parts.length > 1 ? parts[1] : "");
       }
     }
