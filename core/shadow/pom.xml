@@ -10,7 +10,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>shadow</artifactId>
-  <description>The protocol of a migration from etcd: follower, switch and rollback.</description>
+  <description>The protocol of a migration from etcd: replicator, switch and rollback.</description>
 
   <properties>
     <maven.javadoc.skip>true</maven.javadoc.skip>

@@ -54,7 +54,7 @@ class Signal {
     }
   }
 
-  /// Passes each later notification on to another signal, but not to its followers.
+  /// Passes each later notification on to another signal, but not to the signals that it forwards to.
   void forward_to(std::shared_ptr<Signal> follower) {
     const std::lock_guard lock(mutex_);
     followers_.push_back(std::move(follower));

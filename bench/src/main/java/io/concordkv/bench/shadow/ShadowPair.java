@@ -60,7 +60,7 @@ final class ShadowPair implements AutoCloseable {
     return commands.getLast();
   }
 
-  /// Starts a follower of etcd, and returns when the keyspace has `revision`.
+  /// Starts a replicator that copies etcd, and returns when the keyspace has `revision`.
   ChildProcess follow(long revision) {
     var follower = command("start", "--etcd=" + etcdMembers.endpoints());
     await(

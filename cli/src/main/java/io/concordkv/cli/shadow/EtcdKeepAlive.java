@@ -47,7 +47,7 @@ final class EtcdKeepAlive {
     dueNanos.remove(id);
   }
 
-  /// As [#reschedule], for the leases that another follower may have replaced.
+  /// As [#reschedule], for the leases that another replicator may have replaced.
   void rescheduleAll() {
     dueNanos.clear();
   }
@@ -116,7 +116,7 @@ final class EtcdKeepAlive {
         | CancellationException
         | ShadowObstacle
         | ClientException ended) {
-      // The follower renews them from now on, and notices an expiry.
+      // The replicator renews them from now on, and notices an expiry.
     }
   }
 }

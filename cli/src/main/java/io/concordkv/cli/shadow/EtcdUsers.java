@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 
 /// Compares the users of an etcd that follows the keyspace. They are not copied: etcd 3.4 cannot
-/// take the hash of a password, and a new one for root would lock the follower out.
+/// take the hash of a password, and a new one for root would lock the replicator out.
 final class EtcdUsers {
   private static final Duration PERIOD = Duration.ofMinutes(1);
 

@@ -57,7 +57,7 @@ abstract class FollowerCommand extends ShadowClientCommand {
               begun)
           .run();
     } catch (InterruptedException | CancellationException signal) {
-      operator.host().log("the follower has stopped. The same command continues the shadow");
+      operator.host().log("the replicator has stopped. The same command continues the shadow");
     }
   }
 

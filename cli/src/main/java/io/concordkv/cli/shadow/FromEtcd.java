@@ -227,7 +227,7 @@ final class FromEtcd implements ShadowDirection {
             .keyspace()
             .apply(new ShadowCommand.Replay(owner, status.getRevision(), changes, digests));
     if (after.getDiffersAt() == 0) {
-      // The response may already have later revisions, if another follower has taken over.
+      // The response may already have later revisions, if another replicator has taken over.
       long revision = status.getRevision() + batch.size();
       term.edit(report -> report.setCheckedRevisions(report.getCheckedRevisions() + batch.size()));
       progress.reach(revision);
@@ -250,7 +250,7 @@ final class FromEtcd implements ShadowDirection {
                 GoText.quoted(change.events().getFirst().getKv().getKey())));
   }
 
-  /// An earlier follower may have ended before it could report the difference.
+  /// An earlier replicator may have ended before it could report the difference.
   private void noteStop(ShadowStatus status) {
     if (term.figures().getOpenDifferences() == 0) {
       term.difference(
@@ -266,7 +266,7 @@ final class FromEtcd implements ShadowDirection {
           RELOADS,
           "another one is needed before the copy has caught up: "
               + reason
-              + ". If etcd compacts too early, let it keep more history, or give the follower more memory");
+              + ". If etcd compacts too early, let it keep more history, or give the replicator more memory");
     }
     reload(reason);
   }

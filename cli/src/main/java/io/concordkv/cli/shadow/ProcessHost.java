@@ -86,7 +86,7 @@ record ProcessHost(MigrationLog lines) implements ShadowHost {
     if (failure instanceof ClientException.Rejected rejected) {
       var text = rejected.endpoint() + ": " + rejected.getLocalizedMessage();
       if (ShadowKeyspace.isAboutLogin(rejected)) {
-        return text + ". Start the follower with the current credentials of root in both stores";
+        return text + ". Start the replicator with the current credentials of root in both stores";
       } else if (ServerErrors.is(rejected, ErrorCode.NO_SPACE)) {
         return text
             + ". The keyspace is full: raise its quota, and run `concord alarm disarm` there";

@@ -13,7 +13,7 @@ import java.util.List;
 
 /// Consecutive revisions in one request, which applies the first of them that etcd lacks.
 ///
-/// Each revision needs its own transaction, and etcd reorders concurrent ones. So the follower
+/// Each revision needs its own transaction, and etcd reorders concurrent ones. So the replicator
 /// sends this same request once for each revision, which makes their order irrelevant. Nested
 /// conditions select the next [EtcdTransaction] by binary search.
 record RevisionBatch(List<RevisionQueue.Change> changes, TxnRequest request) {

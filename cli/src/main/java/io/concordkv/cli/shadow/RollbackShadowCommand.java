@@ -53,7 +53,7 @@ final class RollbackShadowCommand extends ShadowCommands.Moving {
       }
     } else if (etcdOptions.isGiven() || liftFence) {
       throw badArguments(
-          "--etcd and --lift-fence are only for --force. Without it, the follower of `concord shadow reverse` calls etcd");
+          "--etcd and --lift-fence are only for --force. Without it, the replicator of `concord shadow reverse` calls etcd");
     } else {
       rollBack(operator);
     }

@@ -68,7 +68,7 @@ record ShadowPrinter(ResultOutput out, OutputFormat format) {
                       ? "forced"
                       : "writes were stopped for " + report.getPauseMillis() + " ms"));
     } else {
-      fact("Follower", status.getOwner() == 0 ? "none" : report.getFollower());
+      fact("Replicator", status.getOwner() == 0 ? "none" : report.getFollower());
     }
     if (report.getPhase() == ShadowReport.Phase.LOADING) {
       fact(

@@ -78,7 +78,7 @@ final class StartShadowCommand extends FollowerCommand {
     return true;
   }
 
-  /// A running etcd is not needed: the follower may start before it.
+  /// A running etcd is not needed: the replicator may start before it.
   private void requireSame(ShadowStatus status, EtcdCluster etcd) throws InterruptedException {
     var report = status.getReport();
     var known = String.join(",", report.getEtcdEndpointsList());

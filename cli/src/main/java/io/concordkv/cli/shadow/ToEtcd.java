@@ -308,8 +308,8 @@ final class ToEtcd implements ShadowDirection {
     users.compare(care);
   }
 
-  /// Compacts etcd, but never past the revision in the stored report: the next follower checks the
-  /// later ones.
+  /// Compacts etcd, but never past the revision in the stored report: the next replicator checks
+  /// the later ones.
   private void compact() {
     var stored = term.known();
     long revision = stored.getCompactRevision();

@@ -140,7 +140,7 @@ final class HostedShards {
     follower.follow();
   }
 
-  /// Passes the events of the default shard to the node and to the follower of the map.
+  /// Passes the events of the default shard to the node and to the [ShardMapFollower].
   private final class ClusterEvents implements ShardEvents.Observer {
     private final BiConsumer<List<Member>, List<Long>> observer;
 

@@ -4,7 +4,7 @@ import io.concordkv.proto.v1.ShadowReport.Phase;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/// The jobs of the follower that owns a shadow.
+/// The jobs of the replicator that owns a shadow.
 final class ActiveFollower {
   private static final Duration REPORT_PERIOD = Duration.ofSeconds(1);
   private static final Duration POLL = Duration.ofMillis(50);
@@ -34,7 +34,7 @@ final class ActiveFollower {
     reversed = term.known().getReport().getReversed();
   }
 
-  /// Returns when the shadow needs no follower any more.
+  /// Returns when the shadow needs no replicator any more.
   void run() throws InterruptedException {
     try (var jobs = new FollowerJobs(term)) {
       // No report or rollback may rest on the probes of an earlier term.

@@ -4,7 +4,7 @@ import io.concordkv.proto.etcdserverpb.AlarmMember;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import java.util.List;
 
-/// The network between a follower and etcd. Any thread may call it.
+/// The network between a replicator and etcd. Any thread may call it.
 public interface EtcdAccess {
   /// Calls as etcd's root. A failure is a `RuntimeException`, and leaves the outcome unknown.
   interface Calls {

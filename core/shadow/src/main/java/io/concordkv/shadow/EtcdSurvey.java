@@ -67,7 +67,7 @@ final class EtcdSurvey {
         "members",
         unobserved.isEmpty()
             ? ""
-            : "the follower cannot reach %s at an advertised client URL, or --etcd is a proxy. It would not see etcd stop, so a switch would exit with 7"
+            : "the replicator cannot reach %s at an advertised client URL, or --etcd is a proxy. It would not see etcd stop, so a switch would exit with 7"
                 .formatted(String.join(", ", unobserved)));
     boolean fragile = !old.getIndependentAlarms();
     term.warning(

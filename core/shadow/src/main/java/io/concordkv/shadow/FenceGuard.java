@@ -7,8 +7,8 @@ import java.util.TreeMap;
 
 /// Keeps the old etcd fenced exactly as long as clients could reach it.
 ///
-/// It changes alarms only while the keyspace confirms this follower. Without that confirmation, the
-/// clients may have returned to etcd.
+/// It changes alarms only while the keyspace confirms this replicator. Without that confirmation,
+/// the clients may have returned to etcd.
 final class FenceGuard {
   private final FollowerTerm term;
   private final EtcdAccess etcd;

@@ -3,11 +3,11 @@ package io.concordkv.shadow;
 import java.time.Duration;
 import java.util.concurrent.CancellationException;
 
-/// Restores the fence of the old etcd while a follower of reverse replication waits for its own
-/// etcd.
+/// Restores the fence of the old etcd while the replicator of `concord shadow reverse` waits for
+/// the etcd that it copies to.
 ///
 /// It owns the shadow only for each repair. A command with a wrong address waits forever, and must
-/// not exclude a follower that could copy.
+/// not exclude a replicator that could copy.
 public final class FenceSentry {
   private static final Duration PERIOD = Duration.ofSeconds(1);
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
@@ -52,7 +52,7 @@ public final class FenceSentry {
         try {
           check();
         } catch (FollowerTerm.Ended | CancellationException ended) {
-          // Another follower has taken over, or the wait is over.
+          // Another replicator has taken over, or the wait is over.
         } catch (RuntimeException failure) {
           var problem = host.describe(failure);
           if (!stopped && !problem.equals(logged)) {

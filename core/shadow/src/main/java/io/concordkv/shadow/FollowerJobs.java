@@ -6,8 +6,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// The threads of one term of a follower. A job that fails names its problem in the report, and is
-/// repeated.
+/// The threads of one term of a replicator. A job that fails names its problem in the report, and
+/// is repeated.
 public final class FollowerJobs implements AutoCloseable {
   public static final String COPY = "the copy";
 

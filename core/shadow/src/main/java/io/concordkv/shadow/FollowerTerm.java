@@ -14,12 +14,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/// The time in which one follower owns a shadow: its id, and its report. Any thread may call it.
+/// The time in which one replicator owns a shadow: its id, and its report. Any thread may call it.
 ///
-/// The follower keeps its figures here, and each update stores them. The phase and the fields of a
-/// switch always come from the stored report, since operators change them, too.
+/// The replicator keeps its figures here, and each update stores them. The phase and the fields of
+/// a switch always come from the stored report, since operators change them, too.
 public final class FollowerTerm {
-  /// Another follower takes the shadow after this time without an update.
+  /// Another replicator takes the shadow after this time without an update.
   static final Duration TAKEOVER = Duration.ofSeconds(5);
 
   /// The bits of an owner that count the bases of one term.
@@ -40,14 +40,14 @@ public final class FollowerTerm {
   private volatile long confirmedNanos;
   private volatile long unmarkedNanos;
 
-  /// The shadow has ended, or belongs to another follower.
+  /// The shadow has ended, or belongs to another replicator.
   public static final class Ended extends RuntimeException {
     Ended() {
       super(null, null, false, false);
     }
   }
 
-  /// @param taken the state after the update that has made this follower the owner
+  /// @param taken the state after the update that has made this replicator the owner
   /// @param sentNanos a time before that update
   FollowerTerm(ShadowHost host, ShadowStore keyspace, ShadowStatus taken, long sentNanos) {
     this.keyspace = keyspace;
@@ -82,13 +82,13 @@ public final class FollowerTerm {
     return known.getOwner();
   }
 
-  /// Fails unless neither another follower nor a forced rollback can have taken over yet. For
+  /// Fails unless neither another replicator nor a forced rollback can have taken over yet. For
   /// writes to etcd, which knows no owner.
   public void requireCurrent() {
     var limit = TAKEOVER.minusSeconds(1);
     if (host.hasPassed(confirmedNanos, limit) || phase() == Phase.SWITCHED) {
       throw new ShadowObstacle(
-          "this follower has lost contact with the keyspace, so another one may have taken over");
+          "this replicator has lost contact with the keyspace, so another one may have taken over");
     } else if (host.hasPassed(unmarkedNanos, limit)) {
       throw new ShadowObstacle("a rollback may have been forced, or etcd does not respond");
     }

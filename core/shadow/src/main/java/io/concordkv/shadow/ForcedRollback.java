@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// Returns the clients to etcd although it may lack revisions. It needs neither ConcordKV nor a
-/// follower, and may be repeated.
+/// replicator, and may be repeated.
 ///
 /// @param liftsFence whether the operator means the old etcd, and not the target of reverse
 ///   replication
@@ -47,7 +47,7 @@ public record ForcedRollback(
     if (closed.isEmpty() || !RollbackMarker.isSet(calls, closed.get().getReport())) {
       RollbackMarker.add(calls, host.wall(), calls.header().getRevision());
     }
-    // A follower that has missed the marker stops writing within this time.
+    // A replicator that has missed the marker stops writing within this time.
     host.sleep(FollowerTerm.TAKEOVER);
     fences(first).forEach(calls::disarm);
     if (!calls.alarms().isEmpty()) {
@@ -67,7 +67,7 @@ public record ForcedRollback(
             : "etcd is at revision %d. That is the last copied revision, unless clients have written to etcd."
                 .formatted(calls.header().getRevision()));
     terminal.say(
-        "No follower writes to this etcd or renews its leases. Point the clients to it now, and stop any other etcd.");
+        "No replicator writes to this etcd or renews its leases. Point the clients to it now, and stop any other etcd.");
     ShadowOperator.requireCleanReturn(
         closed.orElseThrow(() ->
             ShadowObstacle.incomplete(

@@ -12,10 +12,10 @@ import java.time.Duration;
 final class LeaseKeeper implements Runnable {
   private static final Duration PERIOD = Duration.ofMillis(500);
 
-  /// The last write of a follower arrives within this time after the keyspace has failed.
+  /// The last write of a replicator arrives within this time after the keyspace has failed.
   private static final Duration SETTLED = FollowerTerm.TAKEOVER;
 
-  /// The same for a follower that has caught up.
+  /// As [#SETTLED], for a replicator that has caught up.
   private static final Duration IDLE = Duration.ofMillis(1500);
 
   private final ShadowHost host;
@@ -26,7 +26,7 @@ final class LeaseKeeper implements Runnable {
   private volatile String problem = "";
   private volatile long keyspaceRevision = Long.MAX_VALUE;
 
-  /// The last revision of etcd that a follower may have written, and whether it is final.
+  /// The last revision of etcd that a replicator may have written, and whether it is final.
   private long revision;
 
   private boolean settled;

@@ -49,7 +49,7 @@ final class OldMembers {
             - TimeUnit.MILLISECONDS.toNanos(Math.abs(host.millis() - old.getCheckedMillis()));
   }
 
-  /// Whether another follower can continue the observation without a gap.
+  /// Whether another replicator can continue the observation without a gap.
   static boolean hasJustStopped(OldEtcdOrBuilder old, ShadowHost host) {
     return old.getStopped()
         && !old.getUnverified()

@@ -6,7 +6,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/// The record of a forced rollback: a role without permissions in etcd. It reaches the followers
+/// The record of a forced rollback: a role without permissions in etcd. It reaches the replicators
 /// without ConcordKV. Only etcd's root can add it, also under an alarm, and it takes no revision.
 public final class RollbackMarker {
   public static final String PREFIX = "concord-rollback-";

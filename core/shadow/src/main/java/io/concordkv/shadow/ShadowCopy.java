@@ -2,7 +2,7 @@ package io.concordkv.shadow;
 
 import java.time.Duration;
 
-/// Copies and compares the data during one term of a follower.
+/// Copies and compares the data during one term of a replicator.
 public interface ShadowCopy {
   /// The parts that outlast a term.
   interface Source {

@@ -96,7 +96,7 @@ public final class ShadowEdit {
     return enter(phase() == Phase.LOADING, Phase.FOLLOWING, ShadowMode.FOLLOWING);
   }
 
-  /// Aborts a switch, too. The follower lifts its fence later.
+  /// Aborts a switch, too. The replicator lifts its fence later.
   public boolean reload(String reason) {
     if (ShadowReports.isSwitching(report)) {
       report.setAbortReason(reason);

@@ -9,12 +9,13 @@ import org.jspecify.annotations.Nullable;
 
 /// The process that keeps one store a copy of the other one, compares them, and executes switches.
 ///
-/// Several followers may run for one shadow. One owns it, and stores its report each second. If
+/// Several replicators may run for one shadow. One owns it, and stores its report each second. If
 /// that stops for [FollowerTerm#TAKEOVER], another one continues from the stored state.
 public final class ShadowFollower {
   private static final Duration POLL = Duration.ofMillis(250);
 
-  /// A switch that has waited this long for a follower is aborted: nobody expects it any more.
+  /// A switch that has waited this long for a replicator is aborted, because its operator no longer
+  /// expects it.
   private static final Duration MAX_SWITCH_AGE = Duration.ofMinutes(1);
 
   private final ShadowHost host;
@@ -24,7 +25,7 @@ public final class ShadowFollower {
   private final ShadowReport begun;
   private final LeaseKeeper leases;
 
-  /// A follower that starts after a completed switch checks the old etcd once more.
+  /// A replicator that starts after a completed switch checks the old etcd once more.
   private boolean rechecks;
 
   public ShadowFollower(
@@ -70,7 +71,8 @@ public final class ShadowFollower {
     rechecks = false;
   }
 
-  /// Waits until this follower owns the shadow. Returns null if it needs no follower any more.
+  /// Waits until this replicator owns the shadow. Returns null if the shadow no longer needs a
+  /// replicator.
   private @Nullable FollowerTerm take() throws InterruptedException {
     long version = 0;
     long sinceNanos = host.nanos();
@@ -97,11 +99,11 @@ public final class ShadowFollower {
                 return claim(host, edit, status.getVersion(), owner);
               });
           if (taken.getOwner() == owner) {
-            host.log("this follower is active");
+            host.log("this replicator is active");
             return new FollowerTerm(host, keyspace, taken, startNanos);
           }
         }
-        state = "waiting as a spare of the follower on " + status.getReport().getFollower();
+        state = "waiting as a spare of the replicator on " + status.getReport().getFollower();
       } catch (CancellationException stopped) {
         throw new InterruptedException();
       } catch (RuntimeException failure) {
@@ -118,7 +120,7 @@ public final class ShadowFollower {
     }
   }
 
-  /// The reason why this follower has no work left; null: it has.
+  /// The reason why this replicator has no work left, or null if it must continue.
   private @Nullable String end(ShadowStatus status) {
     var report = status.getReport();
     var doubts = ShadowReports.doubts(status);
@@ -143,12 +145,12 @@ public final class ShadowFollower {
     long patience =
         edit.phase() == Phase.FENCING ? edit.report.getMaxPauseMillis() : MAX_SWITCH_AGE.toMillis();
     if (ShadowReports.isSwitching(edit.report) && edit.before.getAgeMillis() > patience) {
-      var _ = edit.abort("no follower ran for too long");
+      var _ = edit.abort("no replicator ran for too long");
     }
     return edit.before.getVersion() == version;
   }
 
-  /// Lets a spare or a restarted follower take over at once.
+  /// Lets a spare or a restarted replicator take over at once.
   static void release(FollowerTerm term) throws InterruptedException {
     try {
       var _ =
@@ -157,7 +159,7 @@ public final class ShadowFollower {
             return true;
           });
     } catch (RuntimeException unchanged) {
-      // The next follower waits for some seconds.
+      // The next replicator then takes over only after the timeout.
     }
   }
 }

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
-/// The process of a follower or a command. Any thread may call it.
+/// The process of a replicator or a command. Any thread may call it.
 public interface ShadowHost extends Clock {
   /// A thread.
   interface Task {

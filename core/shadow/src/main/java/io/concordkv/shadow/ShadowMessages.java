@@ -9,7 +9,7 @@ import io.concordkv.proto.v1.ShadowStatus;
 
 /// The state of a shadow as a message, with the problem that needs an operator.
 public final class ShadowMessages {
-  /// A follower reports each second, and another one takes over after five.
+  /// A replicator reports each second, and another one takes over after five.
   private static final long SILENT_MILLIS = 10_000;
 
   private static final String DOUBT = "acknowledged writes may be missing";
@@ -66,7 +66,7 @@ public final class ShadowMessages {
       return "an earlier `concord shadow stop` did not finish: run it again";
     } else if (silent) {
       var reverse = differs ? REPAIR : "run `concord shadow reverse` again, and start its etcd";
-      return "no follower has reported for %d s: %s"
+      return "no replicator has reported for %d s: %s"
           .formatted(
               status.getAgeMillis() / 1000,
               report.getReversed() ? reverse : "run `concord shadow start` again");
@@ -85,7 +85,7 @@ public final class ShadowMessages {
     return report.getProblem();
   }
 
-  /// The problem without the texts of the follower, which a tenant can choose.
+  /// The problem without the texts of the replicator, which a tenant can choose.
   public static String problemForOperators(ShadowStatus status) {
     var problem = status.getProblem();
     if (problem.startsWith(STALE_READS)) {
@@ -94,7 +94,7 @@ public final class ShadowMessages {
       return DOUBT;
     }
     return problem.equals(status.getReport().getProblem())
-        ? "the follower reports a problem"
+        ? "the replicator reports a problem"
         : problem;
   }
 }

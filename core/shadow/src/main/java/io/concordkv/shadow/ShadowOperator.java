@@ -10,7 +10,7 @@ import java.time.Duration;
 /// The commands that only change the stored state, and the steps that all commands share. A command
 /// may be killed at any time. It returns for exit code 0, and throws a [ShadowObstacle] otherwise.
 public record ShadowOperator(ShadowHost host, ShadowStore keyspace, Terminal terminal) {
-  /// After this time without a report, no follower runs: a spare would have taken over.
+  /// After this time without a report, no replicator runs: a spare would have taken over.
   static final long SILENT_MILLIS = 15_000;
 
   private static final Duration POLL = Duration.ofMillis(50);
@@ -48,7 +48,7 @@ public record ShadowOperator(ShadowHost host, ShadowStore keyspace, Terminal ter
     }
   }
 
-  /// Waits until the follower has lifted the fence of an aborted switch.
+  /// Waits until the replicator has lifted the fence of an aborted switch.
   void requireLifted(ShadowStatus first) throws InterruptedException {
     long startNanos = host.nanos();
     for (var status = first; status.getReport().getPhase() == Phase.ABORTING; status = next()) {
@@ -61,7 +61,7 @@ public record ShadowOperator(ShadowHost host, ShadowStore keyspace, Terminal ter
   private static ShadowObstacle stillFenced(ShadowReport report) {
     return new ShadowObstacle(
         ShadowObstacle.Outcome.UNKNOWN,
-        "the switch is aborted, but no follower has lifted its fence. Run `etcdctl alarm disarm` at "
+        "the switch is aborted, but no replicator has lifted its fence. Run `etcdctl alarm disarm` at "
             + String.join(",", report.getEtcdEndpointsList()));
   }
 
@@ -97,7 +97,7 @@ public record ShadowOperator(ShadowHost host, ShadowStore keyspace, Terminal ter
           }
           return edit.reload("");
         });
-    terminal.say("The follower loads a new snapshot. `concord shadow status` shows the progress.");
+    terminal.say("The replicator loads a new snapshot. `concord shadow status` shows the progress.");
   }
 
   public void acknowledge() {
@@ -138,7 +138,7 @@ public record ShadowOperator(ShadowHost host, ShadowStore keyspace, Terminal ter
       terminal.say(
           "Warning: the old etcd "
               + ShadowReports.oldEtcd(first)
-              + ". No follower will check its fence.");
+              + ". No replicator will check its fence.");
     }
     terminal.confirm(
         discards
@@ -181,13 +181,13 @@ public record ShadowOperator(ShadowHost host, ShadowStore keyspace, Terminal ter
     }
   }
 
-  /// After a rollback, no follower observes the old etcd.
+  /// After a rollback, no replicator observes the old etcd.
   static void requireCleanReturn(ShadowStatus status) {
     var report = status.getReport();
     if (report.getRunningMembersCount() > 0 && !report.getOldEtcd().getStopped()) {
       var doubts = ShadowReports.doubts(status);
       throw ShadowObstacle.incomplete(
-          "the old etcd %s, and no follower checks its fence any more: stop it%s"
+          "the old etcd %s, and no replicator checks its fence any more: stop it%s"
               .formatted(
                   ShadowReports.oldEtcd(status), doubts.isEmpty() ? "" : ". Also, " + doubts));
     }

@@ -27,7 +27,7 @@ public final class ShadowReports {
     return report.getReversed() && report.getPhase() == Phase.SWITCHED;
   }
 
-  /// Whether no follower is needed any more.
+  /// Whether no replicator is needed any more.
   static boolean isOver(ShadowReport report) {
     return report.getPhase() == Phase.SWITCHED
         && (report.getReversed() || report.getRunningMembersCount() == 0);
@@ -37,7 +37,7 @@ public final class ShadowReports {
     return a.getId() == b.getId() && a.getStartedMillis() == b.getStartedMillis();
   }
 
-  /// Completes the report of a switch whose follower did not write `old_etcd`.
+  /// Completes the report of a switch whose replicator did not write `old_etcd`.
   static ShadowReport upgraded(ShadowStatus status) {
     var report = status.getReport();
     if (report.getReversed()
@@ -114,7 +114,7 @@ public final class ShadowReports {
     return warnings;
   }
 
-  /// What the follower has last seen of the old etcd; empty: it observes none.
+  /// The state of the old etcd as the replicator last saw it. Empty if it observes no etcd.
   public static String oldEtcd(ShadowStatus status) {
     var report = upgraded(status);
     var old = report.getOldEtcd();

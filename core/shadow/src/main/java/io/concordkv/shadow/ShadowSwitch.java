@@ -81,7 +81,7 @@ final class ShadowSwitch {
       }
       long startNanos = host.nanos();
       if (request.getPhase() == Phase.FENCING) {
-        // The pause began under another follower.
+        // The pause began under another replicator.
         long earlier = Math.max(0, host.millis() - request.getSwitchedMillis());
         startNanos -= TimeUnit.MILLISECONDS.toNanos(earlier);
       } else {
@@ -95,9 +95,9 @@ final class ShadowSwitch {
       throw ended;
     } catch (RuntimeException failure) {
       boolean stopped = host.takeInterrupt();
-      abort(stopped ? "the follower was stopped" : host.describe(failure));
+      abort(stopped ? "the replicator was stopped" : host.describe(failure));
     } catch (InterruptedException stopped) {
-      abort("the follower was stopped");
+      abort("the replicator was stopped");
       throw stopped;
     }
   }
@@ -271,7 +271,7 @@ final class ShadowSwitch {
   }
 
   /// It needs no answer of the keyspace, so etcd serves again even if ConcordKV has failed. Another
-  /// follower that completes the switch has a fence of its own.
+  /// replicator that completes the switch has a fence of its own.
   private void liftOwnFence() {
     try {
       if (fenced && !committing) {

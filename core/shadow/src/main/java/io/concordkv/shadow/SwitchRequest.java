@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// The commands `switch` and `rollback`. They ask the follower to move the clients, and print its
+/// The commands `switch` and `rollback`. They ask the replicator to move the clients, and print its
 /// progress. Repeating one never moves the clients in the other direction.
 public final class SwitchRequest {
   private static final Duration DEFAULT_WAIT = Duration.ofMinutes(10);
@@ -102,7 +102,7 @@ public final class SwitchRequest {
             .formatted(result, report.getSwitchedRevision(), report.getPauseMillis()));
   }
 
-  /// Writes only a real change, because every update counts as a heartbeat of the follower.
+  /// Writes only a real change, because every update counts as a heartbeat of the replicator.
   private ShadowStatus store(ShadowReport shadow, Consumer<ShadowReport.Builder> change) {
     return operator
         .keyspace()
@@ -138,7 +138,7 @@ public final class SwitchRequest {
     } catch (RuntimeException silent) {
       throw new ShadowObstacle(
           ShadowObstacle.Outcome.UNKNOWN,
-          "the result of the switch is unknown, and writes may be stopped: %s. Run `concord shadow status` when ConcordKV responds again. The follower logs its steps"
+          "the result of the switch is unknown, and writes may be stopped: %s. Run `concord shadow status` when ConcordKV responds again. The replicator logs its steps"
               .formatted(silent.getMessage()));
     }
   }
@@ -154,7 +154,7 @@ public final class SwitchRequest {
     var report = status.getReport();
     if (status.getAgeMillis() > ShadowOperator.SILENT_MILLIS || status.getOwner() == 0) {
       throw ShadowObstacle.unchanged(
-          "no follower runs. Start `concord shadow %s`"
+          "no replicator runs. Start `concord shadow %s`"
               .formatted(report.getReversed() ? "reverse" : "start"));
     } else if (report.getOpenDifferences() > 0 || status.getDiffersAt() != 0) {
       throw ShadowObstacle.unchanged("the keyspace and etcd differ. See `concord shadow status`");
@@ -199,7 +199,7 @@ public final class SwitchRequest {
       } else if (status.getAgeMillis() > ShadowOperator.SILENT_MILLIS) {
         throw new ShadowObstacle(
             ShadowObstacle.Outcome.UNKNOWN,
-            "the follower has stopped while the shadow is %s. Start it again, or run `concord shadow abort`"
+            "the replicator has stopped while the shadow is %s. Start it again, or run `concord shadow abort`"
                 .formatted(ShadowReports.phase(report)));
       } else if (report.getPhase() != told) {
         told = report.getPhase();
@@ -232,7 +232,7 @@ public final class SwitchRequest {
     return status;
   }
 
-  /// The follower has ended, so its result may be outdated.
+  /// The replicator has ended, so its result may be outdated.
   private ShadowStatus recheck(ShadowStatus status, Function<String, EtcdAccess.Sighting> probe)
       throws InterruptedException {
     var report = ShadowReports.upgraded(status);
@@ -269,7 +269,7 @@ public final class SwitchRequest {
     } else if (report.getReversed()) {
       // A rollback may have been forced, which the keyspace learns later.
       throw ShadowObstacle.incomplete(
-          "the follower of `concord shadow reverse` continues the check of the old etcd. See `concord shadow status`");
+          "the replicator of `concord shadow reverse` continues the check of the old etcd. See `concord shadow status`");
     } else if (!isSame(report, shadow)) {
       throw ShadowObstacle.incomplete(
           "another command has ended the check of etcd. Make sure that it has stopped");
@@ -277,7 +277,7 @@ public final class SwitchRequest {
     ShadowOperator.requireNoDoubt(status);
     if (report.getRunningMembersCount() > 0) {
       throw ShadowObstacle.incomplete(
-          "the keyspace is open, but etcd %s. A running etcd serves stale reads, and renews leases. Stop it, and repeat this command unchanged while the follower runs"
+          "the keyspace is open, but etcd %s. A running etcd serves stale reads, and renews leases. Stop it, and repeat this command unchanged while the replicator runs"
               .formatted(ShadowReports.oldEtcd(status)));
     }
   }

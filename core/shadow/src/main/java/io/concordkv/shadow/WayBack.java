@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
 
-/// Begins the replication of a keyspace into an etcd. It changes no alarm: the follower lifts the
+/// Begins the replication of a keyspace into an etcd. It changes no alarm: the replicator lifts the
 /// fence of a reused etcd, once reverse replication is stored.
 public record WayBack(ShadowOperator operator, EtcdAccess etcd, Checks checks) {
   public static final String REMEDY = "Restore a new `concord snapshot save` into it";
@@ -23,9 +23,9 @@ public record WayBack(ShadowOperator operator, EtcdAccess etcd, Checks checks) {
     void compare(long revision) throws InterruptedException;
   }
 
-  /// Returns the report for the follower. A repeated call continues a reverse replication that
+  /// Returns the report for the replicator. A repeated call continues a reverse replication that
   /// works. It also continues a broken one while the old etcd lacks its fence, which only a
-  /// follower may raise.
+  /// replicator may raise.
   public ShadowReport begin() throws InterruptedException {
     var first = known();
     if (ShadowReports.hasReturned(first)) {
@@ -66,7 +66,7 @@ public record WayBack(ShadowOperator operator, EtcdAccess etcd, Checks checks) {
       }
       host.log("warning: reverse replication stays stopped: " + host.describe(refusal));
       host.log(
-          "the old etcd accepts writes, so this follower keeps running to fence it. Restart the command after the repair");
+          "the old etcd accepts writes, so this replicator keeps running to fence it. Restart the command after the repair");
       return known;
     }
     var begun =

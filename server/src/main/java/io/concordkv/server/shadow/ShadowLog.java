@@ -8,7 +8,7 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// Logs the phases and the recorded losses of shadows, whose status ends with the shadow. It omits
-/// the texts of followers, which a tenant can choose.
+/// the texts of replicators, which a tenant can choose.
 ///
 /// @param out takes whether a line is a warning, and its text
 record ShadowLog(BiConsumer<Boolean, String> out) {

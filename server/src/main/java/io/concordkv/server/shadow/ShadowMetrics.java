@@ -33,7 +33,7 @@ final class ShadowMetrics {
         labels);
     out.gauge(
         "concordkv_shadow_lag_seconds",
-        "The age of the oldest change that the copy lacks. It grows while no follower reports.",
+        "The age of the oldest change that the copy lacks. It grows while no replicator reports.",
         status.getLagMillis() / 1e3,
         labels);
     out.gauge(

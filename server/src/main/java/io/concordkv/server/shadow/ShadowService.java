@@ -147,8 +147,9 @@ public final class ShadowService implements ServerFeature {
     return all;
   }
 
-  /// Gives `each` the keyspace and the problem of the failing shadows that this member leads. A
-  /// member that lags would take their followers for silent. On the loop.
+  /// Gives `each` the keyspace and the problem of the failing shadows that this member leads. Only
+  /// the leader reports them, because a lagging member would miss the replicators' latest updates.
+  /// On the loop.
   public void problems(BiConsumer<String, String> each) {
     sample(hosted -> hosted.status().leader() == node.id()).entrySet().stream()
         .filter(shadow -> !shadow.getValue().getProblem().isEmpty())

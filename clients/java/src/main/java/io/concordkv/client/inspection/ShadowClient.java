@@ -27,12 +27,12 @@ public final class ShadowClient {
         ShadowsGrpc.getStatusMethod(), ShadowStatusRequest.getDefaultInstance(), true);
   }
 
-  /// A page of the leases, for the follower.
+  /// A page of the leases, for the replicator.
   public ShadowLeasesResponse leases(ShadowLeasesRequest request) {
     return calls.call(ShadowsGrpc.getListLeasesMethod(), request, true);
   }
 
-  /// Executes a command of the follower, and returns the state after it.
+  /// Executes a command of the replicator, and returns the state after it.
   public ShadowStatus apply(ByteString command) {
     var request = ApplyShadowRequest.newBuilder().setCommand(command).build();
     return calls.call(ShadowsGrpc.getApplyMethod(), request, false);

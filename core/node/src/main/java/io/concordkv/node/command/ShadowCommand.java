@@ -15,7 +15,7 @@ import java.util.zip.CRC32C;
 
 /// The commands of a keyspace that follows an etcd. The format is docs/formats/shadow.md.
 ///
-/// A *follower* outside the cluster sends them. It takes the shadow with an [Update] that names a
+/// A *replicator* outside the cluster sends them. It takes the shadow with an [Update] that names a
 /// new random `owner`. The commands of all earlier owners are then refused.
 public sealed interface ShadowCommand extends Command.TableChange {
   /// Limit of the report in an [Update].
@@ -24,7 +24,7 @@ public sealed interface ShadowCommand extends Command.TableChange {
   /// The time to live of a lease that a key names, but that etcd no longer has. It never expires.
   long UNKNOWN_TTL_SECONDS = 9_000_000_000L;
 
-  /// The follower that sends the command; in an [Update], the follower from then on.
+  /// The ID of the replicator that sends the command. In an [Update], it is the new owner.
   long owner();
 
   /// Changes the mode, the owner and the report, if no other update came after `ifVersion`.
@@ -32,7 +32,7 @@ public sealed interface ShadowCommand extends Command.TableChange {
   /// @param ifRevision the revision that the keyspace must have; 0: any
   /// @param copiesUsers whether the users are those of etcd
   /// @param millis the time of the member that has received the command
-  /// @param report the follower's own state; empty: the shadow ends
+  /// @param report the replicator's own state; empty: the shadow ends
   record Update(
       long owner,
       long ifVersion,

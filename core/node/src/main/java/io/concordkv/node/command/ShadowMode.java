@@ -4,9 +4,9 @@ package io.concordkv.node.command;
 public enum ShadowMode {
   /// Clients have all calls. A keyspace without a shadow has this mode.
   OPEN,
-  /// The follower replaces the data, so nothing can be read.
+  /// The replicator replaces the data, so nothing can be read.
   LOADING,
-  /// The follower replays the changes of etcd. Clients have serializable reads and watches.
+  /// The replicator replays the changes of etcd. Clients have serializable reads and watches.
   FOLLOWING,
   /// As [#FOLLOWING], but nothing changes: the clients return to etcd.
   CLOSED

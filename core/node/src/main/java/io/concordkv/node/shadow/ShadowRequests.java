@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// The requests of a follower and of operators for the shadow of one keyspace. The caller has
+/// The requests of a replicator and of operators for the shadow of one keyspace. The caller has
 /// checked their permission. Any thread may call it.
 public final class ShadowRequests {
   private static final int ROW_BYTES = 1 << 10;

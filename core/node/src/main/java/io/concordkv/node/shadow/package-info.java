@@ -1,4 +1,4 @@
-/// A keyspace as the shadow of an etcd: the requests of its follower, and their checks.
+/// A keyspace as the shadow of an etcd: the requests of its replicator, and their checks.
 ///
 /// This package is internal.
 @NullMarked

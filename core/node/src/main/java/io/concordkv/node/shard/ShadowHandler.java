@@ -88,7 +88,7 @@ final class ShadowHandler implements BatchHandler<ApplyBatch.Shadow> {
     return changes;
   }
 
-  /// A lease may have ended in etcd before the follower could ask for it. If an earlier change of
+  /// A lease may have ended in etcd before the replicator could ask for it. If an earlier change of
   /// the batch has granted it, the second grant has no effect.
   private void addWithLeases(Mutation change, List<Mutation> changes) {
     for (var operation : ShadowCommand.operations(change)) {

@@ -94,7 +94,7 @@ public final class ShadowTable implements ReplicatedTable<ShadowCommand> {
   }
 
   /// The error for a command of a client; null: the shadow allows it. Root can still turn
-  /// authentication off, which the follower never does.
+  /// authentication off, which the replicator never does.
   public @Nullable ErrorCode refusal(Command command) {
     boolean refused =
         command instanceof Command.Change

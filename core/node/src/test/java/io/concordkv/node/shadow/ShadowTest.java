@@ -33,7 +33,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/// A keyspace of three members under the commands of a follower.
+/// A keyspace of three members under the commands of a replicator.
 final class ShadowTest {
   private static final long OWNER = 7;
   private static final Bytes REPORT = Bytes.of("report");

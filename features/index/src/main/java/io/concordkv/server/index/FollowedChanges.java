@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The watch of an [IndexFollower]. While the follower is behind, the watch lags and reads the
+/// The watch of an [IndexFollower]. While the indexer is behind, the watch lags and reads the
 /// history later, so no queue grows.
 final class FollowedChanges implements WatchSink, AutoCloseable {
   private static final int FULL_BYTES = 128 << 10;

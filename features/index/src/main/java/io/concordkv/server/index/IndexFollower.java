@@ -66,7 +66,7 @@ final class IndexFollower {
     views = new PublishedViews(news::release);
   }
 
-  /// @param earlier ends when no other follower uses the directory
+  /// @param earlier ends when no other indexer uses the directory
   void startAfter(CompletableFuture<?> earlier) {
     var _ = earlier.thenRun(() -> Thread.ofVirtual().name(directory).start(this::run));
   }

@@ -55,7 +55,7 @@ public final class LocalIndexes implements MetricSource {
     try {
       return node.files().exists(ROOT) ? node.files().list(ROOT) : List.of();
     } catch (FileException _) {
-      // The followers report it, and the store runs without them.
+      // The indexers report the failure, and the store runs without indexes.
       return List.of();
     }
   }
@@ -68,7 +68,7 @@ public final class LocalIndexes implements MetricSource {
     try {
       return IndexDeclaration.parseFrom(stored.message().toByteBuffer());
     } catch (InvalidProtocolBufferException _) {
-      // Its follower reports that it has no fields, and it can be dropped.
+      // The indexer reports that this index has no fields. The index can still be dropped.
       return IndexDeclaration.newBuilder().setName(stored.name()).build();
     }
   }
@@ -151,7 +151,8 @@ public final class LocalIndexes implements MetricSource {
     }
   }
 
-  /// The follower of an index, which may just have been declared; null: there is none in time.
+  /// Waits for the indexer of an index that may just have been declared. Returns null if none
+  /// starts in time.
   synchronized @Nullable IndexFollower await(long shard, long id, Duration patience)
       throws InterruptedException {
     long end = System.nanoTime() + patience.toNanos();

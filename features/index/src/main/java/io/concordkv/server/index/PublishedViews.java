@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// Hands the views of an index from its follower to queries. Waiting queries share one new view.
+/// Hands the views of an index from its indexer to queries. Waiting queries share one new view.
 final class PublishedViews {
   /// The content of an index at one revision. Its owner closes it.
   record Version(IndexView view, long era, long revision) implements AutoCloseable {
@@ -27,7 +27,7 @@ final class PublishedViews {
   private final List<IndexedKeys.Mark> wanted = new ArrayList<>();
   private @Nullable Version current;
 
-  /// @param wake tells the follower that a query waits
+  /// @param wake tells the indexer that a query waits
   PublishedViews(Runnable wake) {
     this.wake = wake;
   }

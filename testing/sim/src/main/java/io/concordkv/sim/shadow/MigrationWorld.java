@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Clients ignore every instruction: they write wherever a client has ever been sent.
 final class MigrationWorld {
-  /// The documented time in which a follower may miss a change of a member that then stops.
+  /// The documented time in which a replicator may miss a change of a member that then stops.
   private static final long BLIND_NANOS = Duration.ofSeconds(3).toNanos();
 
   /// The same for a member that starts again.
@@ -241,13 +241,13 @@ final class MigrationWorld {
     });
   }
 
-  /// One renewal of each follower may be on its way when a rollback is forced, and one be late.
+  /// One renewal of each replicator may be on its way when a rollback is forced, and one be late.
   void checkRenewal(EtcdModel etcd, SimProcess follower) {
     Violation.unless(
         report().getEarlierMarkersList().containsAll(etcd.roles)
             || lateRenewals.merge(follower.name(), 1, Integer::sum) <= 2,
         "shadow.leases",
-        "a follower renews leases after a forced rollback");
+        "a replicator renews leases after a forced rollback");
   }
 
   void checkStopped() {

@@ -336,7 +336,7 @@ public final class ShadowRun {
     start(member);
   }
 
-  /// Without faults and with a follower, exactly one store serves the clients.
+  /// Without faults and with a replicator, exactly one store serves the clients.
   private void heal() {
     pause(25);
     world.story.accept("operator: heals");

@@ -20,7 +20,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
-/// A follower or a command, with simulated threads and an unreliable network.
+/// A replicator or a command, with simulated threads and an unreliable network.
 final class SimProcess implements ShadowHost {
   final SimEnv env;
   private final Simulation simulation;

@@ -21,7 +21,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
-/// A [MigrationWorld] whose operator makes no mistakes, and whose follower lets a test change
+/// A [MigrationWorld] whose operator makes no mistakes, and whose replicator lets a test change
 /// something at a chosen step of a switch.
 final class ScriptedMigration implements AutoCloseable {
   enum Step {
@@ -41,7 +41,7 @@ final class ScriptedMigration implements AutoCloseable {
   final MigrationWorld world = new MigrationWorld(1, story::add);
   final List<AlarmMember> keyspaceAlarms = new ArrayList<>();
 
-  /// Changes the status that the follower sees.
+  /// Changes the status that the replicator sees.
   UnaryOperator<ShadowStatus.Builder> shown = status -> status;
 
   /// Whether the operator confirms each question.
@@ -151,7 +151,7 @@ final class ScriptedMigration implements AutoCloseable {
     await(() -> world.status.getOwner() != owner);
   }
 
-  /// Kills the follower, and starts one that has the hooks of this class.
+  /// Kills the replicator, and starts one that has the hooks of this class.
   void replaceFollower() {
     processes.stream()
         .filter(process -> process.name().startsWith("follower"))

@@ -131,7 +131,7 @@ final class SwitchObstaclesTest {
     assertThat(world.isOpen()).isFalse();
   }
 
-  /// The next follower takes over after 5 s.
+  /// The next replicator takes over after 5 s.
   @ParameterizedTest
   @CsvSource({"4, false", "30, true"})
   void the_pause_under_a_dead_follower_counts(int maxPauseSeconds, boolean completed) {

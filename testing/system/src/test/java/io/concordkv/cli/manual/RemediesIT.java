@@ -600,7 +600,7 @@ final class RemediesIT {
     var doctor = new PrintedRemedies(cluster, ended);
     var start = "shadow start --keyspace=team --etcd=" + etcd.endpoints();
     new RunningCommand(cluster, start).says("loaded").close();
-    assertThat(doctor.run(doctor.await("shadow-failing")).out()).contains("no follower");
+    assertThat(doctor.run(doctor.await("shadow-failing")).out()).contains("no replicator");
     try (var _ = new RunningCommand(cluster, start)) {
       doctor.awaitEnd("shadow-failing");
     }

@@ -70,7 +70,7 @@ final class EtcdShadowCopyIT {
   }
 
   private RunningCommand follow(boolean reversed) {
-    var follower = launch(reversed).says("follower is active");
+    var follower = launch(reversed).says("replicator is active");
     var _ = awaitCopy(reversed ? keyspace : etcd);
     return follower;
   }
@@ -218,7 +218,7 @@ final class EtcdShadowCopyIT {
     active.close();
     var _ = Stores.put(keyspace, "brief", keyspace.lease().grant(60, reused).getID());
     var _ = keyspace.lease().revoke(reused);
-    spare.says("follower is active");
+    spare.says("replicator is active");
     var _ = awaitCopy(keyspace);
     var _ = keyspace.lease().revoke(changed);
     var _ = keyspace.lease().grant(900, changed);

@@ -104,7 +104,7 @@ final class EtcdShadowIT {
           client(etcd.options().withEndpoints(List.of(Endpoint.parse(etcd.url(member))))), into);
     }
     first.close();
-    spare.says("this follower is active");
+    spare.says("this replicator is active");
     writer.proceeds();
     long revision = Stores.revision(from);
     Stores.awaitEqual(from, into);
@@ -291,7 +291,7 @@ final class EtcdShadowIT {
 
     open(new RunningCommand(target, "shadow rollback --yes"));
     var _ = Stores.awaitShadow(into, now -> now.getReport().getPhase() == Phase.SWITCHED);
-    // The copy restarts within 500 ms, and the follower ends its jobs after about 1 s.
+    // The copy restarts within 500 ms, and the replicator ends its jobs after about 1 s.
     long dueNanos = System.nanoTime() + Duration.ofMillis(550).toNanos();
     Eventually.holds("the restart", TestCluster.READY, () -> System.nanoTime() - dueNanos > 0);
     var _ = back.kv().put("a", "2");

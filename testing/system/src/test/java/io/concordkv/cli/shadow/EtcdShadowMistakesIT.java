@@ -62,7 +62,7 @@ final class EtcdShadowMistakesIT {
     var _ = Eventually.until(() -> String.valueOf(catchThrowable(call::run)), "null"::equals);
   }
 
-  /// The follower knows only the first member.
+  /// The replicator knows only the first member.
   private RunningCommand switchFrom(EtcdProcesses etcd) {
     var from = client(etcd, 0);
     var _ = from.kv().put("a", "1");
@@ -73,10 +73,10 @@ final class EtcdShadowMistakesIT {
   }
 
   private RunningCommand reverse(EtcdProcesses back) {
-    return run("shadow reverse --yes --etcd=" + back.endpoints()).says("follower is active");
+    return run("shadow reverse --yes --etcd=" + back.endpoints()).says("replicator is active");
   }
 
-  /// The follower may restore the fence before the put.
+  /// The replicator may restore the fence before the put.
   private static void writeDespiteFence(ConcordClient etcd) {
     repeat(() -> {
       etcd.maintenance().alarms().getAlarmsList().forEach(etcd.maintenance()::disarm);
@@ -133,7 +133,7 @@ final class EtcdShadowMistakesIT {
 
     var _ = into.kv().put("ours", "1");
     back.start(0);
-    waiting.says("follower is active");
+    waiting.says("replicator is active");
     var copy = client(back, 0);
     var _ = Eventually.until(() -> Stores.revision(copy), now -> now == Stores.revision(into));
   }

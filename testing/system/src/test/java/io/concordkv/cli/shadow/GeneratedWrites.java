@@ -55,7 +55,7 @@ record GeneratedWrites(ConcordClient store, Gen gen) {
               case 2 -> commit(store, List.of(anyPut()));
               case 3 -> commit(store, List.of(delete(key(), "")));
               case 4 -> commit(store, gen.list(4, _ -> operation(2)));
-              // The value makes the follower compute ranges.
+              // The value makes the replicator compute ranges.
               default ->
                   commit(
                       store,

@@ -90,7 +90,7 @@ final class ShadowIT {
       assertThat(target.refused("shadow abort")).contains("the switch is complete");
       assertThat(target.refused("shadow reload")).contains("nothing was changed");
 
-      // The follower may restore the fence before the put.
+      // The replicator may restore the fence before the put.
       var _ =
           Eventually.until(
               () -> {

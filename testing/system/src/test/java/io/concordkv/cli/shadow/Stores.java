@@ -25,7 +25,7 @@ import java.util.function.Function;
 import java.util.function.IntToLongFunction;
 import java.util.function.Predicate;
 
-/// Fills and compares stores, without the code of the follower.
+/// Fills and compares stores, without the code of the replicator.
 final class Stores {
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
@@ -112,7 +112,7 @@ final class Stores {
     return store.kv().range(request).getHeader().getRevision() >= revision;
   }
 
-  /// Changes the shadow behind the back of its follower, as a bug would.
+  /// Changes the shadow without its replicator's knowledge, as a bug would.
   static void plant(TestCluster cluster, Function<ShadowStatus, ShadowCommand> command) {
     try (var keyspace = new ShadowKeyspace(cluster.options(0))) {
       var _ = keyspace.apply(command.apply(keyspace.status()));
