@@ -1,5 +1,5 @@
 #!/bin/bash
-# Runs a Kubernetes API server on a trial pair behind HAProxy, and switches over twice while it writes.
+# Runs a Kubernetes API server on a trial primary and standby behind HAProxy, and switches over twice while it writes.
 # Fails if a watch misses an object, or if the API server lists its objects again. Prints the longest pause.
 # It needs kube-apiserver, haproxy, curl and openssl, and the 20 ports of 127.0.0.1 from PORT on.
 set -euo pipefail

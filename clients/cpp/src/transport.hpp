@@ -59,7 +59,7 @@ struct Status {
   std::optional<std::uint64_t> leader = {};
   /// The datacenter in the answer to a health check.
   std::string datacenter = {};
-  /// Positive in the answer to a health check if it comes from the primary of a pair; -1: the answer has none.
+  /// Positive if a primary with a standby has responded to the health check, or -1 if the response has none.
   std::int64_t generation = 0;
   /// The header `concord-history` of a successful answer; empty: none.
   std::string history = {};

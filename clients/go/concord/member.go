@@ -67,7 +67,7 @@ type member struct {
 	// routeID is the ID for routes to shards. It is 0 while they avoid the member.
 	routeID atomic.Uint64
 
-	// generation is positive if the last check has found the primary of a pair, and -1 if its answer had none.
+	// generation is positive if the last check has found a primary with a standby, and -1 if its response had none.
 	generation atomic.Int64
 
 	// answered is the time of the last answer, in nanoseconds since epoch. It is 0 after a failure.

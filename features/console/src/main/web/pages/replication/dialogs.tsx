@@ -1,4 +1,4 @@
-// The changes of the roles in a pair of clusters.
+// The dialogs that change the roles of primary and standby.
 import { useState } from "react";
 import { call, DEFAULT_KEYSPACE, type v1 } from "../../api";
 import { formatDuration } from "../../formats";

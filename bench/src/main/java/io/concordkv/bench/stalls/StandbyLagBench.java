@@ -9,8 +9,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Measures the lag of a running pair under puts of 256 bytes to one shard: `StandbyLagBench
-/// PRIMARY STANDBY SECONDS`. bench/standby-lag.sh starts the pair.
+/// Measures the lag of a running standby under puts of 256 bytes to one shard: `StandbyLagBench
+/// PRIMARY STANDBY SECONDS`. bench/standby-lag.sh starts both clusters.
 public record StandbyLagBench(ConcordClient primary, ConcordClient standby, Duration phase) {
   private static final TablePrinter TABLE = new TablePrinter(System.out);
   private static final int CLIENTS = 100;

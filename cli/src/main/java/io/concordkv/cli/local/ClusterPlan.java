@@ -38,7 +38,7 @@ final class ClusterPlan {
   private final LocalSettings settings;
   private final String host;
 
-  /// The folder of one cluster of a pair; empty: the whole trial.
+  /// The folder of the primary or of the standby. Empty if the plan covers the whole trial.
   private final String folder;
 
   ClusterPlan(LocalSettings settings) {
@@ -78,7 +78,7 @@ final class ClusterPlan {
         .isPresent();
   }
 
-  /// The nodes of both clusters of a new pair.
+  /// The nodes of a new primary and its standby.
   List<LocalNode> nodesOfPair() {
     refuse(LocalSetting.SERVER_STANDBY, !Files.exists(directory().resolve("nodes")), "no standby");
     if (datacenters() > 1) {

@@ -11,7 +11,8 @@ final class FreePorts {
 
   private FreePorts() {}
 
-  /// Returns `wanted` if it and the next port are free, else the first of the next free pair.
+  /// Returns `wanted` if it and the next port are free, else the first of the next two adjacent
+  /// free ports.
   static int pairFrom(InetAddress address, int wanted, Set<Integer> taken) {
     for (var port = wanted; port < wanted + TRIES; port += 2) {
       if (!taken.contains(port) && free(address, port) && free(address, port + 1)) {

@@ -106,7 +106,7 @@ final class TrialLinks {
     }
   }
 
-  /// Whether a start has defined a pair, and has ended before the standby followed.
+  /// Whether an earlier start defined a primary and a standby, but ended before replication began.
   boolean isPairing() {
     return !read("pairing").isEmpty();
   }

@@ -14,7 +14,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 
-/// Prints the state of a pair of clusters.
+/// Prints the state of a primary and its standby.
 record StandbyPrinter(ResultOutput out, OutputFormat format) {
   private boolean isForPeople() {
     return format != OutputFormat.JSON && format != OutputFormat.PROTOBUF;

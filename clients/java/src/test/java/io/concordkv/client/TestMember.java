@@ -96,7 +96,7 @@ final class TestMember extends KVGrpc.KVImplBase implements ServerInterceptor, A
     return this;
   }
 
-  /// Answers as the primary of a pair. Call it before the first request.
+  /// Responds as a primary that has a standby. Call it before the first request.
   TestMember inGeneration(int generation) {
     answerHeaders.put(
         Metadata.Key.of("concord-generation", Metadata.ASCII_STRING_MARSHALLER),

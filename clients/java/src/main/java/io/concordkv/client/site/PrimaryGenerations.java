@@ -25,7 +25,7 @@ public final class PrimaryGenerations {
     return seen > 0 && generation != 0 && generation < seen;
   }
 
-  /// Negative: the cluster never belonged to a pair.
+  /// Negative: the cluster has never been a primary or a standby.
   private static long of(@Nullable Metadata headers) {
     var text = headers == null ? null : headers.get(HEADER);
     return text != null && text.matches("[0-9]{1,18}") ? Long.parseLong(text) : -1;

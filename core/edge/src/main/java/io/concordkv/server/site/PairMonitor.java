@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Reports the state of a pair in the metrics and in the log, on each member of both clusters.
+/// Reports the state of the replication between primary and standby in the metrics and in the log,
+/// on each member of both clusters.
 final class PairMonitor implements MetricSource {
   private static final Logger LOG = LoggerFactory.getLogger(PairMonitor.class);
 

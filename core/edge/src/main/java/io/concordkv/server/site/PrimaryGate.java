@@ -198,7 +198,7 @@ public final class PrimaryGate implements ServerInterceptor, ServerFeature {
     }
   }
 
-  /// Samples the state of the pair. Call it about once a second.
+  /// Samples the state of the replication between the clusters. Call it about once a second.
   @Override
   public void tick() {
     node.inspect(node.standby()::recentStatus, Reply.from(monitor::sample, _ -> {}));

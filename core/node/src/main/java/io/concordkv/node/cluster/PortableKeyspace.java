@@ -35,7 +35,8 @@ public record PortableKeyspace(
         like.hadTransactions());
   }
 
-  /// The cursor id of a keyspace that a primary creates in this generation of its pair.
+  /// The cursor id of a keyspace that a primary creates in this generation of the replication to
+  /// its standby.
   public static int newCursorId(long generation, int keyspace) {
     return generation == 0 ? 0 : (int) (generation << KEYSPACE_BITS ^ keyspace) & Integer.MAX_VALUE;
   }

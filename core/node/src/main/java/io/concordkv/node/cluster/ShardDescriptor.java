@@ -13,7 +13,7 @@ import java.util.function.LongPredicate;
 /// @param historyShard the shard id in the keys of history rows
 /// @param parent the shard of which this one is a half; 0: none
 /// @param startIndex in a half: its [#firstCopies]
-/// @param startTerm in a pair of clusters: its [#cursorId]
+/// @param startTerm in a primary or a standby: its [#cursorId]
 /// @param founders the nodes that start the Raft group, before it has a leader
 /// @param placement the nodes that should have a replica
 /// @param reserved whether the shard does not exist yet: a split is in progress

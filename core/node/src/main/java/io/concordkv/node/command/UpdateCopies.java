@@ -5,7 +5,7 @@ import io.concordkv.base.ByteWriter;
 import io.concordkv.node.cluster.ShardMapUpdate;
 import java.util.List;
 
-/// Changes the rows about readers, restores and the standby pair. Only in the default shard.
+/// Changes the rows about readers, restores and standby replication. Only in the default shard.
 ///
 /// @param ifVersion the version that the table must have; [#ANY_VERSION]: no condition
 /// @param rows an empty value deletes its row

@@ -118,7 +118,7 @@ public final class BackupSchedules {
     return shards.cluster().copies().pair().role().serves();
   }
 
-  /// Whether only the cluster of a pair that is not the primary has schedules, so that none runs.
+  /// Whether the primary has no schedules but its peer cluster has, so that no backup runs.
   public boolean primaryLacksSchedule() {
     var copies = shards.cluster().copies();
     boolean own = !table().schedules().isEmpty();

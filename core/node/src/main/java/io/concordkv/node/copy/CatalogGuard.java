@@ -54,7 +54,7 @@ record CatalogGuard(ClusterCopies copies) {
     return draft.finish();
   }
 
-  /// Both clusters of a pair count their keyspaces. The generation keeps their numbers apart.
+  /// Primary and standby each number their own keyspaces. The generation keeps their numbers apart.
   int newCursorId(int keyspace) {
     return PortableKeyspace.newCursorId(copies.pair().generation(), keyspace);
   }

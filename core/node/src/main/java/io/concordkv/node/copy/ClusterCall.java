@@ -40,7 +40,7 @@ public enum ClusterCall {
     this.seconds = seconds;
   }
 
-  /// Whether it belongs to a restore or changes a pair.
+  /// Whether it belongs to a restore or changes standby replication.
   public boolean writes() {
     return writes;
   }

@@ -93,7 +93,7 @@ public final class ClusterJournals implements ClusterLink {
     context.env().loop().post(() -> protection.closeNewKeyspaces(close));
   }
 
-  /// Adds a call between the clusters of a pair.
+  /// Adds a call between primary and standby.
   public void register(ClusterCall call, Handler handler) {
     handlers.put(call, handler);
   }

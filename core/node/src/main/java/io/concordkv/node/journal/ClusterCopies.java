@@ -21,7 +21,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /// The rows of the default shard about copies: the readers of this cluster, the copy that it
-/// receives, and its role in a pair. On the loop.
+/// receives, and its role as primary or standby. On the loop.
 ///
 /// They are not in the shard map, since a standby changes them several times a second.
 public final class ClusterCopies {

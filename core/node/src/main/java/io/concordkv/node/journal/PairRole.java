@@ -1,8 +1,8 @@
 package io.concordkv.node.journal;
 
-/// The role of a cluster in a pair. The names are stored.
+/// The role of a cluster in standby replication. The names are stored.
 public enum PairRole {
-  /// The cluster belongs to no pair.
+  /// The cluster has no peer cluster.
   ALONE,
   PRIMARY,
   /// A primary in a switchover, whose shards end their transactions.

@@ -31,7 +31,7 @@ public record PairState(
     ShardPositions cut) {
   public static final PairState NONE = of(PairRole.ALONE, 0, 0, "", 0, 0);
 
-  /// The start of a pair.
+  /// The state at the start of the replication between two clusters.
   public static PairState of(
       PairRole role,
       long id,

@@ -3,8 +3,8 @@ package io.concordkv.node.journal;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
 
-/// The knowledge about the other cluster of a pair that must outlast its loss. Only a cluster with
-/// ids stores it.
+/// The facts about the peer cluster that are still needed after that cluster is lost. Only a
+/// cluster with IDs stores them.
 ///
 /// @param founding its founding id; 0: unknown
 /// @param scheduled whether it has a backup schedule

@@ -127,7 +127,8 @@ public final class KeyspaceReads implements ShardComponent {
                 () -> read(query, mostBytes, held)));
   }
 
-  /// A new cluster that waits for its pair has no stale data either. Only its probes may read.
+  /// A new cluster that waits for its peer cluster has no stale data either. Only its probes may
+  /// read.
   private boolean needsPrimary(boolean serializable, Reply<?> reply) {
     return !serializable
         || (isDefault

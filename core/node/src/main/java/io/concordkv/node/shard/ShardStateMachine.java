@@ -216,7 +216,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     return journal;
   }
 
-  /// The readers, the restore and the standby pair of the cluster. Only shard 1 has them.
+  /// The readers, the restore and the standby replication of the cluster. Only shard 1 has them.
   public ClusterCopies copies() {
     return tables.copies();
   }

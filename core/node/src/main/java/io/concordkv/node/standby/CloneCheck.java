@@ -10,7 +10,7 @@ import io.concordkv.node.copy.ClusterJournals;
 import io.concordkv.node.copy.MemberCall;
 import java.time.Duration;
 
-/// Finds out whether this cluster is a clone: a copy of the disks of a cluster in a pair. On the
+/// Finds out whether this cluster is a clone: a copy of the disks of a primary or a standby. On the
 /// loop.
 ///
 /// A clone has all stored ids of its original, but not its *incarnation*: a random number in the

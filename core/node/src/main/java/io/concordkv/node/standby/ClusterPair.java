@@ -26,7 +26,8 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Builds the parts of a member for its pair of clusters, and drives them.
+/// Builds and drives a member's parts for the replication between primary and standby. Identifiers
+/// call these two clusters a `pair`.
 public final class ClusterPair implements Standby {
   /// A compaction between the two hashes of a shard makes them differ.
   private static final int HASH_ATTEMPTS = 5;
@@ -265,7 +266,7 @@ public final class ClusterPair implements Standby {
         reply,
         done -> {
           if (context.copies().pair().role() == PairRole.ALONE) {
-            // The leader may run a release without pairs.
+            // The leader may run a release without standby clusters.
             done.done(localStatus());
           } else {
             commands.status(done);

@@ -12,8 +12,8 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Keeps a cluster that never was in a pair from serving while another one may have its data. On
-/// the loop.
+/// Keeps a cluster that has never been a primary or a standby from serving while another cluster
+/// may have its data. On the loop.
 ///
 /// Each member asks the clusters in its settings, and serves nobody until each call has ended. The
 /// leader stores the name of a peer that expects this cluster. Only `follow` and `detach` end that.
@@ -68,8 +68,8 @@ final class NewClusterHold {
           && error.code() != ErrorCode.MEMBERS_TOO_OLD;
     }
 
-    /// A site that is rebuilt at other addresses has another cluster id, so any pair stops an
-    /// unused cluster.
+    /// A site that is rebuilt at other addresses has another cluster id, so a peer that replicates
+    /// with any cluster stops an unused one.
     boolean expectsThis() {
       return facts != null
           && facts.pair().role() != PairRole.ALONE
@@ -111,7 +111,8 @@ final class NewClusterHold {
     return rules;
   }
 
-  /// Whether the cluster has peers in its settings, but never was in a pair. A witness cannot know.
+  /// Whether the cluster has peers in its settings, but has never been a primary or a standby. A
+  /// witness cannot know.
   boolean applies() {
     if (inquiries.isEmpty() || context.copies().pair().generation() > 0) {
       return false;

@@ -315,9 +315,9 @@ final class PairCommands {
     callPartner(ClusterCall.LEAVE, reply, () -> reply.done(true), () -> reply.done(true));
   }
 
-  /// The call names only the cluster id, which the partner of another pair may have, too.
+  /// The call names only the cluster id, which the peer of an unrelated cluster may have, too.
   ///
-  /// @param left runs instead if the other cluster has left the pair, or was rebuilt
+  /// @param left runs instead if the other cluster has detached, or was rebuilt
   /// @param cloned runs instead if this cluster is a clone
   private void callPartner(
       ClusterCall call, Completion<Boolean> reply, Runnable left, Runnable cloned) {

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Describes the problems of a pair, with the next step. A primary asks its standby for the state
-/// of the copy. On the loop.
+/// Describes the problems of the replication between the clusters, each with its remedy. A primary
+/// asks its standby for the state of the copy. On the loop.
 final class PairDiagnosis {
   private static final Duration PERIOD = Duration.ofMillis(500);
 
@@ -91,7 +91,7 @@ final class PairDiagnosis {
         : standby.lagMillis() + (clock.nanos() - standbyNanos) / 1_000_000;
   }
 
-  /// As [StandbyStatus#problem], for a cluster in a pair.
+  /// As [StandbyStatus#problem], for a cluster that has a peer cluster.
   String problem() {
     var pair = context.copies().pair();
     if (pair.role() == PairRole.FENCED) {

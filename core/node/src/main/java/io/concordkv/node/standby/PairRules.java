@@ -1,6 +1,6 @@
 package io.concordkv.node.standby;
 
-/// The settings of a member for the time before its cluster is in a pair.
+/// The settings of a member for the time before its cluster becomes a primary or a standby.
 ///
 /// @param strictStart whether an unused cluster also waits for a peer that is silent or has data
 /// @param standbyOf the cluster that a new one follows by itself; empty: none

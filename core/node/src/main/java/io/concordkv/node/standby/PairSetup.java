@@ -29,7 +29,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// Begins a pair: the command `follow`, and its part in the primary. Each may throw.
+/// Starts the replication between two clusters: the command `follow`, and its part in the primary.
+/// Each may throw.
 final class PairSetup {
   private static final Duration LEAST_FENCE = Duration.ofSeconds(3);
   private static final Duration LONGEST_FENCE = Duration.ofHours(1);
@@ -55,7 +56,8 @@ final class PairSetup {
     journals.register(ClusterCall.ATTACH, this::attach);
   }
 
-  /// Follows the cluster of [PairRules#standbyOf]. A rebuilt standby keeps the fence of its pair.
+  /// Follows the cluster of [PairRules#standbyOf]. A rebuilt standby keeps the fence setting of the
+  /// earlier replication.
   void sweep() {
     var peer = hold.rules().standbyOf();
     if (!busy && !peer.isEmpty() && hold.applies()) {

@@ -15,7 +15,7 @@ import io.concordkv.node.journal.PairState;
 import io.concordkv.node.journal.PeerNotes;
 import java.util.List;
 
-/// The state of a cluster as the other one of a pair reads it. An older release tells only `copy`.
+/// The state of a cluster as its peer cluster reads it. An older release tells only `copy`.
 ///
 /// @param notes about its own peer
 /// @param authenticates whether it is known to ask for logins

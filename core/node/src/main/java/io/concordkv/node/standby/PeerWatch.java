@@ -16,7 +16,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Asks the other cluster of the pair for its state, and decides whether this member may serve. On
+/// Asks the peer cluster for its state, and decides whether this member may serve. On
 /// the loop.
 ///
 /// A fence is a lease. An answer of the standby proves that it had not begun a failover when this
@@ -85,7 +85,7 @@ final class PeerWatch {
     return link(copies.pair().peer());
   }
 
-  /// Whether `facts` are those of the other cluster of the pair.
+  /// Whether `facts` are those of the peer cluster.
   boolean isPeer(PeerFacts facts) {
     var pair = copies.pair();
     return (facts.clusterId() == pair.peerCluster() || pair.role() == PairRole.ALONE)
@@ -121,7 +121,7 @@ final class PeerWatch {
   void sweep(boolean leads) {
     var role = copies.pair().role();
     if (alone != (role == PairRole.ALONE)) {
-      // The next pair may have the same id.
+      // A later replication between the clusters may have the same ID.
       alone = !alone;
       validNanos = clock.nanos();
       last = null;

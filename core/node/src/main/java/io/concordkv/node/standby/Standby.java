@@ -116,7 +116,8 @@ public interface Standby {
   /// @param dryRun only checks the conditions
   void failover(boolean primaryIsStopped, boolean dryRun, Reply<StandbyStatus> reply);
 
-  /// Ends the pair. A primary serves on alone; a standby or a waiting cluster becomes independent.
+  /// Ends the replication between the clusters. A primary continues to serve alone; a standby or a
+  /// waiting cluster becomes independent.
   void detach(Reply<StandbyStatus> reply);
 
   /// As [#detach(Reply)].

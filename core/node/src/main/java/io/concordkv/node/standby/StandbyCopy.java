@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The copy job of a standby and its lag, on the leader of the default shard.
 final class StandbyCopy implements CopyJob.Listener {
-  /// The reader of a standby ends with the pair, and not by time.
+  /// The reader of a standby never expires: it ends when the clusters are detached.
   static final JournalReader READER =
       new JournalReader(JournalReader.STANDBY, Long.MAX_VALUE, 0, ShardPositions.NONE);
 

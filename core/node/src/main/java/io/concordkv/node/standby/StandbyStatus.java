@@ -6,7 +6,7 @@ import io.concordkv.node.command.StoredNames;
 import io.concordkv.node.journal.PairRole;
 import java.util.List;
 
-/// A cluster as a part of a pair.
+/// The state of a cluster in standby replication.
 ///
 /// @param generation counts the changes of the primary
 /// @param peer the name of the other cluster; empty: none

@@ -10,8 +10,8 @@ import java.util.HexFormat;
 ///
 /// @param founding differs for each founding of a cluster, and never changes; 0: the cluster has no
 ///   ids yet, because a member runs an older release or has never started
-/// @param lineage the seed of the histories of all keyspaces beside `default`. Both clusters of a
-///   pair have the same one
+/// @param lineage the seed of the histories of all keyspaces beside `default`. Primary and standby
+///   have the same one
 /// @param defaultHistory the history of `default`. It equals `founding` until its first change
 /// @param upgraded whether the cluster had backups or a standby before it had ids
 public record HistoryIds(long founding, long lineage, long defaultHistory, boolean upgraded) {

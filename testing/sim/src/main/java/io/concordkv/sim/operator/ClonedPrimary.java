@@ -9,8 +9,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// The end of a run with an intact pair: a clone of the primary takes writes, and the operator
-/// sends commands to it by mistake. The pair must keep its roles.
+/// The end of a run with an intact primary and standby: a clone of the primary takes writes, and
+/// the operator sends commands to it by mistake. Both original clusters must keep their roles.
 final class ClonedPrimary {
   private static final String CLONE = "operator.cloned-primary";
 

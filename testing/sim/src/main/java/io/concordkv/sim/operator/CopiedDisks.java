@@ -19,9 +19,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
-/// The end of a run without a pair: the operator copies the disks of a cluster and its repository.
-/// The copy of the disks runs as a clone. Then one of the copies replaces its original, or a clone
-/// writes to the copy of the repository, which is then copied into the original.
+/// The end of a run without a standby: the operator copies the disks of a cluster and its
+/// repository. The copy of the disks runs as a clone. Then one of the copies replaces its original,
+/// or a clone writes to the copy of the repository, which is then copied into the original.
 final class CopiedDisks {
   private static final String ONE_WRITER = "operator.one-writer";
   private static final String LOST_WRITES = "operator.lost-writes";

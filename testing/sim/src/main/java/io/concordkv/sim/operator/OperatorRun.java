@@ -37,7 +37,7 @@ public final class OperatorRun {
   private final KeyWriters writers;
   private final NodeConfig config;
 
-  /// Every fourth seed has no pair, so that it ends with [CopiedDisks].
+  /// Every fourth seed has no standby, so that it ends with [CopiedDisks].
   private final boolean pairs;
 
   private int accepted;

@@ -30,7 +30,7 @@ final class SiteOperator {
   final OperatedCluster cluster;
   final BackupPromises promises;
 
-  /// The time of a wipe since which the peer has stayed in its pair; 0: none.
+  /// The time of this site's wipe, if the peer cluster has not detached since then. Otherwise 0.
   long rebuiltMillis;
 
   boolean wasProtected;

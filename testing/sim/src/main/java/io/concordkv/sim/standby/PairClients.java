@@ -92,7 +92,7 @@ final class PairClients {
             });
   }
 
-  /// The second cluster gets requests once it belongs to the pair.
+  /// The second cluster gets requests once it has become the standby.
   private SimSite site() {
     var site =
         random.nextBoolean() && first.other().is(pair -> pair.generation() > 0)

@@ -47,7 +47,7 @@ final class PairHistory {
   /// A primary has served a request that began at `startNanos`.
   void served(long generation, long startNanos) {
     openedNanos.putIfAbsent(generation, simulation.nanos());
-    // The first pair raises the generation without a change of the primary.
+    // The first start of replication raises the generation without a change of the primary.
     Violation.unless(
         openedNanos.tailMap(Math.max(1, generation) + 1).values().stream()
             .allMatch(opened -> opened >= startNanos),

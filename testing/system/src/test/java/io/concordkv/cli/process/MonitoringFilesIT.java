@@ -43,7 +43,7 @@ final class MonitoringFilesIT {
       throws IOException, InterruptedException {
     var labels = new TreeMap<String, Set<String>>();
     labels.put("up", new HashSet<>(ADDED));
-    // Only a pair has these. StandbyPairIT reads them.
+    // Only a primary or a standby has these. StandbyPairIT reads them.
     List.of("silence_seconds", "lag_seconds", "has_problem")
         .forEach(name -> labels.put("concordkv_standby_" + name, ADDED));
     // Only a shadow has these. ShadowIT reads them.

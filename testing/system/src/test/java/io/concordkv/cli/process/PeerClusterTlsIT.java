@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A pair of clusters whose client ports demand certificates.
+/// A primary and a standby whose client ports demand certificates.
 @Tag("long")
 final class PeerClusterTlsIT {
   private final List<Integer> ports = LoopbackPorts.free(4);

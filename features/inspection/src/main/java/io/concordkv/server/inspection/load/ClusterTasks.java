@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /// The states of the whole cluster whose changes are events: its restore, its upgrade, and its role
-/// in a pair of clusters.
+/// as primary or standby.
 ///
 /// @param restore the number of the latest restore; 0: none
 /// @param restored words for its keyspaces and its backup, as far as they are known while it runs
