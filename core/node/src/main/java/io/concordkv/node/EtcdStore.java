@@ -56,7 +56,8 @@ public interface EtcdStore {
 
   void leases(Reply<Answer<List<Long>>> reply);
 
-  /// Opens a stream of watches with the permissions of `caller`. The sink is called on the loop.
+  /// Opens a stream of watches with the permissions of `caller`. Its consumer, `sink`, is called on
+  /// the loop.
   WatchHandle watch(WatchSink sink, Caller caller);
 
   /// Checks the permissions of requests.

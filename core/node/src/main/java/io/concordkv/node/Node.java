@@ -411,7 +411,7 @@ public final class Node {
     return calls;
   }
 
-  /// The cluster as the source and the sink of copies.
+  /// The cluster as the source and the destination of copies.
   public ClusterLink journals() {
     return journals;
   }

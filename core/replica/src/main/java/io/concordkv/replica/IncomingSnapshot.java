@@ -69,7 +69,7 @@ final class IncomingSnapshot {
     return id.isRequested();
   }
 
-  /// The sink of a complete stream. The caller becomes responsible for it.
+  /// The output of a complete stream. The caller becomes responsible for it.
   SnapshotSink takeSink() {
     over = true;
     return sink;

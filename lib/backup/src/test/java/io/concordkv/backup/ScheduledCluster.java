@@ -112,7 +112,7 @@ final class ScheduledCluster {
     return RestorePoint.at(repository, "", millis);
   }
 
-  /// Restores into a sink that fails once.
+  /// Restores into a destination that fails once.
   ModelSink restore(RestorePoint point) {
     var calls = new AtomicInteger();
     var sink = new ModelSink(() -> calls.incrementAndGet() == 12);

@@ -44,10 +44,10 @@ public final class ShardWatches {
 
   /// Takes the responses of a watch, in order. It may block.
   public interface Sink {
-    /// @param position the revision up to which the sink has all events, with this response
+    /// @param position the revision up to which the consumer has all events, with this response
     void accept(WatchResponse response, long position) throws StatusException;
 
-    /// The watch continues in `halves`. Returns their sinks, in this order.
+    /// The watch continues in `halves`. Returns their consumers, in this order.
     ///
     /// @param position negative: the watch has not begun, so each half sends a first response
     default List<Sink> divide(List<ShardDescriptor> halves, long position) throws StatusException {
@@ -134,7 +134,7 @@ public final class ShardWatches {
     }
   }
 
-  /// Ends a watch. Its sink may still get one response.
+  /// Ends a watch. Its consumer may still get one response.
   synchronized void cancel(long id) {
     halves.values().forEach(half -> half.cancel(id));
     if (watches.remove(id) != null && stream != null) {
@@ -143,7 +143,7 @@ public final class ShardWatches {
     }
   }
 
-  /// Stops the events of `parts`, passes their latest positions to the sinks, and runs `then`.
+  /// Stops the events of `parts`, passes their latest positions to the consumers, and runs `then`.
   /// Returns at once. A shard that does not respond soon is left out.
   public static void finish(Collection<ShardWatches> parts, Runnable then) {
     var _ =

@@ -18,7 +18,7 @@ public interface WatchHandle extends AutoCloseable {
   /// As [io.concordkv.mvcc.watch.WatchStream#reportPositions].
   default void reportPositions() {}
 
-  /// The sink can accept more events again.
+  /// The consumer can accept more events again.
   void drained();
 
   /// As [io.concordkv.mvcc.watch.WatchStream#list]. Only on the loop.

@@ -23,8 +23,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// A cluster as the sink of a restore or of a standby's job. It numbers the items of each shard, so
-/// it can repeat a call whose outcome is unknown.
+/// A cluster as the destination of a restore or of a standby's job. It numbers the items of each
+/// shard, so it can repeat a call whose outcome is unknown.
 public final class ClusterSink implements RestoreSink {
   private static final int CALL_BYTES = 448 << 10;
   private static final int CALL_KEYSPACES = 64;
@@ -104,7 +104,7 @@ public final class ClusterSink implements RestoreSink {
     }
   }
 
-  /// @param plan null: the sink of a standby, or one that only previews or cancels
+  /// @param plan null if the destination is a standby, or if the caller only previews or cancels
   public ClusterSink(Env env, ClusterLink link, @Nullable Plan plan) {
     this.env = env;
     this.link = plan == null ? link : DividedStage.dividing(link);

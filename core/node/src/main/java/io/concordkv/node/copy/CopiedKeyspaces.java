@@ -31,7 +31,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Derives the shard map of a sink from its [ClusterCopies]. Each change may be repeated.
+/// Derives the shard map of a destination from its [ClusterCopies]. Each change may be repeated.
 ///
 /// A new keyspace is hidden until it is published. New shards of a visible keyspace, the halves of
 /// a split, are reserved until they are in the cut.

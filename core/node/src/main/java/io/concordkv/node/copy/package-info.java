@@ -1,4 +1,4 @@
-/// The cluster as the source and as the sink of a copy. docs/decisions/0023 has the reasons.
+/// The cluster as the source and as the destination of a copy. docs/decisions/0023 has the reasons.
 ///
 /// | layer | caller | server |
 /// |---|---|---|

@@ -12,7 +12,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.zip.CRC32C;
 
-/// The sink of a standby, with a fingerprint of the last copied records of each shard. On the loop.
+/// A standby as the destination of a copy, with a fingerprint of the last copied records of each
+/// shard. On the loop.
 ///
 /// The cut stores the fingerprint of its last record in place of the latest time, as a negative
 /// number. Older releases read that as an unknown time.

@@ -17,8 +17,8 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// A [CopyJob] from the opening of its sink to the next failure there: polls, surveys and commits.
-/// [ShardReaders] moves the items.
+/// A [CopyJob] from the opening of its destination to the next failure there: polls, surveys and
+/// commits. [ShardReaders] moves the items.
 final class CopyAttempt {
   private static final int MAX_WAITING_STEPS = 10_000;
   private static final int MAX_REPORTS = 12;
@@ -37,7 +37,7 @@ final class CopyAttempt {
   private @Nullable ShardPositions retained;
   private @Nullable ClusterCatalog catalog;
 
-  // The numbers of the catalogs that the sink has, and of those before its last commit.
+  // The numbers of the catalogs that the destination has, and of those before its last commit.
   private long catalogs;
   private long committedCatalogs;
 
@@ -45,7 +45,7 @@ final class CopyAttempt {
   private long polledNanos;
   private long committedNanos;
 
-  /// The sink takes a catalog or a commit, but not both at once.
+  /// Whether the destination is storing a catalog or a commit. It handles only one at a time.
   private boolean sinkBusy;
 
   private @Nullable Runnable afterCommit;
@@ -59,7 +59,8 @@ final class CopyAttempt {
   /// The start of a poll.
   private record Question(long nanos, long millis, ShardPositions committed) {}
 
-  /// The catalogs and positions that the sink needs, to have the state at the start of a poll.
+  /// The catalogs and positions that the destination needs, to have the state at the start of a
+  /// poll.
   private record Report(Question asked, long catalogs, ShardPositions positions) {}
 
   CopyAttempt(CopyJob job, ShardPositions cut) {
@@ -288,7 +289,7 @@ final class CopyAttempt {
     job.listener.sourceFailed(shard.id, shard.failure(ErrorCode.NO_LEADER, "it has no leader"));
   }
 
-  /// The sink has accepted these items.
+  /// The destination has accepted these items.
   void appended(ShardProgress shard, List<JournalItem> items) {
     for (var item : items) {
       finder.add(shard.id, item);
@@ -391,7 +392,7 @@ final class CopyAttempt {
         });
   }
 
-  /// The completion of a call to the sink.
+  /// The completion of a call to the destination.
   Completion<Boolean> stored(Runnable next) {
     return guarded(_ -> next.run(), job::restart);
   }

@@ -13,16 +13,16 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Copies all shards of a source to a sink until it is stopped. On the loop.
+/// Copies all shards of a source to a destination until it is stopped. On the loop.
 ///
-/// 1. The job continues behind the last cut of the sink.
+/// 1. The job continues after the last cut of the destination.
 /// 2. It polls the catalog and the positions, and copies the records of changed shards.
 /// 3. A new shard gets a base, and so does one whose journal lacks the next record. A shard that
 ///    has left the catalog gets a drop. Both wait for a survey, which gives them their needs.
 /// 4. It commits the largest cut, and then lets the source trim its journals up to there.
 ///
-/// A failure of the source delays only the shards that it concerns. After a failure of the sink,
-/// the job begins again with step 1.
+/// A failure of the source delays only the shards that it concerns. After a failure of the
+/// destination, the job begins again with step 1.
 public final class CopyJob {
   private static final Duration LONGEST_PAUSE = Duration.ofSeconds(30);
   private static final int MAX_DOUBLINGS = 4;
@@ -31,13 +31,13 @@ public final class CopyJob {
 
   /// Follows a job. Each method may stop it.
   public interface Listener {
-    /// The sink has accepted items.
+    /// The destination has accepted items.
     default void copied(long shard, List<JournalItem> items) {}
 
     /// The source has reported its catalog and its positions.
     default void polled(ClusterCatalog catalog, ShardPositions positions) {}
 
-    /// The sink has this cut durably.
+    /// The destination has this cut durably.
     default void committed(ShardPositions cut) {}
 
     /// The committed cut has all that the source reported at this time of the monotonic clock.
@@ -48,7 +48,7 @@ public final class CopyJob {
     /// @param shard 0: no particular one
     default void sourceFailed(long shard, ConcordException error) {}
 
-    /// A call to the sink has failed, and the job will begin again.
+    /// A call to the destination has failed, and the job will begin again.
     default void sinkFailed(ConcordException error) {}
   }
 

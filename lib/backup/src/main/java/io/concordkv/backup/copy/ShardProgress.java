@@ -24,7 +24,7 @@ final class ShardProgress {
   /// Empty if no catalog of this job had the shard.
   String keyspace = "";
 
-  /// The position of the last item in the sink.
+  /// The position of the last item in the destination.
   long position;
 
   /// The highest position that the source has reported.
@@ -32,7 +32,7 @@ final class ShardProgress {
 
   boolean needsBase;
 
-  /// The latest time of its items in the sink; not positive: unknown.
+  /// The latest time of its items in the destination; not positive: unknown.
   long newestMillis;
 
   /// Whether it waits for a [ContinuityCheck].

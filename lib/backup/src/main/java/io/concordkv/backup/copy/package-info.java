@@ -1,4 +1,5 @@
-/// Copies the journals of a cluster to a sink, and finds the cuts that divide no transaction.
+/// Copies the journals of a cluster to a destination, and finds the cuts that divide no
+/// transaction.
 ///
 /// This package is internal.
 @NullMarked

@@ -31,7 +31,7 @@ final class HashRecorder {
   /// The least position of each hash to ask for, in the order of their turns.
   private final LinkedHashMap<Long, Long> due = new LinkedHashMap<>();
 
-  /// The hashes that the sink has, and may not have stored yet; values as in `due`.
+  /// The hashes that the destination has, and may not have stored yet; values as in `due`.
   private final TreeMap<Long, Long> unsaved = new TreeMap<>();
 
   private long roundNanos;
@@ -112,20 +112,20 @@ final class HashRecorder {
         }));
   }
 
-  /// The sink has stored all that it had at this time.
+  /// Notes that the destination has stored all hashes that it had received by this time.
   void savedAt(long nanos) {
     if (nanos - addedNanos > 0) {
       unsaved.clear();
     }
   }
 
-  /// The sink has dropped all that it had not stored.
+  /// Notes that the destination has dropped its unstored hashes.
   void sinkFailed() {
     unsaved.forEach(due::putIfAbsent);
     unsaved.clear();
   }
 
-  /// Whether the sink had all due hashes before this time.
+  /// Whether the destination had all due hashes before this time.
   boolean wasDoneAt(long nanos) {
     return !supported || (due.isEmpty() && nanos - addedNanos >= 0);
   }

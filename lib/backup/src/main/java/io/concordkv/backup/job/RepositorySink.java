@@ -19,7 +19,8 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// One backup as the sink of a copy job. Until the backup is complete, a failure begins it again.
+/// One backup as the destination of a copy job. Until the backup is complete, a failure begins it
+/// again.
 public final class RepositorySink implements DatedSink {
   /// The durable state of a complete backup.
   ///
@@ -90,7 +91,7 @@ public final class RepositorySink implements DatedSink {
     return millis;
   }
 
-  /// A sink for a new backup, in a new repository or in one of the cluster in its catalogs.
+  /// A destination for a new backup, in a new repository or in one of the cluster in its catalogs.
   ///
   /// @deprecated use the overload with a claim of the repository
   @Deprecated
@@ -100,7 +101,7 @@ public final class RepositorySink implements DatedSink {
     return create(worker, objectBytes, RepositoryClaim.first(worker.repository(), false), skipped);
   }
 
-  /// A sink for a new backup.
+  /// A destination for a new backup.
   public static RepositorySink create(
       RepositoryWorker worker, int objectBytes, RepositoryClaim claim, List<String> skipped) {
     return new RepositorySink(worker, claim, objectBytes, "", skipped);
@@ -113,13 +114,13 @@ public final class RepositorySink implements DatedSink {
     return resume(worker, objectBytes, RepositoryClaim.again(worker.repository(), 0), id);
   }
 
-  /// A sink for further changes of a complete backup.
+  /// A destination for further changes of a complete backup.
   public static RepositorySink resume(
       RepositoryWorker worker, int objectBytes, RepositoryClaim claim, String id) {
     return new RepositorySink(worker, claim, objectBytes, id, List.of());
   }
 
-  /// Call it before the sink is opened.
+  /// Call it before the destination is opened.
   void setContinuous(boolean continuous) {
     this.continuous = continuous;
   }

@@ -1,6 +1,6 @@
 package io.concordkv.backup.journal;
 
-/// A sink that records which times it can restore. Its job reads the positions of all shards
+/// A destination that records which times it can restore. Its job reads the positions of all shards
 /// linearizably, once for each commit. All times are those of the job's wall clock.
 public interface DatedSink extends JournalSink {
   /// The last announced catalog was still the present one at this time.
@@ -13,6 +13,6 @@ public interface DatedSink extends JournalSink {
   /// Records that the committed cut has each write that was acknowledged before `millis`. It fails
   /// unless the target still has the cut.
   ///
-  /// @param reply false: the sink needs a later time, as soon as possible
+  /// @param reply false: the destination needs a later time, as soon as possible
   void confirm(long millis, Completion<Boolean> reply);
 }

@@ -6,8 +6,8 @@ import java.util.List;
 ///
 /// Appends to different shards may overlap with each other, and with one other call.
 public interface JournalSink {
-  /// Ends earlier jobs, and returns the last committed cut. The job continues behind it: the sink
-  /// may have discarded later items.
+  /// Ends earlier jobs, and returns the last committed cut. The job continues after it: the
+  /// destination may have discarded later items.
   void open(Completion<ShardPositions> reply);
 
   /// Announces a catalog, before any item of its new shards. A missing shard stays until its drop

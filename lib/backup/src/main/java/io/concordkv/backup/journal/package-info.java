@@ -1,10 +1,10 @@
-/// The terms that all copies of a cluster share: backups, restores and standby clusters.
-///
-/// | term | meaning |
+/// The concepts that all copies of a cluster share: backups, restores and standby clusters.
+/// | name | meaning |
 /// |---|---|
 /// | journal | the commands that changed the data of a shard, as records |
 /// | position | the number of a record, from 1. It is equal in all copies of the shard |
 /// | base | the data of a shard at one position |
+/// | destination | the repository or cluster that receives a copy. Identifiers call it `sink` |
 /// | needs | the positions of other shards on which an item depends |
 /// | cut | a position for each shard, such that it contains the needs of all its items |
 /// | survey | the catalog and then the positions, both read after an item. They cover its needs |

@@ -102,7 +102,7 @@ final class PreviousPairs {
     var wanted =
         waiting.stream().flatMap(each -> each.events().stream()).filter(this::isWanted).toList();
     if (wanted.isEmpty()) {
-      // The revisions just sent may have filled the sinks of the watches that wanted pairs.
+      // The revisions just sent may have filled the buffers of the watches that wanted pairs.
       if (!waiting.isEmpty()) {
         proceed();
       }

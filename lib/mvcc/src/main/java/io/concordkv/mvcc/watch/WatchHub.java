@@ -25,8 +25,8 @@ import java.util.random.RandomGenerator;
 ///
 /// 1. A new watch starts *synced* if it starts at the next revision or later, otherwise *lagging*.
 /// 2. [#publish] sends new revisions to the synced watches of their keys, several in one response.
-///    A watch starts to lag if its sink is full, or if [PreviousPairs] could not add those that it
-///    needs.
+///    A watch starts to lag if its consumer's buffer is full, or if [PreviousPairs] could not add
+///    the previous pairs that it needs.
 /// 3. [#catchUp] lets a worker read the next part of the history for a group of lagging watches.
 ///    Only one such read runs at a time. Watches that were served go to the end of the queue.
 /// 4. A watch is synced again once it has the history up to the start of that read and all
@@ -168,7 +168,7 @@ public final class WatchHub {
       published = run.getLast().number();
       behind |= !syncedByTurn.isEmpty() && !sendRun(run);
     }
-    // Earlier lagging watches are already being served, or wait for their sinks.
+    // Earlier lagging watches are already being served, or wait for their consumers.
     if (behind) {
       catchUp();
     }
@@ -191,7 +191,7 @@ public final class WatchHub {
         lag(watch, watch.pending.isEmpty() ? published : firstRevision(watch.pending));
         all = false;
         env.reached("watch/fell-behind");
-        // Another watch of the stream may have filled the sink with these revisions.
+        // Another watch of the stream may have filled the consumer's buffer with these revisions.
         watch.keptUp = late || watch.stream.liveRevision == published || watch.stream.ready();
       }
       responses += 1 + (Math.clamp(watch.pending.size(), 1, run.size()) - 1) / EVENTS_PER_RESPONSE;
@@ -284,7 +284,7 @@ public final class WatchHub {
     return watch.state == RegisteredWatch.State.SYNCED && watch.next <= published + 1;
   }
 
-  /// A full sink of `stream` has room again.
+  /// Notes that the consumer of `stream` has buffer space again.
   void drained(WatchStream stream) {
     if (!stream.lagging.isEmpty()) {
       lagging.resume(stream);
@@ -292,8 +292,8 @@ public final class WatchHub {
     }
   }
 
-  /// Reads the next part of the history for lagging watches whose sinks are ready. One read runs at
-  /// a time.
+  /// Reads the next part of the history for lagging watches whose consumers are ready. One read
+  /// runs at a time.
   private void catchUp() {
     if (reading || lagging.size() == 0 || store.reloading() || unreadableEra == store.era()) {
       return;
@@ -428,7 +428,7 @@ public final class WatchHub {
     }
     watch.next = Math.max(watch.next, history.through() + 1);
     boolean all = history.through() == frozen && recent.complete() && sendRecent(watch);
-    // The sink may close the stream when it receives an answer.
+    // The consumer may close the stream when it receives an answer.
     if (watch.state == RegisteredWatch.State.LAGGING) {
       if (all) {
         sync(watch);

@@ -4,15 +4,15 @@ import org.jspecify.annotations.Nullable;
 
 /// Receives the answers of a watch stream. Called on the loop.
 public interface WatchSink {
-  /// Whether the sink can take another answer without unbounded buffering. After it returned false,
-  /// the owner of the sink calls [WatchStream#drained()] once there is room again.
+  /// Whether the consumer can take another answer without unbounded buffering. After it returned
+  /// false, the owner of the consumer calls [WatchStream#drained()] once there is room again.
   boolean ready();
 
   void send(WatchAnswer answer);
 
-  /// Whether the sink resumes watches on behalf of their clients. Each watch then gets a progress
-  /// notification after a compaction and in [WatchStream#reportPositions], with the compacted
-  /// revision in [WatchAnswer#compactRevision].
+  /// Whether the consumer resumes watches on behalf of their clients. Each watch then gets a
+  /// progress notification after a compaction and in [WatchStream#reportPositions], with the
+  /// compacted revision in [WatchAnswer#compactRevision].
   default boolean tracksPositions() {
     return false;
   }
@@ -22,10 +22,10 @@ public interface WatchSink {
     return null;
   }
 
-  /// Returns the memory of a cancelled watch. The owner of the sink returns the rest when it closes
-  /// the stream.
+  /// Returns the memory of a cancelled watch. The owner of the consumer returns the rest when it
+  /// closes the stream.
   default void release(long bytes) {}
 
-  /// The client must log in again. The sink passes no further answer on, and closes the stream.
+  /// The client must log in again. The consumer passes no further answer on, and closes the stream.
   default void sessionEnded() {}
 }

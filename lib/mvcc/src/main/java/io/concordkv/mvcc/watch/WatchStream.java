@@ -224,7 +224,7 @@ public final class WatchStream implements AutoCloseable {
     }
   }
 
-  /// Reports that the sink has room again.
+  /// Reports that the consumer has room again.
   public void drained() {
     if (closed) {
       return;

@@ -203,7 +203,7 @@ final class LiveEventsTest {
   @ValueSource(booleans = {false, true})
   void a_compaction_right_after_a_long_deletion_cancels_no_watch(boolean previous) {
     fill(KEYS);
-    // The events of one watch fill the sink, so the other one has to wait.
+    // The events of one watch fill the consumer's buffer, so the other one has to wait.
     var client = new Client(1).watch(0, previous).watch(0, previous);
     deleteAndCompact();
 
