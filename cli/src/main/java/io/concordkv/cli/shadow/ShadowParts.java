@@ -5,7 +5,7 @@ import io.concordkv.cli.source.EtcdCluster;
 import io.concordkv.shadow.FollowerTerm;
 import java.nio.file.Path;
 
-/// The parts that all jobs of one term of a replicator share.
+/// The parts that a replicator's jobs share during one epoch.
 ///
 /// @param workDirectory the place for a snapshot of etcd
 record ShadowParts(

@@ -9,7 +9,7 @@ import io.concordkv.shadow.ShadowDirection;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/// Assembles the copy and the comparison of one term.
+/// Assembles the copy and the comparison for one epoch of the replicator.
 record StoreCopy(ShadowParts parts, ShadowDirection direction, ResponseComparison comparison)
     implements ShadowCopy {
   static Source source(EtcdCluster etcd, ShadowKeyspace keyspace, Path workDirectory) {

@@ -37,7 +37,7 @@ final class ActiveFollower {
   /// Returns when the shadow needs no replicator any more.
   void run() throws InterruptedException {
     try (var jobs = new FollowerJobs(term)) {
-      // No report or rollback may rest on the probes of an earlier term.
+      // No report or rollback may rest on the probes of an earlier epoch.
       members.look();
       jobs.repeat("the check of the old etcd", OldMembers.ROUND, 0, members::look);
       jobs.repeat("the fence", OldMembers.ROUND, 0, guard::prove);

@@ -6,7 +6,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// The threads of one term of a replicator. A job that fails names its problem in the report, and
+/// A replicator's threads during one epoch. A job that fails names its problem in the report, and
 /// is repeated.
 public final class FollowerJobs implements AutoCloseable {
   public static final String COPY = "the copy";
@@ -62,7 +62,7 @@ public final class FollowerJobs implements AutoCloseable {
         host.sleep(Collections.max(List.of(pause, done ? busy : AFTER_FAILURE)));
       }
     } catch (InterruptedException | FollowerTerm.Ended ended) {
-      // The thread of the term notices its end by itself.
+      // The replicator's main thread notices the end of the epoch by itself.
     }
   }
 

@@ -14,7 +14,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/// The time in which one replicator owns a shadow: its id, and its report. Any thread may call it.
+/// An epoch of a replicator: the time in which it owns a shadow. Identifiers call it a `term`. This
+/// class holds the owner's ID and report. Any thread may call it.
 ///
 /// The replicator keeps its figures here, and each update stores them. The phase and the fields of
 /// a switch always come from the stored report, since operators change them, too.
@@ -22,7 +23,7 @@ public final class FollowerTerm {
   /// Another replicator takes the shadow after this time without an update.
   static final Duration TAKEOVER = Duration.ofSeconds(5);
 
-  /// The bits of an owner that count the bases of one term.
+  /// The bits of an owner that count the bases of one epoch.
   private static final int BASE_BITS = 16;
 
   private static final int MAX_NOTE_LENGTH = 400;
@@ -63,7 +64,8 @@ public final class FollowerTerm {
     return host.random().nextLong(1, 1L << (Long.SIZE - 1 - BASE_BITS)) << BASE_BITS;
   }
 
-  /// The owner for a new base. It excludes the commands that this term has sent before.
+  /// The owner for a new base. The shard then rejects the commands that were sent earlier in this
+  /// epoch.
   static long nextOwner(long owner) {
     long bases = (1L << BASE_BITS) - 1;
     return (owner & ~bases) | ((owner + 1) & bases);
@@ -101,7 +103,7 @@ public final class FollowerTerm {
 
   /// As [ShadowStore#update], with the present figures.
   ///
-  /// @throws Ended if this term is over
+  /// @throws Ended if this epoch is over
   public ShadowStatus update(Predicate<ShadowEdit> change) throws InterruptedException {
     updating.lock();
     try {

@@ -2,9 +2,9 @@ package io.concordkv.shadow;
 
 import java.time.Duration;
 
-/// Copies and compares the data during one term of a replicator.
+/// Copies and compares the data during one epoch of a replicator.
 public interface ShadowCopy {
-  /// The parts that outlast a term.
+  /// The parts that outlast an epoch.
   interface Source {
     ShadowCopy open(FollowerTerm term);
 
@@ -17,16 +17,17 @@ public interface ShadowCopy {
   /// Waits at most for `timeout`. Returns whether the copy has `revision`.
   boolean await(long revision, Duration timeout) throws InterruptedException;
 
-  /// Compares a few keys. Like the next two methods, it reports differences to the term.
+  /// Compares a few keys. Like the next two methods, it adds differences to the replicator's
+  /// report.
   void sample() throws InterruptedException;
 
   void compareAll() throws InterruptedException;
 
   void compareCounts(long revision) throws InterruptedException;
 
-  /// Gives the term the present figures, without a call to a store.
+  /// Adds the current figures to the report, without a call to a store.
   void report();
 
-  /// Gives the term the size and version of etcd.
+  /// Adds etcd's size and version to the report.
   void measure();
 }

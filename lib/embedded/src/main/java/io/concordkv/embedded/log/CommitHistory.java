@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
 /// Records which opening of a store made each commit.
 ///
 /// A copy of a store's directory has the same id, and gives the same numbers to other commits. So
-/// each opening starts a term with a random id. If one term made a commit in two histories, they
-/// are equal up to that commit. The format is docs/formats/embedded.md.
+/// each opening starts a write session ([Term]) with a random ID. If the same session made a commit
+/// in two histories, they are equal up to that commit. The format is docs/formats/embedded.md.
 ///
-/// @param terms the newest ones, oldest first
+/// @param terms the newest write sessions, oldest first
 /// @param lastCommit the history says nothing about later commits
 public record CommitHistory(List<Term> terms, long lastCommit) {
   /// The file in the directory of a store.
@@ -31,17 +31,17 @@ public record CommitHistory(List<Term> terms, long lastCommit) {
       new ChecksummedFile(0x434B4849, 1, "history of a store");
   private static final int MAX_TERMS = 1024;
 
-  /// Stands for all openings by releases without terms.
+  /// Stands for all openings by releases that record no write sessions.
   private static final Term FIRST = new Term(1, 0);
 
-  /// One opening of a store. It ends before the first commit of the next term.
+  /// A write session: one opening of a store. It ends before the first commit of the next session.
   public record Term(long firstCommit, long id) {}
 
   public CommitHistory {
     terms = List.copyOf(terms);
   }
 
-  /// Starts a term of the store in the directory of `env`, durably. Blocks.
+  /// Starts a write session of the store in the directory of `env`, durably. Blocks.
   ///
   /// @param lastCommit the last commit that the store has
   public static CommitHistory beginTerm(Env env, long store, long lastCommit) {

@@ -78,7 +78,8 @@ public final class LogRetention {
                 env, wal, archive, archive.lastCommit(), config.archiveLagBytes(), onTrimmable);
   }
 
-  /// Starts a term of the store, and the archiving. Throws if the archive refuses it. Blocks.
+  /// Starts a write session of the store, and the archiving. Throws if the archive refuses it.
+  /// Blocks.
   void start(long store, long lastCommit) {
     var history = CommitHistory.beginTerm(env, store, lastCommit);
     if (archiver != null) {
