@@ -3,7 +3,7 @@
 The arguments name the rows; the default is all. COUNT is the number of calls in a round, and ROUNDS their number.
 Each language has a load program that takes `ours` or `usual` and an endpoint, and obeys lines on its input:
 
-    put N, get N   makes N calls in turn for the key `bench`, with 256 bytes
+    put N, get N   makes N sequential calls for the key `bench`, with 256 bytes
     watch N        watches that key, prints `ready`, and reads N events
     idle N         opens N more watches for other keys, and keeps them
 

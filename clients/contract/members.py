@@ -138,7 +138,7 @@ class ReversingMember(PassingMember):
 
 
 class SlowWatchMember(PassingMember):
-    """Passes on the requests of a watch stream in turn, each after a delay."""
+    """Passes on the requests of a watch stream in order, each after a delay."""
 
     delay = 0.0
 

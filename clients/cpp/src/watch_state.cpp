@@ -332,7 +332,7 @@ void WatchState::disconnected(const Status& status) {
     connect(*member_);  // only the watch of etcd reports the oldest revision
     return;
   }
-  // The pause counts from the start of the stream, so watches that are read in turn share it.
+  // The pause counts from the start of the stream, so watches that are read one after the other share it.
   search_at_ = connected_at_ + backoff(++failures_);
   Error reason = rejected(watch_call, *member_, status);
   if (status.name == "KEYSPACE_IS_SHARDED") {

@@ -190,7 +190,7 @@ func (m *member) count(change func()) {
 	}
 }
 
-// connection returns the next connection in turn.
+// connection returns the next connection in round-robin order.
 func (m *member) connection() *clientv3.Client {
 	return m.etcd[int(m.next.Add(1))%len(m.etcd)]
 }

@@ -42,7 +42,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// Several clients take turns, also while the leader of the cluster is killed. Their tokens grow.
+// Several clients hold the lock one after the other, also while the leader of the cluster is killed. Their tokens grow.
 func TestOneHolderAtATime(t *testing.T) {
 	ctx, client := open(t)
 	const clients, turns = 4, 5

@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// Measures new nodes: how long they take to start and to restart, their first puts, and the memory
-/// and processor time of idle ones. Each figure comes from new processes with new data. The systems
-/// take turns, and the first one changes from round to round.
+/// and processor time of idle ones. Each figure comes from new processes with new data. Each round
+/// runs the systems one after the other, and starts with a different one.
 final class FirstMinute {
   /// One kind of measurement. Each starts a cluster of its own.
   enum Step {

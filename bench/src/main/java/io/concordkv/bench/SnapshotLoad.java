@@ -25,8 +25,8 @@ final class SnapshotLoad {
     this.keyspace = keyspace;
   }
 
-  /// Alternates between turns with and without snapshots, and prints the latencies under `title`. A
-  /// failed or wrong snapshot ends the run.
+  /// Alternates between phases with and without snapshots, and prints the latencies under `title`.
+  /// A failed or wrong snapshot ends the run.
   void measure(double warmUpSeconds, String title) {
     var _ = turn(warmUpSeconds, new ArrayList<>());
     var with = new ArrayList<ClosedLoop>();

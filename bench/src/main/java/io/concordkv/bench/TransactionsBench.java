@@ -70,8 +70,8 @@ public final class TransactionsBench {
     overload();
   }
 
-  /// One client asks each member in turn, since both times depend on which shards that member
-  /// leads.
+  /// One client asks the members one after the other, since both times depend on which shards that
+  /// member leads.
   private void idle() {
     var puts = new ArrayList<ClosedLoop>();
     var commits = new ArrayList<ClosedLoop>();

@@ -54,7 +54,8 @@ final class UnaryCalls implements LoadDriver.Operation {
 
   @Override
   public void start(int client, Consumer<Status> ended) {
-    // With fewer clients than channels every channel gets its turn, as a balanced client does it.
+    // With fewer clients than channels the calls use the channels round-robin, like a balancing
+    // client.
     int channel = clients < channels.count() ? nextChannel++ : client;
     var call = channels.get(channel & Integer.MAX_VALUE).newCall(method, CallOptions.DEFAULT);
     RawMethods.send(call, headers.apply(client), requests.get(), ended);

@@ -10,9 +10,11 @@ import java.util.concurrent.TimeUnit;
 ///
 /// Netty writes as long as the client's window and the socket accept data, which can be many
 /// megabytes. All other calls and watches would wait meanwhile. So the connection reports itself as
-/// not writable for the rest of the turn, and HTTP/2 keeps the data in the queues of its streams.
+/// not writable for the rest of the loop iteration, and HTTP/2 keeps the data in the queues of its
+/// streams.
 final class WriteTurns extends ChannelOutboundHandlerAdapter {
-  /// Shorter turns hardly lower the delay of other calls, but slow large answers with TLS.
+  /// Bytes written in one loop iteration. A lower limit hardly reduces the delay of other calls,
+  /// but slows large responses with TLS.
   static final int TURN_BYTES = 1 << 20;
 
   /// One of the 31 flags with which handlers can make a channel not writable.

@@ -17,9 +17,10 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /// Compares the engines of this project with the maps of the JDK and other embedded stores. It
-/// writes `COUNT` pairs with values of `VALUE` bytes in `ROUNDS` rounds, in which each target has a
-/// turn, and prints the medians as tables. `TARGETS=a,b` selects targets; `engine?setting=value` is
-/// a target, too. `WORKLOADS=a,b` measures only these workloads and skips the tests with `kill -9`.
+/// writes `COUNT` pairs with values of `VALUE` bytes in `ROUNDS` rounds, each of which runs every
+/// target once, and prints the medians as tables. `TARGETS=a,b` selects targets;
+/// `engine?setting=value` is a target, too. `WORKLOADS=a,b` measures only these workloads and skips
+/// the tests with `kill -9`.
 public final class EnginesBench {
   /// Number of pairs that a child process writes before it is killed.
   private static final int KILLED_COUNT = 200_000;

@@ -44,7 +44,7 @@ public final class StoresBench {
 
   private static void compare(String[] stores) throws IOException, InterruptedException {
     Check.that(stores.length == 2, "TARGETS names two stores");
-    // The figures by row, in turn of the first and the second store.
+    // The figures by row, alternating between the first and the second store.
     var rows = new LinkedHashMap<String, List<Double>>();
     try (var folders = new TargetDirectories(BenchVariables.text("BENCH_DIR", "bench/target"))) {
       for (int round = BenchVariables.number("ROUNDS", 1); round > 0; round--) {

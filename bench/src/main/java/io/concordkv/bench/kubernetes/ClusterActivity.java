@@ -28,7 +28,7 @@ final class ClusterActivity implements AutoCloseable {
   private final List<CompletableFuture<?>> clients = new ArrayList<>();
   private volatile boolean closed;
 
-  /// @param rate the writes a second. A client that is late leaves out its missed turns
+  /// @param rate the writes a second. A client that is late skips the writes that it has missed
   ClusterActivity(
       Channel channel,
       StoredResource pods,

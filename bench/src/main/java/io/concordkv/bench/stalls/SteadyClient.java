@@ -14,7 +14,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.function.Consumer;
 
-/// A paced load of puts and linearizable reads of ten keys, in turn to all nodes.
+/// A paced load of puts and linearizable reads of ten keys, sent round-robin to all nodes.
 public final class SteadyClient implements AutoCloseable {
 
   private static final int KEYS = 10;

@@ -107,7 +107,7 @@ final class TcpGateway implements AutoCloseable {
     throw failure;
   }
 
-  /// Returns all members: those in turn first, and those that were unreachable last.
+  /// Returns all members in round-robin order, with those that were unreachable last.
   private List<InetSocketAddress> candidates() {
     int first = Math.floorMod(next.getAndIncrement(), members.size());
     var order = new ArrayList<>(members.subList(first, members.size()));

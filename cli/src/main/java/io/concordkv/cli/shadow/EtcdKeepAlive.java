@@ -65,7 +65,7 @@ final class EtcdKeepAlive {
       return;
     }
     var all = new HashSet<Long>();
-    // `EtcdCluster.leases` would wait for a silent member in each turn.
+    // `EtcdCluster.leases` would wait for a silent member in each round.
     etcd.client().lease().list().getLeasesList().forEach(lease -> all.add(lease.getID()));
     dueNanos.keySet().retainAll(all);
     long now = System.nanoTime();

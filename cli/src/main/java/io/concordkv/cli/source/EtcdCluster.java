@@ -67,7 +67,7 @@ public final class EtcdCluster implements AutoCloseable {
     return client.kv().range(RevisionReads.PROBE).getHeader();
   }
 
-  /// The next member in turn that has all writes from before this call.
+  /// The next member, in round-robin order, that has all writes from before this call.
   public Member currentMember() {
     ClientException failure = null;
     for (int i = 0; i < members.size(); i++) {

@@ -5,7 +5,7 @@ import io.concordkv.node.cluster.ShardMap;
 /// Decides in which rounds the default shard does its periodic work. Its group never quiesces, but
 /// it is idle most of the time. Then a few rounds a second suffice.
 final class DefaultShardPace {
-  /// The number of rounds from one turn of an idle default shard to the next.
+  /// The number of rounds between two runs of an idle default shard's periodic work.
   static final int IDLE_ROUNDS = 5;
 
   private long applied = -1;

@@ -45,8 +45,8 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The shards with a replica on this node: finds them, passes frames to them, and gives each its
-/// turn for the periodic work. [ShardMapFollower] adds and removes them. On the loop.
+/// The shards with a replica on this node: finds them, passes frames to them, and runs their
+/// periodic work. [ShardMapFollower] adds and removes them. On the loop.
 final class HostedShards {
   private final Env env;
   private final HostedShard defaultShard;
@@ -189,7 +189,7 @@ final class HostedShards {
     return shards.remove(id);
   }
 
-  /// Gives the shard a turn in the next round of the periodic work.
+  /// Includes the shard in the next round of the periodic work.
   void wake(long id) {
     var shard = shards.get(id);
     if (shard != null) {
@@ -339,7 +339,7 @@ final class HostedShards {
     }
   }
 
-  /// Does the periodic work, and returns the shards whose turn it was.
+  /// Does the periodic work, and returns the shards that were due.
   List<HostedShard> sweep() {
     if (pace.isDue(defaultShard)) {
       rounds.add(defaultShard.id(), defaultShard);

@@ -254,7 +254,7 @@ public final class Node {
     return shards.limits().diskReserveBytes();
   }
 
-  /// The turns and the counts of the calls of clients. On the loop.
+  /// The admission control for client calls, and its counters. On the loop.
   public FairAdmission admission() {
     return shards.admission();
   }

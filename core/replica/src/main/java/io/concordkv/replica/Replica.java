@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
 
 /// One member of a Raft group on this node. All methods are called on its loop.
 ///
-/// Inputs (messages, proposals, ticks) only change the state of Raft and request a [#turn()]. One
-/// turn handles all inputs that arrived together:
+/// Inputs (messages, proposals, ticks) only change the state of Raft and request an iteration
+/// ([#turn()]). One iteration handles all inputs that arrived together:
 /// 1. It writes new entries and the hard state to the log, and one sync makes them durable.
 /// 2. It sends the messages of Raft. Messages that depend on the log wait for the sync.
 /// 3. It passes committed entries to the [StateMachine] ([EntryApplier]).
@@ -133,7 +133,7 @@ public final class Replica {
     wal.sync(wal.end(), this::start);
   }
 
-  /// Appends `command` to the log, in one batch with the other proposals of this turn.
+  /// Appends `command` to the log, in one batch with the other proposals of this iteration.
   public ProposeResult propose(Bytes command) {
     if (!started || closed) {
       return new ProposeResult.NotLeader(0);
@@ -276,12 +276,12 @@ public final class Replica {
     return started;
   }
 
-  /// Requests a turn.
+  /// Requests an iteration.
   void wake() {
     wake.accept(this);
   }
 
-  /// False if a turn is already requested.
+  /// False if an iteration is already requested.
   boolean schedule() {
     boolean was = scheduled;
     scheduled = true;

@@ -404,7 +404,7 @@ public final class ReplicaHost implements AutoCloseable {
     quiescedGroups.matching(concerned).forEach(this::wake);
   }
 
-  /// Schedules the turn of a group, after all inputs that arrived together.
+  /// Schedules an iteration of a group, after all inputs that arrived together.
   private void wake(Replica replica) {
     if (replica.quiesced()) {
       replica.unquiesce();

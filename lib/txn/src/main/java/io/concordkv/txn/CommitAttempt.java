@@ -51,7 +51,8 @@ public record CommitAttempt(
   }
 
   /// The time for which a gateway waits for the result, unless it tells the coordinator another
-  /// one. Each vote takes two round trips, and the participants of a waiting attempt vote in turn.
+  /// one. Each vote takes two round trips, and the participants of a waiting attempt vote one after
+  /// the other.
   public long usualNanos(long roundTripNanos) {
     long roundTrips = 3 + 3L * (waits ? parts.size() : 1);
     return (waits ? LATER_NANOS : FIRST_NANOS)

@@ -188,7 +188,7 @@ final class CallHeaders {
         false, http.codeAsText(), fields.toArray(new AsciiString[0]));
   }
 
-  /// Names and values in turn. A value that HTTP/2 forbids is left out: a client would end the
+  /// Alternating names and values. A value that HTTP/2 forbids is left out: a client would end the
   /// whole connection for it.
   private static List<AsciiString> fields(Metadata metadata) {
     var parts = InternalMetadata.serialize(metadata);

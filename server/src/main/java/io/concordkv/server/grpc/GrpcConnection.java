@@ -50,7 +50,7 @@ import org.slf4j.LoggerFactory;
 public final class GrpcConnection extends ClientHttp2Handler {
   private static final Logger LOG = LoggerFactory.getLogger(GrpcConnection.class);
 
-  /// Calls with large answers take turns in steps of one frame.
+  /// Calls with large responses are served round-robin, one frame at a time.
   private static final int FRAME_BYTES = Http2CodecUtil.DEFAULT_MAX_FRAME_SIZE;
 
   /// Unsent bytes of a socket that need no reservation. Flow control lets answers fill about half.
@@ -272,7 +272,7 @@ public final class GrpcConnection extends ClientHttp2Handler {
     stream.removeProperty(callKey);
   }
 
-  /// Lets `call` advance in the next turn. Any thread may call it.
+  /// Lets `call` advance in the next loop iteration. Any thread may call it.
   void schedule(NetworkCall<?, ?> call) {
     due.add(call);
     if (!(context().executor().inEventLoop() && encoding)) {
@@ -280,7 +280,7 @@ public final class GrpcConnection extends ClientHttp2Handler {
     }
   }
 
-  /// Runs `task` on the thread of the connection. All tasks of a turn share one wake-up.
+  /// Runs `task` on the thread of the connection. All tasks of an iteration share one wake-up.
   private void encode(Runnable task) {
     if (context().executor().inEventLoop()) {
       task.run();
@@ -300,7 +300,8 @@ public final class GrpcConnection extends ClientHttp2Handler {
     }
   }
 
-  /// Calls that become due during the flush wait for the next turn, so other connections go on.
+  /// Calls that become due during the flush wait for the next iteration, so other connections can
+  /// continue.
   private void turn() {
     turnPosted.set(false);
     if (advanceCalls()) {

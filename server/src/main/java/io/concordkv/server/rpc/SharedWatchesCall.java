@@ -53,7 +53,8 @@ final class SharedWatchesCall extends LongCall<WatchesRequest, WatchesResponse> 
   private final String keyspace;
   private final Map<Long, Part> parts = new ConcurrentHashMap<>();
 
-  /// The watches that wait for the client to read, in turn. Guarded by itself.
+  /// The watches that wait for the client to read, in the order in which they are served. Guarded
+  /// by itself.
   private final LinkedHashSet<Part> waiting = new LinkedHashSet<>();
 
   /// Whether the next request waits until the client reads.

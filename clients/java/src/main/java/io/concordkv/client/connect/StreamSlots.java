@@ -84,7 +84,7 @@ public final class StreamSlots implements ClientInterceptor {
 
   /// Completes `turn` with true when a stream is free. Its callback should start the call at once.
   /// The caller completes it with false to give up.
-  @SuppressWarnings("CollectionUndefinedEquality") // each turn is another object
+  @SuppressWarnings("CollectionUndefinedEquality") // each waiter is another object
   public void await(CompletableFuture<Boolean> turn) {
     waiting.add(turn);
     var unused =

@@ -16,9 +16,9 @@
 /// 7. `UnaryMethod`: memory, `MemberTypeRule`, `LeaderRule` and `PermissionRule`; then `RateRule`
 ///    for methods with the trait `CHARGED`.
 /// 8. The service: the arguments, and for writes `WriteValidation`.
-/// 9. In the node, `RequestAdmission`: the turn and the rates. `CallerGuard`: the credentials, and
-///    the permissions for keys of a read or in a sharded keyspace. `RequestAdmission` again: quotas
-///    and sizes. `ReadAdmission` or `PendingWrites`: the roles of the shard and member.
+/// 9. In the node, `RequestAdmission`: a slot and the rate limits. `CallerGuard`: the credentials,
+///    and the permissions for keys of a read or in a sharded keyspace. `RequestAdmission` again:
+///    quotas and sizes. `ReadAdmission` or `PendingWrites`: the roles of the shard and member.
 /// 10. For writes, each replica checks roles, alarms and locks when it applies the entry, and in an
 ///     unsharded keyspace the permissions for keys.
 ///

@@ -180,8 +180,8 @@ public final class PrimaryGate implements ServerInterceptor, ServerFeature {
 
     @Override
     public void close(Status result, Metadata trailers) {
-      // A token holds in one cluster. While both refuse a call, its client must not log in to them
-      // in turn: it would soon give up.
+      // A token is valid in only one cluster. While both reject a call, its client must not log in
+      // to them alternately, because it would soon give up.
       boolean futileLogin =
           needsPrimary && !role.serves() && result.getCode() == Status.Code.UNAUTHENTICATED;
       var status = futileLogin ? ErrorStatuses.of(ErrorCode.NOT_PRIMARY) : result;

@@ -121,8 +121,9 @@ public final class AdmissionQueue {
     clock = node.env.clock();
   }
 
-  /// Runs `request` now or in its turn, with the reply that it must end. Fails `reply` with
-  /// `TOO_MANY_REQUESTS` if the call cannot start in time. `reply` must run its tasks on the loop.
+  /// Runs `request` as soon as it is admitted, and passes it the reply that it must complete. Fails
+  /// `reply` with `TOO_MANY_REQUESTS` if the call cannot start in time. `reply` must run its tasks
+  /// on the loop.
   public <T> void admit(CallCost cost, Reply<T> reply, Consumer<Reply<T>> request) {
     var caller = reply.caller();
     if (closed || caller.equals(Caller.CLUSTER)) {

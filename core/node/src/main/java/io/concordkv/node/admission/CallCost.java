@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The estimated work of a call.
 ///
-/// @param rows the weight in turns: 1 for each operation, each watch that gets its events, each KiB
-///   that it writes, and each 4 KiB of memory that it reads
+/// @param rows the weight in admission control: 1 for each operation, each watch that gets its
+///   events, each KiB that it writes, and each 4 KiB of memory that it reads
 /// @param writtenBytes the size of its keys and values
 /// @param released identifies the object that a [Kind#CLEANUP] frees; null: unknown
 public record CallCost(Kind kind, long rows, long writtenBytes, @Nullable Object released) {
@@ -26,7 +26,8 @@ public record CallCost(Kind kind, long rows, long writtenBytes, @Nullable Object
   private static final int WRITTEN_ROW_BYTES = 1 << 10;
   private static final int READ_ROW_BYTES = 4 << 10;
 
-  /// Requests that are too large for an answer have any size. They are refused in their turn.
+  /// Limit of a call's weight. An oversized request can have any size, and is rejected only after
+  /// its admission.
   private static final long MAX_ROWS = 1 << 20;
 
   /// How a call is counted and admitted.

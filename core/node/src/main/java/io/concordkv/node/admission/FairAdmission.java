@@ -148,7 +148,8 @@ public final class FairAdmission {
     rateQueues.clear();
   }
 
-  /// Starts the calls for which `queue` has room, each after those of shards with an earlier turn.
+  /// Starts the calls for which `queue` has room, each after those of shards that are earlier in
+  /// the admission order.
   void dispatch(AdmissionQueue queue) {
     if (dispatching) {
       return;

@@ -3,7 +3,7 @@ package io.concordkv.node.admission;
 import io.concordkv.node.cluster.RateLimit;
 import org.jspecify.annotations.Nullable;
 
-/// A keyspace whose calls have recently waited for their turn, or exceeded its rate limit.
+/// A keyspace whose calls have recently waited for admission, or exceeded its rate limit.
 ///
 /// @param keyspace its id
 /// @param exceeded the limit that it has exceeded; null: its calls have waited for the member

@@ -1,5 +1,5 @@
-/// Decides when the calls of clients start: in turns under overload, and within the rate limits of
-/// their keyspaces. [FairAdmission] has the overview.
+/// Decides when the calls of clients start: in a fair order under overload, and within the rate
+/// limits of their keyspaces. [FairAdmission] has the overview.
 ///
 /// This package is internal.
 @NullMarked

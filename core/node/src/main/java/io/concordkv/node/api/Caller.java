@@ -39,7 +39,8 @@ public abstract class Caller {
     return null;
   }
 
-  /// Tells the connections of clients apart. Under overload they take turns. 0: this process.
+  /// Tells the connections of clients apart. Under overload, they get fair shares of the slots. 0:
+  /// this process.
   public long connection() {
     return 0;
   }

@@ -2,7 +2,7 @@ package io.concordkv.node.api;
 
 /// The steps in which a request can wait.
 public enum RequestDelay {
-  /// For its turn, or for the rate limit of its keyspace.
+  /// For an admission slot, or for the rate limit of its keyspace.
   ADMISSION,
   /// For a leader that accepts the command.
   LEADER,

@@ -172,7 +172,7 @@ public final class ClusterJournals implements ClusterLink {
 
   /// Does the periodic work. On the loop.
   ///
-  /// @param due the replicas whose turn it is
+  /// @param due the replicas whose periodic work is due
   public void sweep(Stream<JournalKeeper> due, boolean diskIsTight) {
     due.forEach(keeper -> keeper.trim(context, diskIsTight, this::overflowed));
     source.expireReaders();

@@ -111,7 +111,7 @@ public final class SinkDriver {
     }
   }
 
-  /// Shards take turns, and a stuck one delays no other.
+  /// Serves the shards round-robin, so a stuck one delays no other.
   private void replay(SinkState sink) {
     var all = copies.shards();
     var due =

@@ -62,7 +62,7 @@ final class ShardAccount implements ApplyPace.Account, MemberLimits {
     node.state.add(0, 1);
     shard.pace().reportTo(this);
     shard.store().shareCache(node.recentPairs);
-    // The default keyspace keeps a limit of its own, so that tenants cannot take its turn.
+    // The default keyspace keeps a limit of its own, so that tenants cannot delay its hashes.
     if (keyspace != KeyspaceDescriptor.DEFAULT.id()) {
       shard.purges().hashes().share(node.hashing);
     }

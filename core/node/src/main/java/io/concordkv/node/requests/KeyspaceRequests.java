@@ -66,7 +66,7 @@ public final class KeyspaceRequests {
     return readCount;
   }
 
-  /// Runs `request` on the loop, in its turn.
+  /// Runs `request` on the loop, once it is admitted.
   private <T> void start(Reply<T> reply, Supplier<CallCost> cost, Consumer<Reply<T>> request) {
     dispatcher.start(reply, caller -> requestAdmission.inTurn(cost.get(), caller, request));
   }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /// All checks of the load and the size of a request for keys, in their order:
 ///
-/// 1. It waits for its turn and for the rate limit of its keyspace ([AdmissionQueue]).
+/// 1. It waits for a slot and for the rate limit of its keyspace ([AdmissionQueue]).
 /// 2. A change must pass the alarms, the quota and the limits of the member ([ChangeGuard]).
 /// 3. A change must be small enough. Every member applies it, also after a restart, so one that
 ///    would crash or block a member is refused before the proposal.
@@ -45,7 +45,7 @@ public final class RequestAdmission implements ShardComponent {
     this.memory = memory;
   }
 
-  /// Runs `request` in its turn, with the reply that it must end.
+  /// Runs `request` once it is admitted, and passes it the reply that it must complete.
   public <T> void inTurn(CallCost cost, Reply<T> reply, Consumer<Reply<T>> request) {
     if (!reply.caller().isAdmitted()) {
       queue.admit(cost, reply, request);

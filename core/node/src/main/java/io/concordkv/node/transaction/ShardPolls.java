@@ -84,7 +84,7 @@ final class ShardPolls {
       this.coordinators = coordinators;
     }
 
-    /// Asks some of the shards, in turn. Each learns which of its pending transactions have
+    /// Asks some of the shards, round-robin. Each learns which of its pending transactions have
     /// committed.
     void ask(SortedSet<Long> shards) {
       askedNanos = clock.nanos();

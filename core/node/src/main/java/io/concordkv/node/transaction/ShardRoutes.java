@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Sends the messages of transactions to the nodes that lead shards, as far as this node knows
 /// them. Without a replica of a shard, it uses the sender of the latest message from the leader, or
-/// asks the nodes of the placement in turn. These pass a message on to the leader.
+/// asks the nodes of the placement one after the other. These pass a message on to the leader.
 final class ShardRoutes
     implements CommitGateway.Coordinators, LockGateway.Leaders, LedShard.Sender {
   private final Scheduler loop;

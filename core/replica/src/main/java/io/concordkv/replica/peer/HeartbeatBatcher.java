@@ -10,9 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 
-/// A transport that combines the control frames of one turn to the same node into one frame. The
-/// heartbeats of many groups thus cost one message, as in the multi-Raft of CockroachDB and TiKV.
-/// Frames of other lanes pass unchanged.
+/// A transport that combines the control frames of one loop iteration to the same node into one
+/// frame. The heartbeats of many groups thus cost one message, as in the multi-Raft of CockroachDB
+/// and TiKV. Frames of other lanes pass unchanged.
 public final class HeartbeatBatcher implements Transport {
   private static final int MAX_FRAMES = 4096;
 

@@ -7,7 +7,7 @@ import java.util.List;
 /// The times at which recent log entries reached each step on this member. It shows which step made
 /// a write slow.
 ///
-/// One row stands for all entries of a turn, so the cost does not depend on their number.
+/// One row stands for all entries of a loop iteration, so the cost does not depend on their number.
 public final class EntryTimes {
   /// The maximum number of rows, a power of two, with 32 bytes each. Older entries are unknown.
   private static final int ROWS = 1 << 8;
@@ -68,7 +68,7 @@ public final class EntryTimes {
       int row = (int) (each % ROWS);
       boolean first = each == 0 || each == next - ROWS;
       if (lastIndex[row] >= index && (first || lastIndex[(int) ((each - 1) % ROWS)] < index)) {
-        // A turn may be committed in part.
+        // Only some entries of an iteration may be committed.
         long commit = each < nextCommitted ? committed[row] : now;
         long written = each < nextDurable ? Math.min(durable[row], commit) : commit;
         return new WriteSteps(

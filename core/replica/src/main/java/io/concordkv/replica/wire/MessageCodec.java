@@ -148,7 +148,7 @@ public final class MessageCodec {
         && previous.equals(other.previous());
   }
 
-  /// Drops the cached append, so that its entries stay in memory only for one turn.
+  /// Drops the cached append, so that its entries stay in memory only for one loop iteration.
   public void forget() {
     lastAppend = null;
     lastFrame = null;

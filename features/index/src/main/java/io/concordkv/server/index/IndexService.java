@@ -185,7 +185,7 @@ public final class IndexService implements ServerFeature {
     private final Function<QueryCall, KeyspaceQuery.Shards> shards;
     private final Semaphore room = new Semaphore(MAX_CALLS);
 
-    /// Keeps the queue of the threads short, so that the keyspaces take turns.
+    /// Keeps the queue of the threads short, so that the keyspaces share the threads fairly.
     private final Semaphore turns = new Semaphore(IndexThreads.COUNT, true);
 
     /// @param shard 0: a sharded keyspace

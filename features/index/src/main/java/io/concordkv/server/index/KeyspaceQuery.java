@@ -177,7 +177,7 @@ record KeyspaceQuery(
         });
   }
 
-  /// For work that reads no file. It waits for no turn, because the call holds memory until its
+  /// For work that reads no file. It waits for no slot, because the call holds memory until its
   /// end.
   private <T> T compute(Callable<T> work) {
     try {

@@ -50,7 +50,7 @@ final class QueryCall {
     return new NodeAnswers(client, client::ended, client::whenSent);
   }
 
-  /// Runs `work` on a thread for queries when it is the turn of this call. Blocks.
+  /// Runs `work` on a thread for queries once this call has a slot. Blocks.
   <T> T compute(IndexThreads threads, Callable<T> work) throws IOException {
     turns.acquireUninterruptibly();
     try {

@@ -134,7 +134,7 @@ final class TailWriter implements SeriesWriter {
     pack(this::resume);
   }
 
-  /// Begins where a failed run has ended, so that the last series get their turn.
+  /// Begins where a failed run has ended, so that the last series are not starved.
   private void resume(ChunkPacker packer) {
     try {
       packer.packFrom(position);

@@ -132,7 +132,7 @@ final class ChunkPackerProperty {
     }
   }
 
-  /// The other packer takes one step and crashes, before each commit in turn.
+  /// The other packer takes one step and crashes. The test repeats this before each commit.
   @Test
   void newer_tails_do_not_overtake_those_that_another_packer_has_left() {
     for (int step = 0; step < 6; step++) {

@@ -12,8 +12,8 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Moves the items of a few shards at a time from the source to the destination. Shards take turns.
-/// A shard whose read has failed waits for the next poll.
+/// Moves the items of a few shards at a time from the source to the destination. It serves the
+/// shards round-robin. A shard whose read has failed waits for the next poll.
 final class ShardReaders {
   /// Limit of the records that wait for a survey. Further ones are read again later.
   private static final int MAX_WAITING_BYTES = 1 << 20;

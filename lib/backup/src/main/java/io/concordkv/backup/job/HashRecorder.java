@@ -28,7 +28,7 @@ final class HashRecorder {
   /// The last copied position of each shard that has changed since its hash.
   private final TreeMap<Long, Long> changed = new TreeMap<>();
 
-  /// The least position of each hash to ask for, in the order of their turns.
+  /// The least position of each hash to ask for, in the order of the requests.
   private final LinkedHashMap<Long, Long> due = new LinkedHashMap<>();
 
   /// The hashes that the destination has, and may not have stored yet; values as in `due`.

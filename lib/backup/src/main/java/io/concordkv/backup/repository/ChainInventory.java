@@ -10,7 +10,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// Looks whether the target still has all objects of a backup. It reads one byte of some of them,
-/// in turn, and so finds emptied ones. Only a [ChainVerifier] checks their content.
+/// round-robin, and so finds emptied ones. Only a [ChainVerifier] checks their content.
 ///
 /// It also looks whether a reader would find the last index. If not, the objects may still be
 /// intact, so that is a [#doubt] and no failure.

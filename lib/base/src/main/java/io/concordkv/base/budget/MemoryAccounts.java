@@ -103,7 +103,7 @@ final class MemoryAccounts {
       // A large call that waits for a tripped breaker would delay the small ones behind it.
       var task = first.tryGrant(free, held.isEmpty() || breaker.isTripped());
       if (task != null) {
-        // The owners take turns.
+        // The owners are served round-robin.
         waiting.putLast(owner, queue.getValue());
         dequeue(owner, first);
         return task;

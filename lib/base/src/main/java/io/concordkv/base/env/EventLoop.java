@@ -18,12 +18,12 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Usually the loop's own thread runs the tasks. A thread that would only wait for the answer to
 /// its task can run the loop itself while the loop is idle ([#postAndHelp]; Hendler, Incze, Shavit,
-/// Tzafrir, "Flat Combining", 2010). `turn` is the lock for that: a compare-and-swap takes it and a
-/// volatile write releases it, so the next thread sees all earlier changes.
+/// Tzafrir, "Flat Combining", 2010). The field `turn` is the lock for that: a compare-and-swap
+/// takes it and a volatile write releases it, so the next thread sees all earlier changes.
 ///
-/// No posted task is left waiting. A thread that posts either takes the free turn or wakes the
-/// loop's thread. A thread that releases the turn checks the stack again and wakes the loop's
-/// thread if necessary. While another thread has the turn, the loop's thread polls at short
+/// No posted task is left waiting. A thread that posts either takes the free lock or wakes the
+/// loop's thread. A thread that releases the lock checks the stack again and wakes the loop's
+/// thread if necessary. While another thread holds the lock, the loop's thread polls at short
 /// intervals and needs no wake-up.
 ///
 /// After a task has thrown, no other task runs. The loop's own thread always reports the throwable,
@@ -43,7 +43,7 @@ final class EventLoop implements Scheduler {
   /// The thread that may run tasks; null if there is none.
   private final AtomicReference<@Nullable Thread> turn = new AtomicReference<>();
 
-  /// The deadline of the next timer when the turn was last released.
+  /// The deadline of the next timer when the lock was last released.
   private volatile long deadline = NONE;
 
   private volatile boolean parked;
@@ -103,7 +103,7 @@ final class EventLoop implements Scheduler {
   @Override
   public void post(Runnable task) {
     boolean first = push(task);
-    // Only the thread that finds the stack empty has to wake the loop. The thread with the turn
+    // Only the thread that finds the stack empty has to wake the loop. The holder of the lock
     // checks the stack itself.
     if (first && parked && !isCurrent()) {
       LockSupport.unpark(thread);
@@ -115,7 +115,7 @@ final class EventLoop implements Scheduler {
     push(task);
     var self = Thread.currentThread();
     if (!turn.compareAndSet(null, self)) {
-      // The thread with the turn checks the stack again when it releases the turn.
+      // The holder of the lock checks the stack again when it releases the lock.
       return;
     }
     boolean interrupted = false;
@@ -194,7 +194,7 @@ final class EventLoop implements Scheduler {
     return runTimers() || ran;
   }
 
-  /// Releases the turn. Returns whether the next timer is due earlier than the previous deadline.
+  /// Releases the lock. Returns whether the next timer is due earlier than the previous deadline.
   private boolean giveUpTurn() {
     long before = deadline;
     long next = timers.isEmpty() ? NONE : timers.nextDeadlineNanos();

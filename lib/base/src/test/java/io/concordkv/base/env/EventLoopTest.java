@@ -70,7 +70,7 @@ final class EventLoopTest {
   private void moveTo(long now) {
     nanos.set(now);
     onLoop(() -> {});
-    // Timers run after the posted tasks of the same turn.
+    // Timers run after the posted tasks of the same iteration.
     onLoop(() -> {});
   }
 
@@ -240,7 +240,7 @@ final class EventLoopTest {
   void a_waiting_thread_runs_its_task_if_the_loop_is_idle() {
     var ran = new ArrayList<Thread>();
     onLoop(() -> {});
-    // The loop may still have the turn. Eventually it sleeps.
+    // The loop may still hold the lock. Eventually it sleeps.
     for (int i = 0; !ran.contains(Thread.currentThread()); i++) {
       assertThat(i).isLessThan(1_000_000);
       var done = new CompletableFuture<Boolean>();
@@ -298,7 +298,7 @@ final class EventLoopTest {
           set.countDown();
         },
         () -> true);
-    // The loop itself may still have the turn and run the task later.
+    // The loop itself may still hold the lock and run the task later.
     await(set);
     nanos.set(Duration.ofMillis(5).toNanos());
     await(rang);

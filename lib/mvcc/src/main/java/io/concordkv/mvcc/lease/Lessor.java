@@ -17,7 +17,7 @@ import java.util.TreeSet;
 /// shorter.
 ///
 /// Its time stops while renewals are impossible ([#runFor]), and a lease does not expire while an
-/// earlier renewal waits for its turn ([#beginRenewal]).
+/// earlier renewal waits to be processed ([#beginRenewal]).
 ///
 /// Before [#promote] and after [#demote] the lessor has no leases.
 public final class Lessor {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 public final class KeyspaceHasher implements AutoCloseable {
   private static final int TABLE_AND_KEYSPACE = 5;
 
-  /// A step ends after it has read this much, so that other background work gets its turn.
+  /// A step ends after it has read this much, so that other background work can run.
   private static final int STEP_BYTES = 4 << 20;
 
   private final CRC32C crc = new CRC32C();

@@ -244,8 +244,8 @@ public final class RecentPairs {
     return (int) BloomFilter.hash(key);
   }
 
-  /// One limit for the caches of recent pairs of several keyspaces. Beyond it, the caches take
-  /// turns in dropping a pair. Belongs to the loop.
+  /// One limit for the caches of recent pairs of several keyspaces. Beyond it, the caches drop one
+  /// pair each, round-robin. Belongs to the loop.
   public static final class Pool {
     private final long maxBytes;
 

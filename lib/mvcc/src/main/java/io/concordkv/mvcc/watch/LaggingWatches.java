@@ -43,12 +43,12 @@ final class LaggingWatches {
     watch.stream.lagging.remove(watch.turn);
   }
 
-  /// Gives a stream its turn again.
+  /// Lets the lagging watches of a stream be served again.
   void resume(WatchStream stream) {
     behind.add(stream);
   }
 
-  /// The next lagging watches in turn that need about the same part of the history.
+  /// The next lagging watches in the queue that need about the same part of the history.
   ///
   /// @param compacted gets those on the way that need compacted revisions
   List<RegisteredWatch> group(CompactionGrace grace, Consumer<RegisteredWatch> compacted) {

@@ -67,7 +67,8 @@ public final class WatchHub {
   // The streams with a due position, or with a request for progress that waits for events.
   private final LinkedHashSet<WatchStream> awaitingProgress = new LinkedHashSet<>();
 
-  // The synced watches by turn, to visit them in a fixed order when the content is replaced.
+  // The synced watches by sequence number (`turn`), to visit them in a fixed order when the content
+  // is replaced.
   private final TreeMap<Long, RegisteredWatch> syncedByTurn = new TreeMap<>();
 
   private final RecentRevisions recent;

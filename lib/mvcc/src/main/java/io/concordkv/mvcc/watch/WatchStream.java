@@ -36,7 +36,7 @@ public final class WatchStream implements AutoCloseable {
   private final WatchSink sink;
   private final TreeMap<Long, RegisteredWatch> watches = new TreeMap<>();
 
-  /// The lagging watches by turn. Owned by the hub.
+  /// The lagging watches in queue order. Owned by the hub.
   final TreeMap<Long, RegisteredWatch> lagging = new TreeMap<>();
 
   private long nextId;

@@ -134,7 +134,8 @@ final class Handover {
     return peer.active() && !peer.lost() && self.stalledTicks / FASTER >= peer.delay().ticks();
   }
 
-  /// Tries the faster members in turn. Proposals pass for an election timeout between two attempts.
+  /// Tries the faster members one after the other. Proposals pass for an election timeout between
+  /// two attempts.
   private void leaveStalled() {
     var heirs = new TreeSet<Long>();
     for (var peer : followers.all()) {

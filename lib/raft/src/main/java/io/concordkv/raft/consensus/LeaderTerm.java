@@ -19,10 +19,10 @@ import java.util.function.LongPredicate;
 
 /// One term as the leader, from the election until the leader steps down.
 ///
-/// [#settle()] creates the messages that carry entries or a commit index, once a turn. All
-/// proposals and acknowledgements of the turn share them. An idle follower with the full log learns
-/// a new commit index at once. A follower with appends in flight learns it with its next append, or
-/// after it answered the last one.
+/// [#settle()] creates the messages that carry entries or a commit index, once per loop iteration.
+/// All proposals and acknowledgements of the iteration share them. An idle follower with the full
+/// log learns a new commit index at once. A follower with appends in flight learns it with its next
+/// append, or after it answered the last one.
 ///
 /// An entry of this term is committed once a quorum has it, and so are all entries before it. An
 /// entry of an earlier term is never committed by counting replicas (figure 8 of the paper). The

@@ -6,7 +6,7 @@ import io.concordkv.testkit.SimEncryption;
 import java.util.function.LongFunction;
 import java.util.stream.IntStream;
 
-/// Repeats one run and stops it at each of its file operations in turn, on all processors.
+/// Repeats one run for each of its file operations, and stops it there. It uses all processors.
 ///
 /// `-Dconcord.crash.batches` makes the runs longer. `-Dconcord.crash.draws` sets how often the
 /// surviving part of unsynced data is drawn for each operation. `-Dconcord.crash.parts=8` and

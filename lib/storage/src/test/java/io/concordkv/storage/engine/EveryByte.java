@@ -14,8 +14,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 
-/// Changes each byte of a store's files in turn. The test first asks each question of the intact
-/// store and records the bytes that it reads. So one question is enough for each changed byte.
+/// Changes each byte of a store's files, one at a time. The test first asks each question of the
+/// intact store and records the bytes that it reads. So one question is enough for each changed
+/// byte.
 ///
 /// A test changes one byte in [#STEP]; `-Dconcord.damage.step=1` changes all of them.
 /// `-Dconcord.damage.seed` starts with another byte and changes other bits.

@@ -15,7 +15,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/// Changes every byte of engines of about 1 MiB in turn: each read is exact or refused.
+/// Changes every byte of engines of about 1 MiB, one at a time: each read is exact or refused.
 @Tag("scaled")
 @Tag("heavy")
 final class EveryByteTest {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/// Repeats one run and stops it at each of its file operations in turn.
+/// Repeats one run for each of its file operations, and stops it there.
 class WalPowerCutTest {
   private static final WalOptions OPTIONS = new WalOptions(4096, 12, 16 << 10, 1 << 20);
 

@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Keeps a connection of one [Link] to its peer open. Runs on the transport's thread.
 ///
-/// A round tries each address of the peer in turn, and the last successful one first. It looks each
-/// name up again, and tries all results. After a failed round or a lost connection, the next round
-/// follows with a backoff.
+/// A round tries the peer's addresses one after the other, starting with the last successful one.
+/// It looks each name up again, and tries all results. After a failed round or a lost connection,
+/// the next round follows with a backoff.
 final class LinkDialer {
   /// Limit of the remembered problems. A name may have ever new addresses.
   private static final int MAX_PROBLEMS = 64;

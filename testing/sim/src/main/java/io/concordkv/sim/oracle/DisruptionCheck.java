@@ -38,7 +38,7 @@ public final class DisruptionCheck implements FrameObserver {
     long leaderTerm;
 
     /// The last term in which it has sent heartbeats as a leader. Earlier messages may contain
-    /// promises from before its election: messages leave at the end of a turn, in order.
+    /// promises from before its election: messages leave at the end of a loop iteration, in order.
     long ledTerm;
 
     /// The members that granted it a PreVote, by term.

@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// Takes snapshots across shards, and reads them later, also from the halves of split shards. One
-/// writer increments the versions of a ring of keys in turn. Each snapshot must be:
+/// writer increments the versions of a ring of keys round-robin. Each snapshot must be:
 ///
 /// - atomic: it has all keys of a [RepeatedCommit], or none;
 /// - ordered: it has a write to the ring only together with all earlier ones;

@@ -115,7 +115,8 @@ final class PairClients {
     boolean odd = first.nodes().contains(node);
     return Reply.from(
         answer -> {
-          // A member may not know the latest generation of its cluster. The clusters take turns.
+          // A member may not know the latest generation of its cluster. The clusters alternate as
+          // the primary.
           long known =
               (odd ? first : first.other())
                   .nodes().stream()

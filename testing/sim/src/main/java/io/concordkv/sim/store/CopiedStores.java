@@ -25,8 +25,8 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// An operator who clones and reverts the directory of a store and its archive. The copies take
-/// turns on one machine, and share the archive and the backups.
+/// An operator who clones and reverts the directory of a store and its archive. The copies run one
+/// at a time on one machine, and share the archive and the backups.
 ///
 /// Each commit adds a key of its own, so a content identifies its history. Each restore must give a
 /// content that one copy had, or be refused. Until the first revert, nothing may be refused.

@@ -20,7 +20,7 @@ import io.concordkv.raft.Entry;
 import java.util.List;
 import java.util.Objects;
 
-/// A committed log that a test writes by hand, with a clock that it turns by hand.
+/// A committed log that a test writes by hand, with a clock that it advances itself.
 public final class PlantedLog {
   public static final long MEMBER = 7;
 

@@ -266,7 +266,7 @@ final class StoredPositionsIT {
       }
       assertThat(trial.receiver.resets).isEmpty();
       var backup = save();
-      // It raises the revision, which the next restore turns back.
+      // It raises the revision, which the next restore reverts.
       run("backup restore --replace --keyspace=narrow " + backup);
       try (var _ = trial.sink("--resync")) {
         trial.deliver("order/lost");

@@ -54,7 +54,7 @@ final class FramedCallsIT {
     channel.shutdownNow();
   }
 
-  /// @param headers names and values in turn
+  /// @param headers alternating names and values
   private static KVGrpc.KVBlockingStub kv(String... headers) {
     var all = new Metadata();
     all.put(key("concord-keyspace"), "one");

@@ -13,7 +13,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Members whose peer URLs are outdated, or change in turn, and the probes of the peer port.
+/// Members whose peer URLs are outdated, or change one after the other, and the probes of the peer
+/// port.
 final class PeerAddressesIT {
   @TempDir Path directory;
 

@@ -79,7 +79,7 @@ final class ReportedCluster {
   }
 
   /// Adds the keyspace `s`. All its shards have the same holders, of which the first `leaders` lead
-  /// in turn.
+  /// them round-robin.
   ReportedCluster sharded(int shards, int leaders, Long... holders) {
     long first = map.nextShard();
     var settings = KeyspaceSettings.DEFAULT.withReplicas(holders.length);

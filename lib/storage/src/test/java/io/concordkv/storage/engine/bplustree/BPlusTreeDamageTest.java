@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/// Changes every byte of a file in turn: each read is exact or refused.
+/// Changes every byte of a file, one at a time: each read is exact or refused.
 @Tag("heavy")
 final class BPlusTreeDamageTest {
   private static final String DIRECTORY = "engine";

@@ -75,7 +75,8 @@ public final class CompactionScheduler {
   /// The number of compactions that have begun in this flush interval.
   private int jobs;
 
-  /// The turn among the engines of a node. It lasts until no compaction has a step left.
+  /// The state of this engine's compaction slot, for which the engines of a node compete. The
+  /// engine keeps the slot until no compaction has a step left.
   private enum Turn {
     NONE,
     REQUESTED,

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 /// in each level (O'Neil et al., The log-structured merge-tree, 1996).
 ///
 /// 1. Level 0 goes first once it has `level0-tables` tables, since each of them costs every read.
-/// 2. Next is the level that exceeds its size limit most. Its tables take turns, so the work
-///    spreads evenly over the keys.
+/// 2. Next is the level that exceeds its size limit most. Its tables are picked round-robin, so the
+///    work spreads evenly over the keys.
 /// 3. If nothing is due, a table with a high density of tombstones moves down, so that scans need
 ///    not skip them again and again.
 final class LeveledPicker implements CompactionPicker {

@@ -96,7 +96,7 @@ public final class LiveTables {
     env.workers().run(Workers.Lane.BACKGROUND, work, env.loop(), then);
   }
 
-  /// As [#runSteps], when it is the turn of this engine to flush.
+  /// As [#runSteps], once this engine has a slot to flush.
   public <T> void runFlush(Supplier<Optional<T>> step, Consumer<T> then) {
     var turns = store.caches().flushes();
     turns.acquire(() ->

@@ -4,11 +4,11 @@ import io.concordkv.storage.engine.lsm.block.BlockCache;
 import io.concordkv.storage.engine.lsm.options.CacheOptions;
 import io.concordkv.storage.engine.lsm.table.TableFileCache;
 
-/// The cached blocks, open files and turns for background work of an engine. The engines of a node
+/// The cached blocks, open files and slots for background work of an engine. The engines of a node
 /// share them, so that their number does not multiply the limits.
 public record TableCaches(
     BlockCache blocks, TableFileCache files, WriterTurns flushes, WriterTurns compactions) {
-  /// Caches with turns of their own.
+  /// Caches whose slots are not shared with other engines.
   public TableCaches(BlockCache blocks, TableFileCache files) {
     this(blocks, files, new WriterTurns(), new WriterTurns());
   }

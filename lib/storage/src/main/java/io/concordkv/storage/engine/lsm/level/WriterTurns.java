@@ -23,7 +23,7 @@ public final class WriterTurns {
     grant();
   }
 
-  /// A loop instead of recursion: many engines may release their turns at once.
+  /// A loop instead of recursion: many engines may release their slots at once.
   private void grant() {
     if (granting) {
       return;

@@ -56,7 +56,7 @@ public final class ManifestUpdates {
 
   /// Queues an edit.
   ///
-  /// @param prepare creates the edit when its turn comes; null if it is not needed any more
+  /// @param prepare creates the edit after all earlier edits; null if it is not needed any more
   /// @param effect runs when the edit is durable
   public void submit(Supplier<@Nullable ManifestEdit> prepare, Runnable effect) {
     waiting.addLast(new Commit(prepare, effect));
