@@ -30,7 +30,8 @@ abstract class OfBackups extends ClientCommand {
     }
   }
 
-  /// Refuses the first change of the format, unless the user has agreed.
+  /// Fails if this is the cluster's first backup and `--yes` is missing. The first backup changes
+  /// the data format, which prevents a downgrade.
   static void requireFormat(BackupStatusResponse status, boolean agreed) {
     if (!status.getFormatInUse() && !agreed) {
       throw failure(

@@ -63,7 +63,8 @@ final class SharedTargetCheck {
   private static Optional<String> place(MemberReport report, String schedule) {
     var flag = "--backup-target=" + MemberRule.text(report, ServerSetting.BACKUP_TARGET);
     var targets = TargetOptions.targets(ServerSettings.of(List.of(flag), Map.of(), List.of()));
-    // A relative path must not get the working directory of this command.
+    // A relative path stays relative: it refers to the member's working directory, not to this
+    // command's.
     return Optional.ofNullable(targets.get(schedule))
         .map(url ->
             url instanceof TargetUrl.Directory(var path)

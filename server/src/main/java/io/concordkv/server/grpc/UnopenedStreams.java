@@ -37,7 +37,8 @@ final class UnopenedStreams extends Http2FrameLogger {
     super(LogLevel.TRACE);
   }
 
-  /// The streams of the server's side. Its handler must have this frame logger.
+  /// The server's HTTP/2 connection state. The handler that uses it must also use this object as
+  /// its frame logger, which records the cancelled and refused streams.
   Http2Connection connection() {
     return connection;
   }

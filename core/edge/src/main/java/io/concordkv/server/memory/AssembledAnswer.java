@@ -167,7 +167,7 @@ public final class AssembledAnswer implements AutoCloseable {
     availableBytes += missing;
   }
 
-  /// Ends all parts, but keeps their memory for the next ones.
+  /// Discards all parts. Their memory stays reserved for later parts of this response.
   public synchronized void clear() {
     round++;
     usedBytes = 0;

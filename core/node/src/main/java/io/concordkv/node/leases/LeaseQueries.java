@@ -56,7 +56,8 @@ public final class LeaseQueries implements ShardComponent {
   private final LeaseTimeReaders readers;
   private final LeaseCheckpoints checkpoints;
 
-  /// Open questions by number, which is also the order of their deadlines.
+  /// The lease requests that wait for the leader's response, by sequence number. The oldest one
+  /// comes first, and has the earliest deadline.
   private final LinkedHashMap<Long, Asked> asked = new LinkedHashMap<>();
 
   private KnownLeader leadership = KnownLeader.UNKNOWN;

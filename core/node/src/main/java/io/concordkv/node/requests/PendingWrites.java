@@ -155,7 +155,8 @@ public final class PendingWrites implements ShardComponent {
     leaderLostNanos = clock.nanos() - config.requestTimeout().toNanos();
   }
 
-  /// Repeats the changes that locks in `shard` exclude, and those that were lost with their leader.
+  /// Registers with `state`, to retry the writes that a lock has blocked or that were lost with
+  /// their leader.
   public void follow(ShardStateMachine state) {
     shard.set(state);
     steps.follow(state);

@@ -16,8 +16,8 @@ import io.concordkv.storage.engine.WriteBatch;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// The state of a keyspace that follows an etcd, or whose clients have come from one. No copy of
-/// the cluster gets it.
+/// The state of a keyspace that follows an etcd, or whose clients have come from one. Backups and
+/// standbys omit this state.
 public final class ShadowTable implements ReplicatedTable<ShadowCommand> {
   /// The row of the report. It can name keys of clients, so witnesses do not get it.
   public static final Bytes REPORT = ShardKeys.named("shadow/report").finish();
