@@ -1,7 +1,8 @@
 #!/bin/sh
 # Runs a command beside a primary, its standby, and a primary that has missed a change of roles. All have the user
-# root:secret and the sharded keyspace `wide`. There, a validator allows only numbers below `number/`. One cluster of
-# the first two lacks its plugin. The servers use six ports from CONCORD_TEST_PORT (26200) on. The command gets:
+# root:secret and the sharded keyspace `wide`. There, a validator allows only numbers below `number/`. Either the
+# primary or its standby lacks the plugin. The servers use six ports from CONCORD_TEST_PORT (26200) on. The command
+# gets:
 #   CONCORD_TEST_SITES       the three endpoints
 #   CONCORD_TEST_OUTDATED    the process id of the outdated primary
 #   CONCORD_TEST_SWITCHOVER  a program that exchanges the roles of primary and standby

@@ -253,7 +253,7 @@ final class ShardRoute {
                     leaderFirst,
                     header)
                 .thenApply(page -> {
-                  // The id of this shard may name another one in the other cluster of a pair.
+                  // In the peer cluster, this shard's id may name another shard.
                   long id = page.getHeader().getClusterId();
                   if (!cluster.compareAndSet(0, id) && cluster.get() != id) {
                     throw calls.aborted("another cluster has become the primary: restart the scan");

@@ -16,8 +16,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Asks the peer cluster for its state, and decides whether this member may serve. On
-/// the loop.
+/// Asks the peer cluster for its state, and decides whether this member may serve. On the loop.
 ///
 /// A fence is a lease. An answer of the standby proves that it had not begun a failover when this
 /// member asked. The member serves until the fence has passed since that question.
