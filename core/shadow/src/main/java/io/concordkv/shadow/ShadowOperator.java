@@ -97,7 +97,8 @@ public record ShadowOperator(ShadowHost host, ShadowStore keyspace, Terminal ter
           }
           return edit.reload("");
         });
-    terminal.say("The replicator loads a new snapshot. `concord shadow status` shows the progress.");
+    terminal.say(
+        "The replicator loads a new snapshot. `concord shadow status` shows the progress.");
   }
 
   public void acknowledge() {

@@ -1,4 +1,5 @@
 /// The concepts that all copies of a cluster share: backups, restores and standby clusters.
+///
 /// | name | meaning |
 /// |---|---|
 /// | journal | the commands that changed the data of a shard, as records |
