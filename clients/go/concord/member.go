@@ -67,7 +67,7 @@ type member struct {
 	// routeID is the ID for routes to shards. It is 0 while they avoid the member.
 	routeID atomic.Uint64
 
-	// generation is positive if the last check has found the primary of a pair, and -1 if its answer had none.
+	// generation is positive if the last check has found a primary with a standby, and -1 if its response had none.
 	generation atomic.Int64
 
 	// answered is the time of the last answer, in nanoseconds since epoch. It is 0 after a failure.
@@ -190,7 +190,7 @@ func (m *member) count(change func()) {
 	}
 }
 
-// connection returns the next connection in turn.
+// connection returns the next connection in round-robin order.
 func (m *member) connection() *clientv3.Client {
 	return m.etcd[int(m.next.Add(1))%len(m.etcd)]
 }

@@ -254,7 +254,7 @@ public final class Node {
     return shards.limits().diskReserveBytes();
   }
 
-  /// The turns and the counts of the calls of clients. On the loop.
+  /// The admission control for client calls, and its counters. On the loop.
   public FairAdmission admission() {
     return shards.admission();
   }
@@ -411,7 +411,7 @@ public final class Node {
     return calls;
   }
 
-  /// The cluster as the source and the sink of copies.
+  /// The cluster as the source and the destination of copies.
   public ClusterLink journals() {
     return journals;
   }

@@ -4,7 +4,7 @@ import io.concordkv.proto.v1.ShadowReport.Phase;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/// The jobs of the follower that owns a shadow.
+/// The jobs of the replicator that owns a shadow.
 final class ActiveFollower {
   private static final Duration REPORT_PERIOD = Duration.ofSeconds(1);
   private static final Duration POLL = Duration.ofMillis(50);
@@ -34,10 +34,10 @@ final class ActiveFollower {
     reversed = term.known().getReport().getReversed();
   }
 
-  /// Returns when the shadow needs no follower any more.
+  /// Returns when the shadow needs no replicator any more.
   void run() throws InterruptedException {
     try (var jobs = new FollowerJobs(term)) {
-      // No report or rollback may rest on the probes of an earlier term.
+      // No report or rollback may rest on the probes of an earlier epoch.
       members.look();
       jobs.repeat("the check of the old etcd", OldMembers.ROUND, 0, members::look);
       jobs.repeat("the fence", OldMembers.ROUND, 0, guard::prove);

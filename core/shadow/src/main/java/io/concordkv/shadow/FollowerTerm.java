@@ -14,15 +14,16 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/// The time in which one follower owns a shadow: its id, and its report. Any thread may call it.
+/// An epoch of a replicator: the time in which it owns a shadow. Identifiers call it a `term`. This
+/// class holds the owner's ID and report. Any thread may call it.
 ///
-/// The follower keeps its figures here, and each update stores them. The phase and the fields of a
-/// switch always come from the stored report, since operators change them, too.
+/// The replicator keeps its figures here, and each update stores them. The phase and the fields of
+/// a switch always come from the stored report, since operators change them, too.
 public final class FollowerTerm {
-  /// Another follower takes the shadow after this time without an update.
+  /// Another replicator takes the shadow after this time without an update.
   static final Duration TAKEOVER = Duration.ofSeconds(5);
 
-  /// The bits of an owner that count the bases of one term.
+  /// The bits of an owner that count the bases of one epoch.
   private static final int BASE_BITS = 16;
 
   private static final int MAX_NOTE_LENGTH = 400;
@@ -40,14 +41,14 @@ public final class FollowerTerm {
   private volatile long confirmedNanos;
   private volatile long unmarkedNanos;
 
-  /// The shadow has ended, or belongs to another follower.
+  /// The shadow has ended, or belongs to another replicator.
   public static final class Ended extends RuntimeException {
     Ended() {
       super(null, null, false, false);
     }
   }
 
-  /// @param taken the state after the update that has made this follower the owner
+  /// @param taken the state after the update that has made this replicator the owner
   /// @param sentNanos a time before that update
   FollowerTerm(ShadowHost host, ShadowStore keyspace, ShadowStatus taken, long sentNanos) {
     this.keyspace = keyspace;
@@ -63,7 +64,8 @@ public final class FollowerTerm {
     return host.random().nextLong(1, 1L << (Long.SIZE - 1 - BASE_BITS)) << BASE_BITS;
   }
 
-  /// The owner for a new base. It excludes the commands that this term has sent before.
+  /// The owner for a new base. The shard then rejects the commands that were sent earlier in this
+  /// epoch.
   static long nextOwner(long owner) {
     long bases = (1L << BASE_BITS) - 1;
     return (owner & ~bases) | ((owner + 1) & bases);
@@ -82,13 +84,13 @@ public final class FollowerTerm {
     return known.getOwner();
   }
 
-  /// Fails unless neither another follower nor a forced rollback can have taken over yet. For
+  /// Fails unless neither another replicator nor a forced rollback can have taken over yet. For
   /// writes to etcd, which knows no owner.
   public void requireCurrent() {
     var limit = TAKEOVER.minusSeconds(1);
     if (host.hasPassed(confirmedNanos, limit) || phase() == Phase.SWITCHED) {
       throw new ShadowObstacle(
-          "this follower has lost contact with the keyspace, so another one may have taken over");
+          "this replicator has lost contact with the keyspace, so another one may have taken over");
     } else if (host.hasPassed(unmarkedNanos, limit)) {
       throw new ShadowObstacle("a rollback may have been forced, or etcd does not respond");
     }
@@ -101,7 +103,7 @@ public final class FollowerTerm {
 
   /// As [ShadowStore#update], with the present figures.
   ///
-  /// @throws Ended if this term is over
+  /// @throws Ended if this epoch is over
   public ShadowStatus update(Predicate<ShadowEdit> change) throws InterruptedException {
     updating.lock();
     try {

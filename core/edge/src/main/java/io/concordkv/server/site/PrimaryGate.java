@@ -180,8 +180,8 @@ public final class PrimaryGate implements ServerInterceptor, ServerFeature {
 
     @Override
     public void close(Status result, Metadata trailers) {
-      // A token holds in one cluster. While both refuse a call, its client must not log in to them
-      // in turn: it would soon give up.
+      // A token is valid in only one cluster. While both reject a call, its client must not log in
+      // to them alternately, because it would soon give up.
       boolean futileLogin =
           needsPrimary && !role.serves() && result.getCode() == Status.Code.UNAUTHENTICATED;
       var status = futileLogin ? ErrorStatuses.of(ErrorCode.NOT_PRIMARY) : result;
@@ -198,7 +198,7 @@ public final class PrimaryGate implements ServerInterceptor, ServerFeature {
     }
   }
 
-  /// Samples the state of the pair. Call it about once a second.
+  /// Samples the state of the replication between the clusters. Call it about once a second.
   @Override
   public void tick() {
     node.inspect(node.standby()::recentStatus, Reply.from(monitor::sample, _ -> {}));

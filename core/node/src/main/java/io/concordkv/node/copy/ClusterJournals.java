@@ -93,7 +93,7 @@ public final class ClusterJournals implements ClusterLink {
     context.env().loop().post(() -> protection.closeNewKeyspaces(close));
   }
 
-  /// Adds a call between the clusters of a pair.
+  /// Adds a call between primary and standby.
   public void register(ClusterCall call, Handler handler) {
     handlers.put(call, handler);
   }
@@ -172,7 +172,7 @@ public final class ClusterJournals implements ClusterLink {
 
   /// Does the periodic work. On the loop.
   ///
-  /// @param due the replicas whose turn it is
+  /// @param due the replicas whose periodic work is due
   public void sweep(Stream<JournalKeeper> due, boolean diskIsTight) {
     due.forEach(keeper -> keeper.trim(context, diskIsTight, this::overflowed));
     source.expireReaders();

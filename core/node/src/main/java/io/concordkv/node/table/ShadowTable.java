@@ -16,8 +16,8 @@ import io.concordkv.storage.engine.WriteBatch;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// The state of a keyspace that follows an etcd, or whose clients have come from one. No copy of
-/// the cluster gets it.
+/// The state of a keyspace that follows an etcd, or whose clients have come from one. Backups and
+/// standbys omit this state.
 public final class ShadowTable implements ReplicatedTable<ShadowCommand> {
   /// The row of the report. It can name keys of clients, so witnesses do not get it.
   public static final Bytes REPORT = ShardKeys.named("shadow/report").finish();
@@ -94,7 +94,7 @@ public final class ShadowTable implements ReplicatedTable<ShadowCommand> {
   }
 
   /// The error for a command of a client; null: the shadow allows it. Root can still turn
-  /// authentication off, which the follower never does.
+  /// authentication off, which the replicator never does.
   public @Nullable ErrorCode refusal(Command command) {
     boolean refused =
         command instanceof Command.Change

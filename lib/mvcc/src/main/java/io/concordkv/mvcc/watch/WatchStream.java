@@ -36,7 +36,7 @@ public final class WatchStream implements AutoCloseable {
   private final WatchSink sink;
   private final TreeMap<Long, RegisteredWatch> watches = new TreeMap<>();
 
-  /// The lagging watches by turn. Owned by the hub.
+  /// The lagging watches in queue order. Owned by the hub.
   final TreeMap<Long, RegisteredWatch> lagging = new TreeMap<>();
 
   private long nextId;
@@ -224,7 +224,7 @@ public final class WatchStream implements AutoCloseable {
     }
   }
 
-  /// Reports that the sink has room again.
+  /// Reports that the consumer has room again.
   public void drained() {
     if (closed) {
       return;

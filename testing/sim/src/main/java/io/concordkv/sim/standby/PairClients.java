@@ -92,7 +92,7 @@ final class PairClients {
             });
   }
 
-  /// The second cluster gets requests once it belongs to the pair.
+  /// The second cluster gets requests once it has become the standby.
   private SimSite site() {
     var site =
         random.nextBoolean() && first.other().is(pair -> pair.generation() > 0)
@@ -115,7 +115,8 @@ final class PairClients {
     boolean odd = first.nodes().contains(node);
     return Reply.from(
         answer -> {
-          // A member may not know the latest generation of its cluster. The clusters take turns.
+          // A member may not know the latest generation of its cluster. The clusters alternate as
+          // the primary.
           long known =
               (odd ? first : first.other())
                   .nodes().stream()
