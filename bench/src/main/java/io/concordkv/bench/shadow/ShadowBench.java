@@ -118,7 +118,7 @@ public final class ShadowBench {
   }
 
   /// Both clusters work at the same time, with half of the rate each. In alternating phases, the
-  /// follower would make the machine busier, and etcd's larger batches would hide its cost.
+  /// replicator would make the machine busier, and etcd's larger batches would hide its cost.
   private void measureCpu(ShadowPair followed, ShadowPair unfollowed) {
     var _ = PacedPuts.fill(unfollowed.etcd, sizes.getFirst());
     var with = new double[rounds];
@@ -135,7 +135,7 @@ public final class ShadowBench {
     var ratios =
         IntStream.range(0, rounds).mapToDouble(i -> with[i] / without[i]).sorted().toArray();
     row(
-        "CPU time of etcd for each put, without and with a follower",
+        "CPU time of etcd for each put, without and with a replicator",
         "%.0f and %.0f microseconds",
         median(without),
         median(with));

@@ -20,7 +20,8 @@ final class CopyRates {
   /// The samples of the last [#WINDOW], and one before them.
   private final List<Sample> samples = new ArrayList<>();
 
-  /// Reports the rates to the term, after the source was just seen at the revision `source`.
+  /// Adds the rates to the replicator's report, after the source was just seen at the revision
+  /// `source`.
   void report(ShadowParts parts, long source) {
     var term = parts.term();
     boolean loading = term.phase() == ShadowReport.Phase.LOADING;

@@ -18,7 +18,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// A sink that checks the order of the items, and keeps only their positions.
+/// A destination that checks the order of the items, and keeps only their positions.
 final class ModelSink implements RestoreSink {
   private final BooleanSupplier fails;
   private final TreeMap<Long, Long> positions = new TreeMap<>();

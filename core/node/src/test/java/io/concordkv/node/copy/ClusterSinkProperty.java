@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// The calls of a sink give a cluster exactly the appended items, the cut and the last catalog,
-/// although they are divided, lost, repeated and interrupted by new jobs.
+/// The calls of a [ClusterSink] give a cluster exactly the appended items, the cut and the last
+/// catalog, although they are divided, lost, repeated and interrupted by new jobs.
 final class ClusterSinkProperty {
   private static final RestoreSink.Plan PLAN =
       new RestoreSink.Plan("plan", RestoreSink.Scope.REPLACE, false, 0);
@@ -92,7 +92,7 @@ final class ClusterSinkProperty {
       return Bytes.EMPTY;
     }
 
-    /// Waits for the success of a method of the sink, and returns the number of its calls.
+    /// Waits for the success of a method of the destination, and returns the number of its calls.
     <T> int await(Consumer<Completion<T>> method) {
       var ends = new ArrayList<Object>();
       calls = 0;

@@ -124,7 +124,7 @@ final class ConsistentCutsTest {
     return new Operation.Put(key, key, 0, false, false, false);
   }
 
-  /// Writes to the shards in turn, so the revisions of one moment descend by at most one.
+  /// Writes to the shards round-robin, so the revisions of one moment descend by at most one.
   private void writeInTurn() {
     long shard = FIRST + acknowledged % SHARDS;
     long start = nanos();

@@ -52,7 +52,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// One cluster as the source, and another as the sink of a restore.
+/// One cluster as the source, and another as the destination of a restore.
 class ClusterCopyTest {
   private final TwoSites sites = new TwoSites(4096);
   private final SimSite east = sites.east;
