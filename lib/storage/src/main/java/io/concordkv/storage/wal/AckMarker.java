@@ -35,11 +35,16 @@ final class AckMarker implements AutoCloseable {
   static AckMarker open(FileSystem files, String directory) {
     var path = directory + "/" + WalFormat.MARKER;
     var marker = new AckMarker(files.open(path, Mode.WRITE));
-    marker.load();
-    if (!marker.known) {
-      marker.file.preallocate(FILE_BYTES);
+    try {
+      marker.load();
+      if (!marker.known) {
+        marker.file.preallocate(FILE_BYTES);
+      }
+      return marker;
+    } catch (Error | RuntimeException e) {
+      marker.close();
+      throw e;
     }
-    return marker;
   }
 
   /// Reads the marker of a log without opening it for writes. Null if there is no valid marker.

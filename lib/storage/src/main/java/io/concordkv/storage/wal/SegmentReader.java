@@ -89,6 +89,18 @@ final class SegmentReader implements AutoCloseable {
   /// complete group. Null if there is none.
   static @Nullable SegmentReader salvage(FileSystem files, String path, long first) {
     var file = files.open(path, Mode.READ);
+    SegmentReader reader = null;
+    try {
+      reader = salvage(file, first);
+      return reader;
+    } finally {
+      if (reader == null) {
+        file.close();
+      }
+    }
+  }
+
+  private static @Nullable SegmentReader salvage(StoredFile file, long first) {
     if (file.size() > WalFormat.SEGMENT_HEADER_BYTES) {
       var any = new SegmentReader(file, new SegmentHeader(0, first, 0, 0), WINDOW_BYTES);
       for (long at = any.magic(first); at >= 0; at = any.magic(at + 1)) {
@@ -102,7 +114,6 @@ final class SegmentReader implements AutoCloseable {
         }
       }
     }
-    file.close();
     return null;
   }
 

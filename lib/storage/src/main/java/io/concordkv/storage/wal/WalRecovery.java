@@ -49,6 +49,21 @@ record WalRecovery(
       }
     }
     var marker = AckMarker.open(files, directory);
+    try {
+      return recover(files, directory, marker, firsts, replay, damaged);
+    } catch (Error | RuntimeException e) {
+      marker.close();
+      throw e;
+    }
+  }
+
+  private static WalRecovery recover(
+      FileSystem files,
+      String directory,
+      AckMarker marker,
+      List<Long> firsts,
+      ObjLongConsumer<WalRecord> replay,
+      Consumer<WalDamage> damaged) {
     files.syncDirectory(directory);
     if (firsts.isEmpty()) {
       if (marker.position() > 0) {

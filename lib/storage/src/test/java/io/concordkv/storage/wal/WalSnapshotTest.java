@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.FileSystem;
+import io.concordkv.testkit.SimDisk;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -265,5 +266,26 @@ class WalSnapshotTest {
       world.disk().corrupt(segments().getFirst(), 1000, 0x55);
       assertThatThrownBy(() -> read(snapshot)).isInstanceOf(CorruptionError.class);
     }
+  }
+
+  @Test
+  void an_opening_that_fails_at_any_read_leaves_no_file_open() {
+    fill();
+    world.kill();
+    world.disk().corrupt(segments().get(1), 0, 0x55);
+    var env = world.simulation.env("n");
+    var found = new ArrayList<WalRecord>();
+
+    for (int read = 1; ; read++) {
+      found.clear();
+      world.disk().failNth(SimDisk.Call.READ, read);
+      try {
+        Wal.open(env, WalWorld.DIRECTORY, OPTIONS, found::add).close();
+        break;
+      } catch (FileException _) {
+        assertThat(world.disk().openFiles("wal/")).as("after read %d", read).isZero();
+      }
+    }
+    assertThat(found).isEqualTo(written());
   }
 }

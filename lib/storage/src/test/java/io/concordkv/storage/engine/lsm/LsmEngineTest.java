@@ -1,8 +1,10 @@
 package io.concordkv.storage.engine.lsm;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.base.env.FileException;
 import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.engine.EngineContract;
 import io.concordkv.storage.engine.KeyRange;
@@ -273,5 +275,26 @@ final class LsmEngineTest extends EngineContract {
         .filter(path -> !path.endsWith("CURRENT"))
         .mapToLong(path -> disk.content(path).length)
         .sum();
+  }
+
+  @Test
+  void a_failed_copy_of_a_local_file_for_a_snapshot_leaves_no_file_open() {
+    var world = new Simulation(1);
+    var engine = LsmEngine.openDeterministic(world.env("n"), "engine", TinyOptions.PLAIN);
+    engine.write(new WriteBatch().put(Bytes.of("k"), Bytes.of("v")).mark(1));
+    engine.rotateMemtable();
+    world.runFor(Duration.ofSeconds(1));
+
+    try (var sent = engine.frozenFiles()) {
+      var files = engine.fileReplacement();
+      files.begin(sent.description());
+      files.addOwn(Objects.requireNonNull(sent.next(1)).bytes());
+      var second = Objects.requireNonNull(sent.next(1)).bytes();
+      long open = world.disk("n").openFiles(".sst");
+      world.disk("n").failReads(".sst", 1);
+      assertThatThrownBy(() -> files.add(second)).isInstanceOf(FileException.class);
+      files.abandon();
+      assertThat(world.disk("n").openFiles(".sst")).isEqualTo(open);
+    }
   }
 }

@@ -188,16 +188,21 @@ public final class FileReplacement {
     store.beforeFile();
     var fresh = store.files().open(path, FileSystem.Mode.CREATE);
     written.add(path);
-    for (long done = 0; done < offset; ) {
-      int length = (int) Math.min(MAX_PIECE_BYTES, offset - done);
-      var piece = read(ownPath(next), done, length);
-      if (piece == null) {
-        throw new CorruptionError(ownPath(next), done, "the file has become shorter");
+    try {
+      for (long done = 0; done < offset; ) {
+        int length = (int) Math.min(MAX_PIECE_BYTES, offset - done);
+        var piece = read(ownPath(next), done, length);
+        if (piece == null) {
+          throw new CorruptionError(ownPath(next), done, "the file has become shorter");
+        }
+        fresh.write(done, piece.toByteBuffer());
+        done += length;
       }
-      fresh.write(done, piece.toByteBuffer());
-      done += length;
+      return fresh;
+    } catch (Error | RuntimeException e) {
+      fresh.close();
+      throw e;
     }
-    return fresh;
   }
 
   private static FileCopies copy(ContentFile file, int number) {
