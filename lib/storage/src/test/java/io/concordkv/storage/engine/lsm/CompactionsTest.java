@@ -16,6 +16,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class CompactionsTest {
   private static final Duration MINUTE = Duration.ofMinutes(1);
@@ -272,6 +274,42 @@ final class CompactionsTest {
       settle();
       assertThat(engine.levels().all()).isEqualTo(engine.levels().level(0));
       assertThat(engine.levels().all()).allMatch(table -> table.info().tombstoneDensity() <= 342);
+    }
+  }
+
+  /// The compaction ends during the replacement, or waits for other engines until after it.
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_compaction_of_replaced_content_leaves_no_keys_and_no_files(boolean waits) {
+    for (int seed = 0; seed < (waits ? 1 : 30); seed++) {
+      var world = new Simulation(seed);
+      var env = world.env("n");
+      var engine = LsmEngine.open(env, "engine", TinyOptions.COMPRESSED);
+      var turns = engine.caches().compactions();
+      var taken = new ArrayList<Runnable>();
+      for (int i = 0; waits && taken.size() == i; i++) {
+        turns.acquire(() -> taken.add(turns::release));
+      }
+      for (int i = 0; i < 200 || engine.compactions.running().tasks().isEmpty(); i++) {
+        put(engine, 1000, 60);
+        world.runFor(Duration.ofNanos(30_000));
+      }
+      var key = Bytes.of("new");
+      var replacement = engine.replacement();
+      replacement.add(key, key);
+      replacement.seal();
+
+      engine.replaceWith(replacement, ++mark, () -> {});
+      world.runFor(MINUTE);
+      List.copyOf(taken).forEach(Runnable::run);
+      world.runFor(MINUTE);
+
+      assertThat(read(engine)).isEqualTo(Map.of(key, key));
+      assertThat(env.files().list("engine")).filteredOn(name -> name.endsWith(".sst")).hasSize(1);
+      world.powerCut("n");
+      try (var again = LsmEngine.open(world.env("n"), "engine", TinyOptions.PLAIN)) {
+        assertThat(read(again)).isEqualTo(Map.of(key, key));
+      }
     }
   }
 }
