@@ -441,4 +441,18 @@ final class GroupLogTest {
           .isEqualTo(expected.equals("suspect"));
     }
   }
+
+  /// The entries up to the trim were in a deleted segment, or replaced those of the run there.
+  @ParameterizedTest
+  @ValueSource(longs = {6, 9, 12})
+  void a_trim_drops_an_earlier_loose_run_that_does_not_lead_to_it(long last) {
+    var state = new SnapshotMark(new LogPosition(9, 2), VOTERS);
+
+    var log = replay(List.of(append(4, last, 1), new LogRecord.Trimmed(state), VOTE));
+
+    var recovery = recover(log, state);
+    assertThat(recovery.start()).isEqualTo(state);
+    assertThat(recovery.entries()).isEmpty();
+    assertThat(recovery.suspect()).isFalse();
+  }
 }

@@ -39,11 +39,15 @@ final class ListMachine implements StateMachine {
   int partsKept;
   int sinksAbandoned;
   boolean slow;
+  boolean slowInstall;
 
   /// While true, nothing is applied.
   boolean stuck;
 
   boolean flushes = true;
+
+  /// The entry that meets damage and ends its batch, until an installation; 0: none.
+  long damagedAt;
 
   ListMachine(Env env, Configuration founders) {
     this(env, founders, "state");
@@ -144,6 +148,10 @@ final class ListMachine implements StateMachine {
 
   private void apply(List<Entry> entries, SnapshotMark after) {
     for (var entry : entries) {
+      if (entry.index() == damagedAt) {
+        return;
+      }
+      applied = new SnapshotMark(entry.position(), applied.configuration());
       if (entry.kind() == Entry.Kind.COMMAND) {
         commands.add(entry.payload().toUtf8());
       } else if (entry.kind() == Entry.Kind.CONFIGURATION) {
@@ -216,6 +224,7 @@ final class ListMachine implements StateMachine {
       @Override
       public void install(SnapshotMark mark, Runnable done) {
         snapshotsInstalled++;
+        damagedAt = 0;
         flushing = true;
         env.workers()
             .run(
@@ -230,7 +239,11 @@ final class ListMachine implements StateMachine {
                   Check.that(applied.equals(mark), "a snapshot is what it was announced as");
                   durable = mark.last().index();
                   flushing = false;
-                  done.run();
+                  if (slowInstall) {
+                    env.loop().after(Duration.ofMillis(3), done);
+                  } else {
+                    done.run();
+                  }
                 });
       }
 

@@ -252,4 +252,57 @@ final class SnapshotInstallerTest {
 
     assertThat(member.machine().snapshotsTaken).isEqualTo(damaged ? 0 : 1);
   }
+
+  @ParameterizedTest
+  @ValueSource(longs = {6, 7})
+  void a_state_replaces_the_rest_of_a_batch_that_meets_damage_while_it_waits(long damagedAt) {
+    member.machine().stuck = true;
+    member.machine().damagedAt = damagedAt;
+    append(6, 8, 8);
+    var id = new StreamId(TERM, 1);
+    assertThat(offer(id, 10)).isEqualTo(State.GOING_ON);
+
+    member.machine().stuck = false;
+    settle();
+
+    assertThat(outcome(id)).isEqualTo(State.INSTALLED);
+    append(11, 11, 11);
+    assertContinuesFrom(11);
+  }
+
+  @Test
+  void a_state_that_becomes_complete_during_a_repair_is_discarded_and_can_be_sent_again() {
+    var repair = damage();
+    assertThat(offer(repair, 7)).isEqualTo(State.GOING_ON);
+    var late = new StreamId(TERM, 1);
+    stream(late, 12);
+    member.machine().slowInstall = true;
+    member.env().stallBackground(Duration.ofMillis(150));
+    settle();
+
+    append(6, 7, 7);
+
+    assertThat(outcome(repair)).isEqualTo(State.INSTALLED);
+    assertThat(outcome(late)).isEqualTo(State.GOING_ON);
+    assertThat(member.machine().sinksAbandoned).isOne();
+    assertContinuesFrom(7);
+    assertThat(offer(new StreamId(TERM, 2), 12)).isEqualTo(State.INSTALLED);
+    assertContinuesFrom(12);
+  }
+
+  @Test
+  void the_entries_of_an_interrupted_batch_do_not_take_the_applied_index_back() {
+    var machine = new ListMachine(peerEnv, VOTERS);
+    var applied = new ArrayList<Entry>();
+    var applier = new EntryApplier(machine, 0, (batch, _, _) -> applied.addAll(batch));
+    machine.slow = true;
+    machine.damagedAt = 3;
+    applier.add(entries(1, 4));
+
+    applier.pause(() -> applier.resume(new SnapshotMark(entry(10).position(), VOTERS)));
+    settle();
+
+    assertThat(applier.reported()).isEqualTo(10);
+    assertThat(applied).isEmpty();
+  }
 }
