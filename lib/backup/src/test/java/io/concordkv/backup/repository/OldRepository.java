@@ -27,6 +27,11 @@ final class OldRepository implements ObjectStore {
   SourceIdentity source = new SourceIdentity(new HistoryIds(2, 2, 2, false), List.of(), 0);
   boolean continuous = true;
   boolean adopts;
+  List<BackupIndex.Gap> gaps = List.of();
+
+  /// 0: the writers do not exclude each other.
+  long repositoryId = 1;
+
   private List<String> announced = List.of();
 
   /// Writes a base at `position`, and an upload with one record for each further reading of the
@@ -74,7 +79,7 @@ final class OldRepository implements ObjectStore {
               number == 0 ? List.of(catalog) : List.of(),
               List.of(data),
               0,
-              List.of(),
+              gaps,
               List.of(),
               evidence);
       var _ =
@@ -83,7 +88,7 @@ final class OldRepository implements ObjectStore {
               index
                   .write(new ByteWriter())
                   .bytes(Bytes.EMPTY)
-                  .u64(1)
+                  .u64(repositoryId)
                   .flag(adopts && number == 0)
                   .finish());
     }

@@ -223,4 +223,65 @@ final class OldRepositoryTest {
     assertThat(at(13).backup()).isEqualTo(later);
     assertThat(at(13).gap()).isPresent();
   }
+
+  @ParameterizedTest
+  @CsvSource({"0, 11, true", "0, 12, false", "1, 11, false"})
+  void two_histories_at_one_time_are_a_fork_unless_only_a_wrong_clock_explains_them(
+      long repositoryId, long startHour, boolean forked) {
+    old.repositoryId = repositoryId;
+    var _ = backup(1, 10, 12);
+    old.source = new SourceIdentity(new HistoryIds(2, 4, 4, false), List.of(), 0);
+    var _ = old.backup(1_000_000_030, startHour * HOUR - ClockDoubts.SKEW_MILLIS, 13 * HOUR);
+
+    assertThat(BackupForks.of(old.repository).problem().isPresent()).isEqualTo(forked);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    // continuous future backup, continuous successors, start of the last one, whether it expires
+    "true, true, 14, true",
+    "false, false, 14, true",
+    "true, false, 14, false",
+    "true, true, 100, false"
+  })
+  void a_future_backup_expires_only_after_an_equal_successor_and_under_a_plausible_clock(
+      boolean continuous, boolean successors, long lastHour, boolean expires) {
+    old.continuous = continuous;
+    var future = backup(1, 99);
+    old.continuous = successors;
+    var expired = List.of(future, backup(5, 10), backup(6, 11));
+    var _ = backup(8, 12);
+    var _ = backup(9, lastHour);
+
+    assertThat(expired(7, 20)).isEqualTo(expired.subList(expires ? 0 : 1, 3));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"14, '', true", "14, running, true", "14, other, false", "11, running, false"})
+  void a_schedule_overtakes_an_adopting_single_backup_only_if_it_has_continued(
+      long endHour, String lease, boolean overtakes) {
+    var other = backup(40, 5);
+    var running = backup(50, 10, endHour);
+    old.continuous = false;
+    old.adopts = true;
+    var adopting = backup(1, 12);
+    if (!lease.isEmpty()) {
+      old.schedule(lease.equals("running") ? running : other);
+    }
+
+    assertThat(BackupOrder.of(old.repository).newest()).isEqualTo(overtakes ? running : adopting);
+  }
+
+  @Test
+  void a_gap_is_joined_with_the_repeated_times_that_overlap_it() {
+    old.gaps =
+        List.of(
+            new BackupIndex.Gap(9 * HOUR, 13 * HOUR, List.of(1L)),
+            new BackupIndex.Gap(19 * HOUR, 22 * HOUR, List.of(1L)));
+    var _ = backup(1, 8, 10, 20, 12, 21, 23);
+
+    for (long hour : List.of(10, 15, 21)) {
+      assertThat(at(hour).gap()).contains(new BackupIndex.Gap(9 * HOUR, 22 * HOUR));
+    }
+  }
 }
