@@ -8,6 +8,7 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryReservation;
 import io.concordkv.base.budget.MemoryUse;
+import io.concordkv.mvcc.Addition;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.RangeQuery;
@@ -25,16 +26,22 @@ import io.concordkv.node.cluster.KeyspaceDescriptor.HashInput;
 import io.concordkv.node.cluster.KeyspaceDescriptor.Partitioning;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.command.FinalizeUpgrade;
+import io.concordkv.node.command.ForgetResults;
 import io.concordkv.node.command.WriteKey;
 import io.concordkv.node.intent.WriteResults;
 import io.concordkv.node.protocol.ClusterFeature;
+import io.concordkv.node.transaction.CommitRequest;
+import io.concordkv.txn.Priority;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Copies of writes at any member and at any time.
 final class KeyedWritesTest {
@@ -317,10 +324,11 @@ final class KeyedWritesTest {
         .toList();
   }
 
-  @Test
-  void both_halves_of_a_split_know_the_results_and_count_their_own_keys() {
-    var node = nodes.one("n0").node();
-    node.keyspaces()
+  private HostedShard createParts() {
+    nodes
+        .one("n0")
+        .node()
+        .keyspaces()
         .create(
             "parts",
             KeyspaceSettings.DEFAULT,
@@ -328,7 +336,13 @@ final class KeyedWritesTest {
             1,
             Reply.ofCluster(_ -> {}, _ -> {}));
     pass(Duration.ofSeconds(3));
-    var parent = shards().getFirst();
+    return shards().getFirst();
+  }
+
+  @Test
+  void both_halves_of_a_split_know_the_results_and_count_their_own_keys() {
+    var node = nodes.one("n0").node();
+    var parent = createParts();
     for (int i = 0; i < 20; i++) {
       var _ = first(generated(i, 1)).send(parent, put("k" + i, "")).await(nodes);
     }
@@ -357,5 +371,65 @@ final class KeyedWritesTest {
       deleted += ((Result.Deleted) first("clear").send(half, clear).await(nodes)).count();
     }
     assertThat(deleted).isEqualTo(8);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, UPGRADE_NOT_FINALIZED", "true, TIMEOUT"})
+  void a_held_feature_does_not_deny_a_commit_that_may_have_been_applied(
+      boolean resent, ErrorCode expected) {
+    holdUpgrade();
+    var add = new Addition(Bytes.of("k"), 1, 0, 9);
+    var part =
+        new CommitRequest.Part(
+            KeyspaceDescriptor.DEFAULT.id(),
+            Principal.NOBODY,
+            List.of(),
+            List.of(add.condition()),
+            List.of(add.put()));
+    var key = Bytes.wrap(new byte[CommitRequest.KEY_BYTES]);
+    var request = new CommitRequest(List.of(part), Priority.NORMAL, null, key, resent, 10_000);
+    var ends = new ArrayList<Object>();
+
+    var transactions = nodes.one("n0").node().transactions();
+    transactions.commit(request, Reply.from(ends::add, error -> ends.add(error.code())));
+    pass(Duration.ofSeconds(1));
+
+    assertThat(ends).containsExactly(expected);
+    assertThat(nodes.keys(nodes.one("n0"))).isZero();
+  }
+
+  @Test
+  void a_frozen_shard_sends_a_copy_to_its_halves() {
+    var parent = createParts();
+    var swap = new Operation.Put(Bytes.of("k"), Bytes.of("2"), 0, true, false, false);
+    var _ = first("a").send(parent, put("k", "1")).await(nodes);
+    var response = first("b").send(parent, swap).await(nodes);
+
+    nodes.one("n0").node().splits().begin(parent.id(), Reply.ofCluster(_ -> {}, _ -> {}));
+    nodes.until("it freezes", () -> !parent.stateMachine().tables().split().serves());
+
+    assertThat(first("b").send(parent, swap).await(nodes)).isEqualTo(ErrorCode.SHARD_IS_SPLIT);
+    pass(Duration.ofSeconds(10));
+    assertThat(shards().stream().map(half -> first("b").send(half, swap).await(nodes)))
+        .containsOnlyOnce(response);
+  }
+
+  /// The stalled logs commit both copies and the deletion together.
+  @Test
+  void a_copy_gets_its_response_before_the_next_entry_deletes_the_result() {
+    var leader = nodes.leader();
+    var shard = leader.node().defaultShard();
+    NAMES.forEach(name -> nodes.one(name).env().stallLog(Duration.ofMillis(50)));
+    var _ = first("filler").send(shard, put("other", ""));
+    pass(Duration.ofMillis(10));
+    var copies = Stream.generate(() -> first("a").send(shard, put("k", ""))).limit(2).toList();
+    pass(Duration.ofMillis(10));
+    long applied = shard.stateMachine().applied().last().index();
+    leader.submitWithoutGate(new ForgetResults(applied + 3, true));
+
+    assertThat(copies.stream().map(each -> each.await(nodes))).containsExactly(at(3), at(3));
+    pass(Duration.ofSeconds(1));
+    assertThat(resend("a", 1100, put("k", ""))).isEqualTo(ErrorCode.OUTCOME_FORGOTTEN);
+    assertThat(shard.stateMachine().store().revision()).isEqualTo(3);
   }
 }

@@ -212,4 +212,24 @@ final class CheckedCommitTest {
     assertThat(run(keyspaces.request(take(shop), put(orders, "a", "")))).isEqualTo("OUT_OF_BOUNDS");
     assertThat(steps.requests).as("no condition").isOne();
   }
+
+  /// The steps are the commit, its response, the check, its response, and the read of the stock.
+  @ParameterizedTest
+  @CsvSource({
+    "2, KEYSPACE_NOT_FOUND",
+    "3, KEYSPACE_NOT_FOUND",
+    "4, KEYSPACE_NOT_FOUND",
+    "5, OUT_OF_BOUNDS"
+  })
+  void a_keyspace_that_is_dropped_during_the_check_gives_no_unproven_error(int step, String error) {
+    steps.holdsResponses = true;
+    steps.before.put(
+        step,
+        () -> {
+          node().keyspaces().drop("orders", Reply.ofCluster(_ -> {}, _ -> {}));
+          keyspaces.nodes.until("it is dropped", () -> steps.map().keyspace("orders") == null);
+        });
+
+    assertThat(run(order().sentAgain())).isEqualTo(error);
+  }
 }

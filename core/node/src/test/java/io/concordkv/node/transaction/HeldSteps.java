@@ -12,6 +12,7 @@ import io.concordkv.mvcc.Span;
 import io.concordkv.node.HostedShard;
 import io.concordkv.node.Node;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.api.RequestStep;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.txn.TransactionRank;
 import java.util.ArrayDeque;
@@ -33,6 +34,9 @@ final class HeldSteps implements Transactions, ExpiringCommit.Host {
   final List<Long> revoked = new ArrayList<>();
   int requests;
   int failingReads;
+
+  /// Whether the response to a commit is held back, too, and counts as a request.
+  boolean holdsResponses;
 
   /// The error of all grants; null: they succeed.
   @Nullable ErrorCode grantError;
@@ -102,7 +106,12 @@ final class HeldSteps implements Transactions, ExpiringCommit.Host {
 
   @Override
   public void commit(CommitRequest request, Reply<CommitOutcome> reply) {
-    held.add(() -> node().transactions().commit(request, reply));
+    var late =
+        new RequestStep<CommitOutcome>(
+            reply,
+            outcome -> held.add(() -> reply.done(outcome)),
+            error -> held.add(() -> reply.failed(error)));
+    held.add(() -> node().transactions().commit(request, holdsResponses ? late : reply));
   }
 
   @Override

@@ -9,6 +9,7 @@ import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.HostedShard;
 import io.concordkv.node.TestNodes;
+import io.concordkv.node.api.LeaderRules;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.auth.Principal;
@@ -17,6 +18,7 @@ import io.concordkv.node.command.CommitKey;
 import io.concordkv.txn.AttemptResult;
 import io.concordkv.txn.CommitAttempt;
 import io.concordkv.txn.Priority;
+import io.concordkv.txn.ShardTransactions;
 import io.concordkv.txn.StepResult;
 import io.concordkv.txn.TransactionId;
 import io.concordkv.txn.TransactionMessage;
@@ -144,5 +146,36 @@ final class StaleLeaderTest {
 
     assertThat(shard.state().hasIntent(id)).isFalse();
     assertThat(pendingAtEnd).containsExactly(true);
+  }
+
+  @Test
+  void a_full_coordinator_does_not_deny_an_attempt_that_may_have_committed() {
+    var parts = List.of(put(keyspaces.create("b").shard()), put(shard.id()));
+    var map = leader.node().defaultShard().stateMachine().shardMap();
+    var lost =
+        new LedShard.Sender() {
+          @Override
+          public void send(LedShard from, long to, TransactionMessage message) {}
+
+          @Override
+          public void send(long to, LockMessage message) {}
+
+          @Override
+          public void sendToGateway(long from, long node, LockMessage message) {}
+        };
+    var polls = new ShardPolls(leader.env(), 1, (_, _) -> {});
+    var led = new LedShard(shard, term, leader.env(), LeaderRules.DEFAULT, lost, () -> map, polls);
+    var results = new ArrayList<AttemptResult>();
+
+    for (int i = 0; i < ShardTransactions.MAX_RUNNING + 2; i++) {
+      var rank = new TransactionRank(Priority.NORMAL, 1, 1, i);
+      boolean resent = i > ShardTransactions.MAX_RUNNING;
+      led.begin(i, new CommitAttempt(rank, key(i, 5), resent, false, parts, 0), results::add);
+    }
+
+    assertThat(results)
+        .containsExactly(
+            new AttemptResult.Refused(ErrorCode.TOO_MANY_REQUESTS),
+            new AttemptResult.Interrupted());
   }
 }
