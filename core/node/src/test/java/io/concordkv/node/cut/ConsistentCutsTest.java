@@ -263,21 +263,24 @@ final class ConsistentCutsTest {
     assertThat(probes).as("it needs a second attempt").hasPositiveValue();
   }
 
+  /// An intent that no coordinator ends.
+  private Command.Prepare prepare(long shard) {
+    var part = new Operation.GuardedCommit(List.of(), List.of(put(shard)), List.of());
+    return new Command.Prepare(
+        new TransactionId(FIRST, 1000, 1), new TransactionRank(Priority.NORMAL, 0, 0, 0), part);
+  }
+
   @Test
   void an_intent_under_a_new_leader_invalidates_the_attempt() {
     long shard = remoteShard();
     var heir = replica(leader(FIRST), shard);
     long heirId = nodes.one(leader(FIRST)).node().id();
-    var part = new Operation.GuardedCommit(List.of(), List.of(put(shard)), List.of());
-    var prepare =
-        new Command.Prepare(
-            new TransactionId(FIRST, 1000, 1), new TransactionRank(Priority.NORMAL, 0, 0, 0), part);
 
     var cut =
         startWith(() -> {
           assertThat(replica(leader(shard), shard).replica().transferLeadership(heirId)).isTrue();
           nodes.until("it leads", () -> heir.steps().leadership().here());
-          assertThat(heir.steps().propose(prepare, Principal.CLUSTER, _ -> {})).isNull();
+          assertThat(heir.steps().propose(prepare(shard), Principal.CLUSTER, _ -> {})).isNull();
         });
 
     assertThatThrownBy(() -> await(cut))
@@ -402,5 +405,55 @@ final class ConsistentCutsTest {
     run(5000);
     assertThatThrownBy(() -> await(start("n0")))
         .hasMessageContaining("shard " + FIRST + " did not respond");
+  }
+
+  /// Collects the reports of a shard's current leader.
+  private List<CutMessage.Report> reportsOf(long shard) {
+    var reports = new ArrayList<CutMessage.Report>();
+    nodes.one(leader(shard)).rewrites =
+        frame -> {
+          if (message(frame) instanceof CutMessage.Report report && report.shard() == shard) {
+            reports.add(report);
+          }
+          return frame;
+        };
+    return reports;
+  }
+
+  @Test
+  void a_leader_without_a_quorum_does_not_answer_the_probe() {
+    long shard = remoteShard();
+    var reports = reportsOf(shard);
+    nodes.one(leader(shard)).delays =
+        (_, frame) -> Duration.ofMinutes(message(frame) == null ? 1 : 0);
+
+    var cut = start("n0");
+    run(1500);
+
+    assertThat(reports).isEmpty();
+    delay(0, _ -> false);
+    assertThat(await(cut)).containsOnly(1L);
+  }
+
+  @Test
+  void a_leader_that_is_deposed_while_it_waits_for_an_intent_fails_the_attempt_at_once() {
+    long shard = remoteShard();
+    var reports = reportsOf(shard);
+    assertThat(
+            replica(leader(shard), shard)
+                .steps()
+                .propose(prepare(shard), Principal.CLUSTER, _ -> {}))
+        .isNull();
+    run(20);
+    var cut = start("n0");
+    run(20);
+    assertThat(reports).isEmpty();
+
+    long heir = nodes.one(leader(FIRST)).node().id();
+    assertThat(replica(leader(shard), shard).replica().transferLeadership(heir)).isTrue();
+    run(50);
+
+    assertThat(reports).extracting(CutMessage.Report::revision).containsExactly(0L);
+    assertThat(cut).isNotDone();
   }
 }
