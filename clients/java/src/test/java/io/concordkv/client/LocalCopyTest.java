@@ -123,4 +123,20 @@ final class LocalCopyTest extends ScriptedClient {
     member.registerWatch(6, 6).send(putEvent("a", "1", 6));
     assertThat(opened.states.take()).isEqualTo(new State(List.of(pair("a", "1", 6)), true));
   }
+
+  /// A restore can lower the revision of a keyspace.
+  @Test
+  void a_copy_gets_events_after_a_reload_at_a_lower_revision() throws Exception {
+    member.on(RANGE, responding(page(9)), responding(page(2)));
+    var opened = open(100);
+    opened.stream.send(ScriptedMember.compacted(8));
+    assertThat(opened.states.take()).isEqualTo(new State(List.of(), true));
+    var stream = member.registerWatch(0, 2);
+    assertThat(opened.states.take()).isEqualTo(new State(List.of(), false));
+
+    stream.send(putEvent("a", "1", 3));
+    stream.send(putEvent("b", "2", 10));
+
+    assertThat(opened.states.take()).isEqualTo(new State(List.of(pair("a", "1", 3)), false));
+  }
 }

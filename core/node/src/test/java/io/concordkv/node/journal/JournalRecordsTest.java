@@ -92,4 +92,11 @@ final class JournalRecordsTest {
                 true,
                 nothing));
   }
+
+  /// The index of the source's log would delete other idempotency keys in the copy.
+  @Test
+  void a_deletion_of_records_is_copied_without_its_log_index() {
+    assertThat(JournalRecords.effect(new Command.Forget(List.of(ID), 40), new StepResult.Done(2)))
+        .isEqualTo(new Command.Forget(List.of(ID), 0));
+  }
 }
