@@ -74,22 +74,22 @@
     <!-- The version in netty-bom. -->
     <tcnative.version>2.0.86.Final</tcnative.version>
     <gson.version>2.14.0</gson.version>
-    <lz4.version>1.13.0</lz4.version>
+    <lz4.version>1.17.1</lz4.version>
     <aircompressor.version>3.6</aircompressor.version>
     <fastcsv.version>4.4.0</fastcsv.version>
     <re2j.version>1.8</re2j.version>
     <picocli.version>4.7.7</picocli.version>
     <jline.version>4.5.0</jline.version>
-    <jackson.version>3.2.4</jackson.version>
+    <jackson.version>3.3.1</jackson.version>
     <snakeyaml.version>3.0.1</snakeyaml.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <logback.version>1.6.6</logback.version>
+    <logback.version>1.6.10</logback.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <lucene.version>10.6.0</lucene.version>
     <opentelemetry.version>1.68.0</opentelemetry.version>
     <sketches.version>0.8.3</sketches.version>
-    <jose.version>10.10</jose.version>
+    <jose.version>10.11.1</jose.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <prometheus.version>1.8.0</prometheus.version>
     <aws.version>2.59.7</aws.version>
@@ -97,14 +97,14 @@
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
     <guava-testlib.version>33.6.0-jre</guava-testlib.version>
-    <archunit.version>1.5.0</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <jetcd.version>0.8.7</jetcd.version>
     <!-- The BOM of Spring Boot would be loaded by each build of any module. `make test-spring` runs with its versions. -->
-    <boot.version>4.2.0</boot.version>
-    <spring.version>7.1.0</spring.version>
-    <cloud.version>5.1.0</cloud.version>
-    <integration.version>7.2.0</integration.version>
-    <micrometer.version>1.18.0</micrometer.version>
+    <boot.version>4.2.1</boot.version>
+    <spring.version>7.1.1</spring.version>
+    <cloud.version>5.1.1</cloud.version>
+    <integration.version>7.2.1</integration.version>
+    <micrometer.version>1.18.1</micrometer.version>
 
     <!-- These are for tests that Maven runs itself. Tests read: where the checkout is, how golden files are treated, which seeds run. -->
     <golden>check</golden>
@@ -179,7 +179,7 @@
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-nop</artifactId><version>${slf4j.version}</version></dependency>
       <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>${logback.version}</version></dependency>
       <dependency><groupId>at.favre.lib</groupId><artifactId>bcrypt</artifactId><version>${bcrypt.version}</version></dependency>
-      <dependency><groupId>com.unboundid</groupId><artifactId>unboundid-ldapsdk</artifactId><version>7.0.6</version></dependency>
+      <dependency><groupId>com.unboundid</groupId><artifactId>unboundid-ldapsdk</artifactId><version>7.0.7</version></dependency>
       <dependency><groupId>org.apache.lucene</groupId><artifactId>lucene-core</artifactId><version>${lucene.version}</version></dependency>
       <dependency><groupId>org.apache.lucene</groupId><artifactId>lucene-analysis-common</artifactId><version>${lucene.version}</version></dependency>
       <dependency><groupId>org.apache.lucene</groupId><artifactId>lucene-analysis-icu</artifactId><version>${lucene.version}</version></dependency>
