@@ -42,16 +42,17 @@ unity='-DCMAKE_UNITY_BUILD=ON -DCMAKE_UNITY_BUILD_BATCH_SIZE=0'
 
 if [ "${1:-}" = --lint ]; then
   find include src tests -name '*.?pp' -exec clang-format --dry-run --Werror {} +
-  # The driver of the contract calls nearly every public function.
+  cmake -G Ninja -S . -B "$out/lint" $unity -DCMAKE_EXPORT_COMPILE_COMMANDS=ON >/dev/null
+  cmake --build "$out/lint" --target concordkv_messages concordkv_released
   releases=$(../released.sh)
   for commit in $releases; do
     old=$root/target/released/$commit
-    nice c++ -std=c++20 -fsyntax-only -I include -DCONCORDKV_HEADERS='""' \
-      "$old/examples/failover/counter.cpp" "$old/clients/cpp/tests/driver.cpp" ||
-      { echo "The C++ client breaks the programs of commit $commit." >&2; exit 1; }
+    # The first check compares all names, and the second the signatures that two programs use.
+    { "$out/lint/tests/concordkv_released" "$old/clients/cpp/include/concordkv" include/concordkv &&
+      nice c++ -std=c++20 -fsyntax-only -I include -DCONCORDKV_HEADERS='""' \
+        "$old/examples/failover/counter.cpp" "$old/clients/cpp/tests/driver.cpp"; } ||
+      { echo "The C++ client breaks the API of commit $commit. Keep the old form, and add the new one beside it." >&2; exit 1; }
   done
-  cmake -G Ninja -S . -B "$out/lint" $unity -DCMAKE_EXPORT_COMPILE_COMMANDS=ON >/dev/null
-  cmake --build "$out/lint" --target concordkv_messages
   find "$out/lint" -name 'unity_*.cxx' -print0 |
     xargs -0 -n 1 -P "$jobs" nice clang-tidy -p "$out/lint" --quiet --config-file="$PWD/.clang-tidy"
   exit

@@ -23,7 +23,8 @@ for commit in $releases; do
   (cd "$old/clients/go" && apidiff -w api "$module")
   breaks=$(apidiff -incompatible "$old/clients/go/api" "$module" 2>"$old/apidiff.log") ||
     { cat "$old/apidiff.log" >&2 && exit 1; }
-  [ -z "$breaks" ] || { printf 'The Go client breaks the API of commit %s:\n%s\n' "$commit" "$breaks" >&2 && exit 1; }
+  [ -z "$breaks" ] ||
+    { printf '%s\n' "$breaks" "The Go client breaks the API of commit $commit. Keep the old form, and add the new one beside it." >&2 && exit 1; }
 done
 [ "${1:-}" != --lint ] || exit 0
 

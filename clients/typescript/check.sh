@@ -18,11 +18,12 @@ tsc -p test
 biome ci --error-on-warnings --colors=off
 publint --strict
 releases=$(../released.sh)
+remedy='Keep the old form, and add the new one beside it.'
 for commit in $releases; do
   old=../../target/released/$commit
   buf breaking ../../proto/src/main/protobuf --against "$old/proto/src/main/protobuf" ||
-    { echo "The .proto files break the API of commit $commit." >&2; exit 1; }
-  node test/released.mjs "$old" || { echo "The TypeScript client breaks the API of commit $commit." >&2; exit 1; }
+    { echo "The .proto files break the API of commit $commit. $remedy" >&2; exit 1; }
+  node test/released.mjs "$old" || { echo "The TypeScript client breaks the API of commit $commit. $remedy" >&2; exit 1; }
 done
 [ "${1:-}" != --lint ] || exit 0
 CONCORD_TEST_SERVER='' node --test-reporter=spec build/all.js

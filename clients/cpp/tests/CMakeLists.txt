@@ -35,3 +35,6 @@ target_link_libraries(concordkv_tests PRIVATE concordkv::concordkv gRPC::grpc++ 
 add_executable(concordkv_driver driver.cpp)
 target_compile_definitions(concordkv_driver PRIVATE CONCORDKV_HEADERS="${PROJECT_SOURCE_DIR}/include/concordkv")
 target_link_libraries(concordkv_driver PRIVATE concordkv::concordkv)
+
+add_executable(concordkv_released EXCLUDE_FROM_ALL released.cpp)
+target_compile_features(concordkv_released PRIVATE cxx_std_20)

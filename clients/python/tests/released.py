@@ -9,6 +9,7 @@ from pathlib import Path
 import griffe
 
 INTERNAL_PARAMETERS = ("calls", "inner", "receiver", "runs")
+REMEDY = "Keep the old form, and add the new one beside it."
 
 
 def load(client: Path) -> griffe.Object | griffe.Alias:
@@ -36,4 +37,4 @@ if __name__ == "__main__":
     current = load(Path(__file__).resolve().parent.parent)
     breaks = [each.explain() for each in griffe.find_breaking_changes(load(released / "clients/python"), current)]
     if breaks:
-        sys.exit("\n".join([f"The Python client breaks the API of commit {released.name}:", *breaks]))
+        sys.exit("\n".join([*breaks, f"The Python client breaks the API of commit {released.name}. {REMEDY}"]))

@@ -55,7 +55,7 @@ final class IndependentPutsProperty {
     try (var member = new ScriptedMember();
         var client = ConcordClient.open(member.options())) {
       member.on(method, IndependentPutsProperty::serve);
-      for (int seed = 1; seed <= 8; seed++) {
+      for (int seed : Seeds.upTo(8)) {
         var random = new SplittableRandom(seed);
         var puts = new ArrayList<PutRequest>();
         var sent = new ArrayList<PutRequest>();

@@ -49,7 +49,7 @@ final class RenewalStreamProperty {
             1,
             3600,
             System.nanoTime());
-    for (int seed = 1; seed <= 6; seed++) {
+    for (int seed : Seeds.upTo(6)) {
       var random = new SplittableRandom(seed);
       var renewals = new RenewalStream(calls, nowNanos::get);
       renewals.add(lease);

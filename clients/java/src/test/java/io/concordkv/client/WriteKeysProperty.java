@@ -12,7 +12,7 @@ final class WriteKeysProperty {
   @Test
   void a_write_gets_the_latest_free_slot_with_a_higher_number_or_a_new_slot() {
     int dropped = 0;
-    for (int seed = 1; seed <= 100; seed++) {
+    for (int seed : Seeds.upTo(100)) {
       var random = new SplittableRandom(seed);
       int capacity = random.nextInt(4);
       var keys = new WriteKeys(capacity);

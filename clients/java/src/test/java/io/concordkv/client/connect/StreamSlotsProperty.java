@@ -2,6 +2,7 @@ package io.concordkv.client.connect;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.client.Seeds;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -53,7 +54,7 @@ final class StreamSlotsProperty {
   @Test
   void waiting_calls_are_admitted_as_from_a_list() {
     int abandoned = 0;
-    for (int seed = 1; seed <= 100; seed++) {
+    for (int seed : Seeds.upTo(100)) {
       var random = new SplittableRandom(seed);
       int limit = 1 + random.nextInt(3);
       var slots = new StreamSlots(limit);

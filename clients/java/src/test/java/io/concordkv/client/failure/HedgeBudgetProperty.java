@@ -2,6 +2,7 @@ package io.concordkv.client.failure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.client.Seeds;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
@@ -9,7 +10,7 @@ import org.junit.jupiter.api.Test;
 final class HedgeBudgetProperty {
   @Test
   void second_copies_are_allowed_as_by_a_purse() {
-    for (int seed = 1; seed <= 50; seed++) {
+    for (int seed : Seeds.upTo(50)) {
       var random = new SplittableRandom(seed);
       var budget = new HedgeBudget();
       int coins = 100;

@@ -3,6 +3,7 @@ package io.concordkv.client.kv;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.client.Seeds;
 import io.concordkv.proto.v1.KeyRange;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -31,7 +32,7 @@ final class HotKeyQueuesProperty {
   @Test
   void keys_join_groups_and_are_forgotten_as_in_a_list() {
     var cases = new HashSet<String>();
-    for (int seed = 1; seed <= 200; seed++) {
+    for (int seed : Seeds.upTo(200)) {
       var random = new Random(seed);
       int maxKeys = 1 + random.nextInt(5);
       int maxGroupKeys = 1 + random.nextInt(3);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.client.Seeds;
 import io.concordkv.client.failure.ErrorNames;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
@@ -78,7 +79,7 @@ final class KeyScanProperty {
 
   @Test
   void pages_of_any_size_contain_each_pair_once() {
-    for (int seed = 1; seed <= 300; seed++) {
+    for (int seed : Seeds.upTo(300)) {
       var random = new SplittableRandom(seed);
       var pairs = draw(random, random.nextInt(20));
       int mostPairs = 1 + random.nextInt(8);
@@ -135,7 +136,7 @@ final class KeyScanProperty {
 
   @Test
   void the_halves_of_a_split_shard_continue_its_pages() {
-    for (int seed = 1; seed <= 16; seed++) {
+    for (int seed : Seeds.upTo(16)) {
       var random = new SplittableRandom(seed);
       var pairs = draw(random, 30);
       var buckets = Stream.<List<KeyValue>>generate(ArrayList::new).limit(4).toList();

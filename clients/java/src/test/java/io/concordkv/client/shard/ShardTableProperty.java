@@ -3,6 +3,7 @@ package io.concordkv.client.shard;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.client.Seeds;
 import io.concordkv.proto.v1.KeyRange;
 import io.concordkv.proto.v1.Keyspace;
 import io.concordkv.proto.v1.Partitioning;
@@ -38,7 +39,7 @@ final class ShardTableProperty {
   void keys_and_ranges_reach_their_shards() {
     var order = ByteString.unsignedLexicographicalComparator();
     int narrowed = 0;
-    for (int seed = 1; seed <= 100; seed++) {
+    for (int seed : Seeds.upTo(100)) {
       var random = new Random(seed);
       var partitioning =
           Partitioning.newBuilder().setInputValue(seed % 3).setPathParts(1 + seed % 2).build();

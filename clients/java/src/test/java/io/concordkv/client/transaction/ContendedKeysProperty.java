@@ -3,6 +3,7 @@ package io.concordkv.client.transaction;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.client.Seeds;
 import io.concordkv.proto.v1.KeyRange;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -31,7 +32,7 @@ final class ContendedKeysProperty {
   @Test
   void the_oldest_set_is_evicted_and_a_repeated_one_keeps_its_common_keys() {
     var cases = new HashSet<String>();
-    for (int seed = 1; seed <= 200; seed++) {
+    for (int seed : Seeds.upTo(200)) {
       var random = new Random(seed);
       int maxSets = 1 + random.nextInt(3);
       int maxKeys = 2 + random.nextInt(7);

@@ -2,6 +2,7 @@ package io.concordkv.client.transaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.client.Seeds;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -43,7 +44,7 @@ final class ReadPointProperty {
 
   @Test
   void a_run_reads_the_content_of_one_point_in_time() {
-    for (int seed = 1; seed <= SEEDS; seed++) {
+    for (int seed : Seeds.upTo(SEEDS)) {
       check(seed);
     }
   }

@@ -2,6 +2,7 @@ package io.concordkv.client.transaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.client.Seeds;
 import io.concordkv.client.kv.IsolationLevel;
 import io.concordkv.client.kv.LockLostException;
 import io.grpc.StatusRuntimeException;
@@ -49,7 +50,7 @@ final class TransactionEngineProperty {
       boolean guards,
       boolean isolated,
       BiFunction<MemoryStore, RandomBlock, List<Object>> transact) {
-    for (int seed = 1; seed <= SEEDS; seed++) {
+    for (int seed : Seeds.upTo(SEEDS)) {
       var store = new MemoryStore();
       if (seed % 2 == 0) {
         store.sharded.add("");

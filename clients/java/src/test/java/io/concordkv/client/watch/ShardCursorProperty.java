@@ -3,6 +3,7 @@ package io.concordkv.client.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.client.Seeds;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest.FilterType;
 import io.concordkv.proto.etcdserverpb.WatchResponse;
@@ -29,7 +30,7 @@ final class ShardCursorProperty {
   void a_resumed_watch_has_the_latest_positions_and_none_of_the_first_request() {
     var first =
         WatchRangeRequest.newBuilder().addCursor(WatchPosition.getDefaultInstance()).build();
-    for (int seed = 1; seed <= 50; seed++) {
+    for (int seed : Seeds.upTo(50)) {
       var random = new SplittableRandom(seed);
       var cursor = new ShardCursor(List.of());
       var model = new TreeMap<Integer, WatchPosition>();

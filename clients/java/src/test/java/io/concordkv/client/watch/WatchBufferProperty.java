@@ -3,6 +3,7 @@ package io.concordkv.client.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.concordkv.client.Seeds;
 import io.concordkv.proto.etcdserverpb.WatchResponse;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -26,7 +27,7 @@ final class WatchBufferProperty {
 
   @Test
   void a_buffer_behaves_as_a_list_with_a_failure_at_its_end() throws InterruptedException {
-    for (int seed = 1; seed <= 200; seed++) {
+    for (int seed : Seeds.upTo(200)) {
       check(seed);
     }
     assertThat(cases).contains("at the limit", "at half", "full", "failure", "closed with unread");
