@@ -1,5 +1,6 @@
 package io.concordkv.cli.backup;
 
+import com.google.protobuf.ByteString;
 import io.concordkv.cli.command.ClientCommand;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
@@ -7,6 +8,7 @@ import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.cli.print.ShownText;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
+import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.v1.BackupStatusResponse;
 import java.util.LinkedHashMap;
 import tools.jackson.databind.json.JsonMapper;
@@ -36,6 +38,17 @@ abstract class OfBackups extends ClientCommand {
     if (!status.getFormatInUse() && !agreed) {
       throw failure(
           "the first backup changes the format of the cluster's data, and older releases cannot open it afterwards. Nothing was changed. Repeat the command with --yes");
+    }
+  }
+
+  /// An adoption before the restore is the likely mistake after the loss of a cluster.
+  void warnOfEmptyAdoption() {
+    var all = ByteString.copyFrom(new byte[1]);
+    var count = RangeRequest.newBuilder().setKey(all).setRangeEnd(all).setCountOnly(true).build();
+    if (cluster().keyspaces().list().size() == 1 && cluster().kv().range(count).getCount() == 0) {
+      warn(
+          "this cluster is empty. After --adopt, its backup is the newest one, and a schedule prunes earlier ones."
+              + " To recover a lost cluster, restore it with a --time before now");
     }
   }
 

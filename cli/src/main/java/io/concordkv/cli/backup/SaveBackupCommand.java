@@ -84,6 +84,9 @@ final class SaveBackupCommand extends OfRepository {
           "the cluster encrypts its data, but the backup would not be encrypted. Give a key with --key-file, or accept that with --plain");
     }
     requireFormat(status, yes);
+    if (adopt) {
+      warnOfEmptyAdoption();
+    }
     var client = cluster();
     var left = skipped.stream().map(name -> name.strip().toLowerCase(Locale.ROOT)).toList();
     if (left.contains("default")) {

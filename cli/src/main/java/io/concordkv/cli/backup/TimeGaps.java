@@ -55,7 +55,7 @@ final class TimeGaps {
             each.toMillis() == RestorePoint.LATEST
                 ? "changes after %s are missing. If the schedule still runs, `concord backup status --wait=1m` waits for them"
                     .formatted(BackupTimes.shown(each.fromMillis()))
-                : "changes from %s to %s are missing. Both of these times are restorable"
+                : "changes from %s to %s are missing. These two times are the nearest that can be restored"
                     .formatted(
                         BackupTimes.shown(each.fromMillis()), BackupTimes.shown(each.toMillis())))
         .or(() -> ClockDoubts.of(point, System.currentTimeMillis()));

@@ -3,6 +3,7 @@ package io.concordkv.cli.command;
 import io.concordkv.base.NetworkUrl;
 import io.concordkv.cli.members.ClusterContact;
 import io.concordkv.cli.members.ClusterShrink;
+import io.concordkv.cli.members.DisconnectedMembers;
 import io.concordkv.cli.members.PlannedRemoval;
 import io.concordkv.cli.members.StopCheck;
 import io.concordkv.cli.outcome.CommandFailure;
@@ -238,6 +239,9 @@ final class MemberCommand {
           !ifRunning.isEmpty()
               && contact.read(() -> client().cluster().members(false)).getMembersCount() <= count;
       var surplus = fits ? List.<Member>of() : contact.read(() -> shrink.surplus(count));
+      if (!surplus.isEmpty()) {
+        warnOfFailedMembers(contact, surplus);
+      }
       if (!surplus.isEmpty() && !yes) {
         var names = surplus.stream().map(ClusterShrink::name).toList();
         throw new CommandFailure(
@@ -249,6 +253,22 @@ final class MemberCommand {
         out().flush();
       }
       out().line("No surplus members remain");
+    }
+
+    private void warnOfFailedMembers(ClusterContact contact, List<Member> surplus)
+        throws InterruptedException {
+      var removed = surplus.stream().map(Member::getID).toList();
+      var staying =
+          contact.read(() -> client().cluster().members(false)).getMembersList().stream()
+              .filter(each -> !removed.contains(each.getID()))
+              .toList();
+      for (var failed : contact.read(() -> new DisconnectedMembers(client()).among(staying))) {
+        session()
+            .err()
+            .printf(
+                "Warning: %s would stay, but is not connected. Restart or replace it, or run: concord member remove %s%n",
+                ClusterShrink.name(failed), GoText.hexId(failed.getID()));
+      }
     }
   }
 

@@ -8,11 +8,9 @@ import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Endpoint;
 import io.concordkv.proto.etcdserverpb.Member;
-import io.concordkv.proto.v1.Node;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -106,24 +104,8 @@ public record ClusterShrink(ConcordClient client, Consumer<String> progress) {
   /// The last disconnected member, or else the last member. The cluster refuses to remove a healthy
   /// member if the others would have no quorum.
   private Member next(List<Member> surplus) {
-    var connected = new HashSet<Long>();
-    try {
-      client.placement().nodes().stream()
-          .filter(Node::getConnected)
-          .map(Node::getId)
-          .forEach(connected::add);
-      // Witnesses are no nodes.
-      client.placement().shards().forEach(shard -> connected.addAll(shard.getCurrentVotersList()));
-    } catch (ClientException.Rejected rejected) {
-      // etcd and older releases do not report their connections.
-      if (!rejected.isUnsupported()) {
-        throw rejected;
-      }
-    }
-    return surplus.reversed().stream()
-        .filter(each -> !connected.contains(each.getID()))
-        .findFirst()
-        .orElse(surplus.getLast());
+    var disconnected = new DisconnectedMembers(client).among(surplus);
+    return (disconnected.isEmpty() ? surplus : disconnected).getLast();
   }
 
   public static String name(Member member) {

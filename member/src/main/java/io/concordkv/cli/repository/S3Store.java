@@ -251,7 +251,7 @@ final class S3Store implements ObjectStore {
                   .formatted(
                       S3Errors.response(refused),
                       action,
-                      name,
+                      action.equals(LISTING) ? name : "the object " + name,
                       S3Errors.advice(refused, action.equals(LISTING)))));
     } catch (RuntimeException failed) {
       // The SDK also reports bad endpoints and profiles with the exceptions of the JDK.

@@ -236,7 +236,9 @@ final class PairSetup {
         role != PairRole.STANDBY && role != PairRole.PRIMARY,
         "this cluster is already paired with "
             + copies.pair().peer()
-            + ". End that first with `concord standby detach`");
+            + (role == PairRole.PRIMARY
+                ? ", as the primary. Run this command on the cluster that should be the standby, or end the pair with `concord standby detach`"
+                : ". End that first with `concord standby detach`"));
     commands.requireRole(PairRole.ALONE, discard ? PairRole.FENCED : PairRole.ALONE);
     require(
         copies.sink().phase() == SinkState.Phase.IDLE,

@@ -65,6 +65,8 @@ class PairCommandsTest {
         .hasMessageContaining("between 3s and 1h");
     assertThat(node(east).defaultShard().stateMachine().copies().isUsed()).isFalse();
     sites.follow(west, 0, Standby.Consent.DISCARD);
+    assertThatThrownBy(() -> sites.follow(east, 0, Standby.Consent.DISCARD))
+        .hasMessageContaining("as the primary. Run this command on the cluster that should be");
     assertThatThrownBy(() -> sites.put(west, "default", "k"))
         .hasMessageContaining("Use the cluster east");
     assertThatThrownBy(() -> sites.keys(west, "default")).hasMessageContaining("is a standby");

@@ -83,6 +83,26 @@ class BackupEvidenceIT {
   }
 
   @Test
+  void an_adoption_by_an_empty_cluster_is_a_warning() {
+    try (var empty = member("empty")) {
+      assertThat(warnings(empty, "backup save --yes", repository())).doesNotContain("is empty");
+      assertThat(warnings(empty, "backup save --adopt", repository())).contains("is empty");
+      empty.ok("put a 1");
+      assertThat(warnings(empty, "backup save --adopt", repository())).doesNotContain("is empty");
+      empty.ok("del a");
+      assertThat(warnings(empty, "backup schedule t --adopt")).contains("is empty");
+      empty.ok("keyspace create team");
+      assertThat(warnings(empty, "backup schedule t --adopt")).doesNotContain("is empty");
+    }
+  }
+
+  private static String warnings(SingleMember member, String line, Object... more) {
+    var ran = member.run(line, more);
+    var _ = ran.succeeded();
+    return ran.err();
+  }
+
+  @Test
   void an_outage_is_a_failure_and_then_a_gap() throws Exception {
     try (var member = member("data")) {
       member.ok("backup schedule t --yes --upload-every=100ms");

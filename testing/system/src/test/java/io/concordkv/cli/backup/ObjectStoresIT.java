@@ -211,7 +211,7 @@ final class ObjectStoresIT {
     try (var store =
         TargetUrl.parse(url).open(Map.of("AWS_SHARED_CREDENTIALS_FILE", file.toString()))) {
       assertThatThrownBy(() -> store.get("a", 0, 7))
-          .hasMessageContaining("ExpiredToken when reading a. Renew");
+          .hasMessageContaining("ExpiredToken when reading the object a. Renew");
       Files.writeString(file, "");
       assertThatThrownBy(() -> store.get("a", 0, 7)).isInstanceOf(BackupException.class);
       Files.writeString(file, profile + "new");

@@ -2,6 +2,7 @@ package io.concordkv.cli.secure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.cli.members.ClusterContact;
 import io.concordkv.cli.programs.InProcessServer;
@@ -150,8 +151,14 @@ final class SetupIT {
   @Test
   void a_shrink_removes_a_stopped_member_before_a_healthy_one() {
     try (var cluster = TestCluster.in(directory, 3).withTls().found()) {
+      assertThat(cluster.refused("member shrink 2")).doesNotContain("not connected");
       cluster.member(1).stop();
-      assertThat(cluster.ok("member shrink 1 --yes")).contains("Removed n2\nRemoved n3");
+      Eventually.until(
+          () -> cluster.refused("member shrink 2"),
+          error -> error.contains("Warning: n2 would stay, but is not connected"));
+      var shrunk = cluster.run("member shrink 1 --yes");
+      assertThat(shrunk.succeeded()).contains("Removed n2\nRemoved n3");
+      assertThat(shrunk.err()).doesNotContain("would stay");
       ((InProcessServer) cluster.member(2)).stopRemoved();
       cluster.ok("put k v");
     }
