@@ -10,7 +10,9 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The entries that need locks in a shard, at its leader. An entry is proposed when neither an
@@ -24,6 +26,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Interactive locks of other transactions exclude an entry, too. They are only hints, so an entry
 /// that has waited for 100 ms removes them.
+///
+/// A coordinator can reserve the keys of a decision that it proposes later. A reservation waits
+/// like an entry, and then excludes other entries. It exists only in memory, and does not delay
+/// reads.
 ///
 /// The order only saves attempts. Each replica checks the locks again when it applies an entry.
 final class LockQueue {
@@ -45,6 +51,7 @@ final class LockQueue {
   private final BiConsumer<TransactionEntry.OfTransaction, StepResult> end;
   private final TreeMap<Place, Request> waiting = new TreeMap<>(ORDER);
   private final LinkedHashMap<TransactionId, Entry> proposed = new LinkedHashMap<>();
+  private final LinkedHashMap<TransactionId, Entry> reserved = new LinkedHashMap<>();
 
   /// The shard in the ids of reads and of interactive locks. No commit has it.
   private static final long NO_SHARD = 0;
@@ -63,13 +70,15 @@ final class LockQueue {
     long endNanos();
   }
 
+  /// @param onReserved null unless the entry only reserves its keys
   private record Entry(
       Place place,
       TransactionEntry.OfTransaction entry,
       Operation.GuardedCommit content,
       PartLocks locks,
       long sinceNanos,
-      long endNanos)
+      long endNanos,
+      @Nullable LongConsumer onReserved)
       implements Request {}
 
   /// @param index the position from which on a free state counts
@@ -111,8 +120,36 @@ final class LockQueue {
       long nowNanos) {
     var place = new Place(rank, entry.transaction());
     var content = part.content();
+    var request = new Entry(place, entry, content, PartLocks.of(content), nowNanos, endNanos, null);
+    if (reserved.remove(entry.transaction()) == null) {
+      admit(request, nowNanos);
+    } else {
+      // Later entries and interactive locks wait for this one. The entries can follow it in the
+      // log.
+      propose(request);
+      retry(nowNanos);
+    }
+  }
+
+  /// Reserves the keys of `decision` until [#add] or [#release], and then passes the time to
+  /// `onReserved`. If the keys stay locked until `endNanos`, the decision ends.
+  void reserve(
+      TransactionEntry.Decide decision,
+      TransactionRank rank,
+      long endNanos,
+      long nowNanos,
+      LongConsumer onReserved) {
+    var place = new Place(rank, decision.transaction());
+    var content = decision.part().content();
     var locks = PartLocks.of(content);
-    admit(new Entry(place, entry, content, locks, nowNanos, endNanos), nowNanos);
+    admit(new Entry(place, decision, content, locks, nowNanos, endNanos, onReserved), nowNanos);
+  }
+
+  /// Ends the reservation of a transaction, or its wait for one. Others follow at the next
+  /// [#retry].
+  void release(TransactionId transaction, TransactionRank rank) {
+    reserved.remove(transaction);
+    waiting.remove(new Place(rank, transaction));
   }
 
   /// Holds back later transactions until no intent excludes the read. A repeated barrier replaces
@@ -142,14 +179,21 @@ final class LockQueue {
 
   private void admit(Entry request, long nowNanos) {
     var holder = holder(request, waiting.headMap(request.place).values(), nowNanos);
-    if (holder == null) {
-      proposed.put(request.place.id(), request);
-      propose.accept(request.entry);
+    if (holder == null && request.onReserved != null) {
+      reserved.put(request.place.id(), request);
+      request.onReserved.accept(nowNanos);
+    } else if (holder == null) {
+      propose(request);
     } else if (request.endNanos - nowNanos > 0 && waiting.size() < MAX_WAITING) {
       waiting.put(request.place, request);
     } else {
       end.accept(request.entry, new StepResult.Locked(holder));
     }
+  }
+
+  private void propose(Entry request) {
+    proposed.put(request.place.id(), request);
+    propose.accept(request.entry);
   }
 
   /// The transaction that excludes the request; null if there is none. Removes interactive locks
@@ -167,6 +211,11 @@ final class LockQueue {
           && !ending.test(id)
           && other.locks.excludes(request.locks)) {
         return id;
+      }
+    }
+    for (var other : reserved.values()) {
+      if (other.locks.excludes(request.locks)) {
+        return other.place.id();
       }
     }
     // A decision writes in one step, so no read has to wait for it.
@@ -208,7 +257,7 @@ final class LockQueue {
       return true;
     }
     var locks = PartLocks.of(part.content());
-    return proposed.values().stream()
+    return Stream.concat(proposed.values().stream(), reserved.values().stream())
         .anyMatch(other ->
             other.locks.excludes(locks)
                 && !other.place.rank().equals(rank)

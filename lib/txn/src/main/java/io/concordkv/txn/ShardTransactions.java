@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /// The transactions of a shard, as its leader sees them in one term. The leader is the coordinator
@@ -95,6 +96,15 @@ public class ShardTransactions {
   public final void allowRoundTrip(long nanos) {
     coordinator.roundTripNanos = nanos;
     recovery.roundTripNanos = nanos;
+  }
+
+  /// Lets attempts with a chosen key take their locks in the order of the shards. Call it before
+  /// the first input.
+  ///
+  /// @param ownPlace returns the number of an attempt's parts that come before the coordinator's in
+  ///   that order; -1: unknown
+  public final void orderBy(ToIntFunction<CommitAttempt> ownPlace) {
+    coordinator.ownPlace = ownPlace;
   }
 
   /// Takes the outputs of all inputs since the last call.

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /// The coordinator of two-phase commits: the leader of the last shard of each transaction, in one
@@ -22,6 +23,9 @@ import org.jspecify.annotations.Nullable;
 ///    application of this entry is the commit point, and the client gets its answer.
 /// 3. It sends `resolve` to the participants until all have confirmed it.
 /// 4. It deletes the transaction record with a `forget` entry.
+///
+/// An attempt that waits for locks takes them in the order of the shards. If the coordinator's
+/// shard is not the last one in that order, it reserves its own keys between two votes.
 ///
 /// Invariants:
 /// - Before step 2 everything is in memory only: the loss of the leadership aborts the transaction.
@@ -66,9 +70,15 @@ final class TransactionCoordinator {
   /// See [ShardTransactions#allowRoundTrip].
   long roundTripNanos;
 
+  /// See [ShardTransactions#orderBy].
+  ToIntFunction<CommitAttempt> ownPlace = _ -> -1;
+
   private static final class Running {
     final CommitAttempt attempt;
     final long endNanos;
+
+    /// The number of participants before the coordinator in the order of the shards; -1: unknown.
+    final int place;
 
     /// The shards that have voted for the commit, with their revisions.
     final TreeMap<Long, Long> votes = new TreeMap<>();
@@ -81,7 +91,8 @@ final class TransactionCoordinator {
     /// The reason for a decision to abort.
     @Nullable AttemptResult failure;
 
-    Running(CommitAttempt attempt, long endNanos) {
+    Running(CommitAttempt attempt, long endNanos, int place) {
+      this.place = place;
       this.attempt = attempt;
       this.endNanos = endNanos;
     }
@@ -123,17 +134,35 @@ final class TransactionCoordinator {
   /// @param limitNanos the time for which the gateway waits. The votes get 80 % of it
   TransactionId begin(CommitAttempt attempt, long limitNanos, long nowNanos) {
     var id = nextId(attempt);
-    var started = new Running(attempt, nowNanos + limitNanos / 5 * 4);
-    running.put(id, started);
     int others = attempt.others().size();
+    boolean moved = others > 0 && attempt.waits() && attempt.hasChosenKey();
+    var started =
+        new Running(
+            attempt, nowNanos + limitNanos / 5 * 4, moved ? ownPlace.applyAsInt(attempt) : others);
+    running.put(id, started);
     if (others == 0) {
       decide(id, started, null, nowNanos);
+    } else if (attempt.waits()) {
+      lockNext(id, started, nowNanos);
     } else {
-      for (int i = attempt.waits() ? 1 : others; i > 0; i--) {
+      for (int i = 0; i < others; i++) {
         askNext(id, started, nowNanos);
       }
     }
     return id;
+  }
+
+  private void lockNext(TransactionId id, Running transaction, long nowNanos) {
+    if (transaction.asked == transaction.place) {
+      locks.reserve(
+          decision(id, transaction),
+          transaction.attempt.rank(),
+          transaction.endNanos,
+          nowNanos,
+          reservedNanos -> askNext(id, transaction, reservedNanos));
+    } else {
+      askNext(id, transaction, nowNanos);
+    }
   }
 
   private TransactionId nextId(CommitAttempt attempt) {
@@ -168,7 +197,7 @@ final class TransactionCoordinator {
         if (transaction.votes.size() == transaction.attempt.others().size()) {
           decide(id, transaction, null, nowNanos);
         } else if (transaction.attempt.waits()) {
-          askNext(id, transaction, nowNanos);
+          lockNext(id, transaction, nowNanos);
         }
       }
       case StepResult.Failed(var condition) ->
@@ -197,28 +226,34 @@ final class TransactionCoordinator {
     transaction.deciding = true;
     transaction.failure = failure;
     var attempt = transaction.attempt;
-    var entry =
-        new TransactionEntry.Decide(
-            id,
-            attempt.others().stream().map(TransactionPart::shard).toList(),
-            attempt.idempotencyKey(),
-            attempt.resent(),
-            failure != null,
-            attempt.last());
+    var entry = decision(id, transaction);
     if (failure == null) {
       long endNanos = attempt.waits() ? transaction.endNanos : nowNanos;
-      if (attempt.hasChosenKey() && !attempt.others().isEmpty()) {
+      if (transaction.place != attempt.others().size()) {
         endNanos = nowNanos + Math.min(endNanos - nowNanos, UNORDERED_WAIT_NANOS);
       }
       locks.add(entry, attempt.rank(), attempt.last(), endNanos, nowNanos);
     } else {
+      locks.release(id, attempt.rank());
       out.accept(new Propose(entry));
     }
     forget(nowNanos, 0);
   }
 
+  private static TransactionEntry.Decide decision(TransactionId id, Running transaction) {
+    var attempt = transaction.attempt;
+    return new TransactionEntry.Decide(
+        id,
+        attempt.others().stream().map(TransactionPart::shard).toList(),
+        attempt.idempotencyKey(),
+        attempt.resent(),
+        transaction.failure != null,
+        attempt.last());
+  }
+
   private void abort(TransactionId id, Running transaction, AttemptResult result) {
     running.remove(id);
+    locks.release(id, transaction.attempt.rank());
     out.accept(new Answer(id, result));
     for (var part : transaction.attempt.others().subList(0, transaction.asked)) {
       out.accept(new Send(part.shard(), new TransactionMessage.Resolve(id, false)));

@@ -94,6 +94,7 @@ final class LedShard {
     this.sender = sender;
     transactions = new ShardTransactions(shard.id(), term, shard.state(), rules.deadlocks());
     transactions.allowRoundTrip(rules.maxRoundTrip().toNanos());
+    transactions.orderBy(attempt -> PartPlan.placeOfLast(attempt.parts(), map.get()));
     this.map = map;
     fence = new DropFence(shard, term, map);
     long now = env.clock().nanos();

@@ -2,6 +2,7 @@ package io.concordkv.node.transaction;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.CommitKey;
 import io.concordkv.txn.TransactionPart;
@@ -77,6 +78,24 @@ record PartPlan(List<TransactionPart> parts, List<Origin> origins) {
     request.parts().stream()
         .filter(part -> part.keyspace() == claim.keyspace())
         .forEach(part -> divided.add(ShardPart.empty(home, part)));
+  }
+
+  /// The number of `parts` that would come before the last one, had it not been moved; -1: the map
+  /// lacks one of their shards.
+  static int placeOfLast(List<TransactionPart> parts, ShardMap map) {
+    var shards = new ArrayList<ShardDescriptor>();
+    for (var part : parts) {
+      var shard = map.shard(part.shard());
+      if (shard == null) {
+        return -1;
+      }
+      shards.add(shard);
+    }
+    var last = shards.getLast();
+    shards.sort(
+        Comparator.comparing(ShardDescriptor::keyspace, order(map))
+            .thenComparing(ShardDescriptor::from));
+    return shards.indexOf(last);
   }
 
   /// The order of keyspaces, by their ids, in all commits. The last one of a commit coordinates it:

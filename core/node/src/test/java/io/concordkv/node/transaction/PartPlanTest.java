@@ -78,6 +78,23 @@ final class PartPlanTest {
     return PartPlan.of(request, map, new ShardRouters());
   }
 
+  @Test
+  void a_part_that_was_moved_to_the_end_knows_its_place() {
+    var parts =
+        plan(
+                part(sharded, List.of(), List.of(), put("{5}"), put("{7}"), put("{9}")),
+                part(plain, List.of(), List.of(), put("x")))
+            .parts();
+    assertThat(parts).hasSize(4);
+
+    for (int place = 0; place < parts.size(); place++) {
+      var moved = new ArrayList<>(parts);
+      moved.add(moved.remove(place));
+      assertThat(PartPlan.placeOfLast(moved, map)).isEqualTo(place);
+    }
+    assertThat(PartPlan.placeOfLast(parts, ShardMap.EMPTY)).isEqualTo(-1);
+  }
+
   /// `{5}` and `{7}` are in different shards.
   @Test
   void each_key_belongs_to_the_part_of_its_shard() {
