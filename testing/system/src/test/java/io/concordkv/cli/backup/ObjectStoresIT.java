@@ -118,7 +118,7 @@ final class ObjectStoresIT {
         var store = TargetUrl.parse(s3.url("")).open(S3Server.CREDENTIALS)) {
       s3.refuse(request -> !request.startsWith("GET"), status, code, message);
       assertThatThrownBy(() -> store.delete("a/b"))
-          .hasMessageContainingAll(status + " " + code, message, "deleting a/b", advice);
+          .hasMessageContainingAll(status + " " + code, message, "deleting the object a/b", advice);
       assertThatThrownBy(() -> store.replace("a/b", null, Bytes.of("x")))
           .hasMessageContainingAll(message, advice);
     }
