@@ -43,12 +43,22 @@ abstract class OfBackups extends ClientCommand {
 
   /// An adoption before the restore is the likely mistake after the loss of a cluster.
   void warnOfEmptyAdoption() {
-    var all = ByteString.copyFrom(new byte[1]);
-    var count = RangeRequest.newBuilder().setKey(all).setRangeEnd(all).setCountOnly(true).build();
-    if (cluster().keyspaces().list().size() == 1 && cluster().kv().range(count).getCount() == 0) {
+    if (isEmpty()) {
       warn(
           "this cluster is empty. After --adopt, its backup is the newest one, and a schedule prunes earlier ones."
               + " To recover a lost cluster, restore it with a --time before now");
+    }
+  }
+
+  private boolean isEmpty() {
+    var all = ByteString.copyFrom(new byte[1]);
+    var count = RangeRequest.newBuilder().setKey(all).setRangeEnd(all).setCountOnly(true).build();
+    try {
+      return cluster().kv().range(count).getCount() == 0
+          && cluster().keyspaces().list().size() == 1;
+    } catch (ClientException.Rejected _) {
+      // A standby, a former primary and a shadow reject the read, but can adopt a repository.
+      return false;
     }
   }
 

@@ -572,7 +572,7 @@ final class RemediesIT {
 
     var status = doctor.run(doctor.await("standby-differs"));
     assertThat(status.out() + status.err()).contains("schedule");
-    west.ok("backup schedule nightly --yes");
+    west.ok("backup schedule nightly --adopt --yes");
     doctor.awaitEnd("standby-differs");
 
     east.member(0).stop();
