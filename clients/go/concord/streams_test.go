@@ -6,9 +6,11 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 	"net"
+	"os"
 	"runtime"
 	"slices"
 	"strings"
@@ -180,7 +182,15 @@ func TestAnUnprocessedPutIsSentAgain(t *testing.T) {
 		var left atomic.Int32
 		left.Store(3) // gRPC itself repeats a request once
 		client, ctx := openDialing(t, refusingStreams(&left, refusal)), limited(t)
-		must(t, second(client.Put(ctx, "unprocessed/"+name, nil)))
+		_, err := client.Put(ctx, "unprocessed/"+name, nil)
+		if name == "refused" && os.Getenv(testcluster.ServerVariable) != "" {
+			// A proxy may have forwarded the refused stream, and etcd would not recognize a copy.
+			equal(t, "unknown outcome", errors.Is(err, concord.ErrOutcomeUnknown), true)
+			_, err = client.Get(ctx, "unprocessed/"+name)
+			equal(t, "not resent", errors.Is(err, concord.ErrKeyNotFound), true)
+			continue
+		}
+		must(t, err)
 		equal(t, "all refusals used", left.Load() < 0, true)
 		stored, err := client.Get(ctx, "unprocessed/"+name)
 		must(t, err)
