@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.22)
-project(concordkv VERSION 1.1.1 LANGUAGES CXX)
+project(concordkv VERSION 1.2.0 LANGUAGES CXX)
 
 include(CMakePackageConfigHelpers)
 include(GNUInstallDirs)

@@ -12,4 +12,4 @@ resources:
 images:
   - name: concordkv
     newName: concordkv # your registry
-    newTag: 1.1.1
+    newTag: 1.2.0
