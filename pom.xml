@@ -65,38 +65,38 @@
     <!-- The Makefile sets it. -->
     <build.commit>unknown</build.commit>
 
-    <grpc.version>1.85.1</grpc.version>
-    <grpc.generator.version>1.83.1</grpc.generator.version>
-    <protobuf.version>4.36.2</protobuf.version>
+    <grpc.version>1.86.0</grpc.version>
+    <grpc.generator.version>1.86.0</grpc.generator.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <!-- Generated code refuses an older runtime. Spring Boot 4.1.0 imposes this one, the oldest of all supported releases. -->
     <protobuf.generator.version>4.34.2</protobuf.generator.version>
     <netty.version>4.2.22.Final</netty.version>
     <!-- The version in netty-bom. -->
     <tcnative.version>2.0.86.Final</tcnative.version>
-    <gson.version>2.14.0</gson.version>
+    <gson.version>2.15.0</gson.version>
     <lz4.version>1.17.1</lz4.version>
-    <aircompressor.version>3.6</aircompressor.version>
-    <fastcsv.version>4.4.0</fastcsv.version>
-    <re2j.version>1.8</re2j.version>
+    <aircompressor.version>3.18</aircompressor.version>
+    <fastcsv.version>4.4.1</fastcsv.version>
+    <re2j.version>1.9</re2j.version>
     <picocli.version>4.7.7</picocli.version>
-    <jline.version>4.5.0</jline.version>
+    <jline.version>4.7.1</jline.version>
     <jackson.version>3.3.1</jackson.version>
-    <snakeyaml.version>3.0.1</snakeyaml.version>
+    <snakeyaml.version>3.2</snakeyaml.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.10</logback.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <lucene.version>10.6.0</lucene.version>
-    <opentelemetry.version>1.68.0</opentelemetry.version>
+    <opentelemetry.version>1.69.1</opentelemetry.version>
     <sketches.version>0.8.3</sketches.version>
-    <jose.version>10.11.1</jose.version>
+    <jose.version>10.11.2</jose.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <prometheus.version>1.8.0</prometheus.version>
-    <aws.version>2.59.7</aws.version>
+    <prometheus.version>1.10.0</prometheus.version>
+    <aws.version>2.61.10</aws.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
-    <guava-testlib.version>33.6.0-jre</guava-testlib.version>
+    <guava-testlib.version>33.8.0-jre</guava-testlib.version>
     <archunit.version>1.5.1</archunit.version>
     <jetcd.version>0.8.7</jetcd.version>
     <!-- The BOM of Spring Boot would be loaded by each build of any module. `make test-spring` runs with its versions. -->
@@ -224,13 +224,12 @@
     <pluginManagement>
       <plugins>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-clean-plugin</artifactId><version>3.5.0</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-resources-plugin</artifactId><version>3.4.0</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-install-plugin</artifactId><version>3.1.4</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-deploy-plugin</artifactId><version>3.1.4</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-resources-plugin</artifactId><version>3.5.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-install-plugin</artifactId><version>3.2.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-deploy-plugin</artifactId><version>3.2.0</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version></plugin>
-        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.6.3</version></plugin>
-        <!-- Later versions need a newer Maven than 3.8.7. -->
-        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>versions-maven-plugin</artifactId><version>2.23.0</version></plugin>
+        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.8.1</version></plugin>
+        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>versions-maven-plugin</artifactId><version>2.26.1</version></plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
@@ -247,16 +246,16 @@
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <version>3.10.2</version>
+          <version>5.1.14</version>
           <configuration>
-            <protocVersion>${protobuf.generator.version}</protocVersion>
-            <binaryMavenPlugins>
-              <binaryMavenPlugin>
+            <protoc>${protobuf.generator.version}</protoc>
+            <plugins>
+              <plugin kind="binary-maven">
                 <groupId>io.grpc</groupId>
                 <artifactId>protoc-gen-grpc-java</artifactId>
                 <version>${grpc.generator.version}</version>
-              </binaryMavenPlugin>
-            </binaryMavenPlugins>
+              </plugin>
+            </plugins>
           </configuration>
           <executions>
             <execution>
@@ -272,14 +271,14 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.7.0</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>toolchain</id>
             <goals><goal>enforce</goal></goals>
             <configuration>
               <rules>
-                <requireMavenVersion><version>[3.8.7,)</version></requireMavenVersion>
+                <requireMavenVersion><version>[3.10,)</version></requireMavenVersion>
                 <requireJavaVersion>
                   <version>[25,)</version>
                   <message>ConcordKV needs a JDK 25 or newer. `make` finds one by itself; with plain mvn, set JAVA_HOME.</message>
@@ -312,7 +311,7 @@
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.11.0</version>
+        <version>3.12.0</version>
         <configuration>
           <java>
             <includes><include>src/*/java/**/*.java</include></includes>
@@ -323,7 +322,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.7.0</version>
         <configuration>
           <argLine>${test.jvm.args}</argLine>
           <includes>
@@ -344,7 +343,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.7.0</version>
         <configuration>
           <argLine>${test.jvm.args}</argLine>
           <includes><include>**/*IT.java</include></includes>
@@ -444,7 +443,7 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-source-plugin</artifactId>
-            <version>3.4.0</version>
+            <version>3.5.0</version>
             <executions>
               <execution>
                 <id>sources</id>

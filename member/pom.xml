@@ -21,7 +21,7 @@
     <dependency><groupId>io.concordkv</groupId><artifactId>client</artifactId></dependency>
     <dependency>
       <!-- gRPC would bring the variant for Android. -->
-      <groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>33.6.0-jre</version><scope>runtime</scope>
+      <groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>33.8.0-jre</version><scope>runtime</scope>
       <exclusions><exclusion><groupId>com.google.j2objc</groupId><artifactId>j2objc-annotations</artifactId></exclusion></exclusions>
     </dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>

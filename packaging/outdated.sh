@@ -10,7 +10,7 @@ trap 'exit 1' HUP INT TERM
 
 # Each of these functions prints one line for each outdated dependency, and its diagnostics as error output.
 
-# Maven only warns if it cannot reach a repository.
+# Maven only warns if it cannot reach a repository. It also warns if a mirror refuses its optional list of prefixes.
 outdated_java() {
   JAVA_HOME=$(bin/find-jdk) || return
   export JAVA_HOME
@@ -18,7 +18,8 @@ outdated_java() {
     '-DdependencyExcludes=io.concordkv:*' -Dversions.outputLineWidth=200 \
     '-Dmaven.version.ignore=(?i).*[.-](alpha|beta|rc|cr|m|ea|preview)[.-]?[0-9]*' >"$work/maven" 2>&1 ||
     { tail -n 30 "$work/maven" >&2 && return 1; }
-  ! grep -E 'Could not transfer|[Ff]ail(ed|ure) to transfer|could not be (retrieved|resolved)' "$work/maven" >&2 || return
+  ! grep -E 'Could not transfer|[Ff]ail(ed|ure) to transfer|could not be (retrieved|resolved)' "$work/maven" |
+    grep -vF .meta/prefixes.txt >&2 || return
   sed -n 's/^\[INFO\]  *\([^ ]*\) \.\.* \(.* -> .*\)/\1 \2/p' "$work/maven" | sort -u
 }
 

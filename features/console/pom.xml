@@ -47,7 +47,7 @@
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency>
-      <groupId>org.webjars.npm</groupId><artifactId>diff</artifactId><version>5.1.0</version><scope>provided</scope>
+      <groupId>org.webjars.npm</groupId><artifactId>diff</artifactId><version>8.0.4</version><scope>provided</scope>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency>

@@ -54,6 +54,12 @@ final class OutdatedScriptIT {
   }
 
   @Test
+  void a_mirror_need_not_serve_mavens_list_of_prefixes() throws Exception {
+    tool("mvn", "echo '[WARNING] Could not transfer metadata /.meta/prefixes.txt from/to central'");
+    assertThat(run(0, "java")).endsWith("java:\n  all dependencies are current\n");
+  }
+
+  @Test
   void a_newer_release_is_listed_once_and_is_no_failure() throws Exception {
     tool(
         "mvn",
