@@ -1,6 +1,6 @@
 module concordkv.invalid/concordkv.git/testing/conformance
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/anishathalye/porcupine v1.1.0

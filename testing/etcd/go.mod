@@ -1,7 +1,7 @@
 // The release of etcd with which tests compare. `make etcd` builds it.
 module concordkv.invalid/etcd
 
-go 1.26
+go 1.27.0
 
 tool (
 	go.etcd.io/etcd/etcdutl/v3

@@ -1,7 +1,7 @@
 // The programs of `make test-protocol`.
 module concordkv.invalid/protocol
 
-go 1.25.0
+go 1.27.0
 
 tool (
 	github.com/summerwind/h2spec/cmd/h2spec

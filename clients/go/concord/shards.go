@@ -244,7 +244,7 @@ func (r *shardRoutes) shardsOf(op clientv3.Op) (found []*shard) {
 	}
 	conditions, then, otherwise := op.Txn()
 	for _, each := range conditions {
-		found = append(found, r.shardOf(each.Key, each.RangeEnd))
+		found = append(found, r.shardOf(each.KeyBytes(), each.GetCompare().GetRangeEnd()))
 	}
 	for _, each := range slices.Concat(then, otherwise) {
 		found = append(found, r.shardsOf(each)...)

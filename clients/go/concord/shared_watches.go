@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
@@ -196,10 +197,10 @@ func (s *watchStream) receive(m *member, wire grpc.ClientStream) error {
 	if s.headers == nil {
 		s.headers, _ = wire.Header() // they came before the message
 	}
-	message := watchMessage{answer.Keys, answer.Range, s.headers, messageOverheadBytes + answer.Keys.Size()}
+	message := watchMessage{answer.Keys, answer.Range, s.headers, messageOverheadBytes + proto.Size(answer.Keys)}
 	if answer.Range != nil {
 		for _, event := range answer.Range.Events {
-			message.bytes += event.Size()
+			message.bytes += proto.Size(event)
 		}
 	}
 	s.shared.mu.Lock()

@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
+	"google.golang.org/protobuf/proto"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -164,7 +165,7 @@ func (w *Watcher) connect() (err error) {
 // subscribe starts a watch of etcd, which continues at a revision, or one over shards, which continues at the
 // received positions, or now if there are none.
 func (w *Watcher) subscribe(overShards bool) {
-	request, keys := &storepb.WatchesRequest{}, *w.request
+	request, keys := &storepb.WatchesRequest{}, proto.CloneOf(w.request)
 	if overShards {
 		request.Range = &storepb.WatchRangeRequest{
 			Range:  &storepb.KeyRange{Key: keys.Key, RangeEnd: keys.RangeEnd},
@@ -172,7 +173,7 @@ func (w *Watcher) subscribe(overShards bool) {
 			PrevKv: keys.PrevKv,
 		}
 	} else {
-		request.Keys = &keys
+		request.Keys = keys
 	}
 	w.source = w.client.subscribe(w.member, w.session, request, len(keys.Key)+len(keys.RangeEnd))
 	w.detach = context.AfterFunc(w.ctx, w.source.close)
@@ -315,7 +316,7 @@ func (w *Watcher) deliver(events []*mvccpb.Event, reached cursor) error {
 			e.Before = &before
 		}
 		if !slices.Contains(w.request.Filters, filter) {
-			next.events, next.bytes = append(next.events, e), next.bytes+event.Size()
+			next.events, next.bytes = append(next.events, e), next.bytes+proto.Size(event)
 		}
 	}
 	if !w.backlog.add(next) {

@@ -1,5 +1,4 @@
-// Package storepb has the fields of store.proto and keyspaces.proto that the client uses. The generator of Go
-// cannot write them, since the embedded messages of etcd 3.6 come from another generator.
+// Package storepb has the fields of store.proto and keyspaces.proto that the client uses, as structs with tags.
 //
 // The protobuf runtime tests each field of such a struct for nil as if it were a pointer. So each field must be aligned
 // like one, or a program that is built with -race crashes: of two adjacent small numbers, widen the first to 64 bits.
