@@ -4,7 +4,7 @@
 # AMOUNT=sample leaves out etcd. With the argument `--lint`, it runs no tests.
 set -eu
 cd "$(dirname "$0")"
-command -v npm >/dev/null || { echo "The TypeScript client needs Node 20 or newer, with npm." >&2; exit 1; }
+command -v npm >/dev/null || { echo "The TypeScript client needs Node 26 or newer, with npm." >&2; exit 1; }
 etcd=${1:-$(command -v etcd || true)}
 [ "${AMOUNT:-full}" = full ] || etcd=
 if ! cmp -s package-lock.json node_modules/installed-lock.json; then

@@ -4,7 +4,7 @@
 # With the argument `--lint`, it runs no tests.
 set -eu
 cd "$(dirname -- "$0")"
-command -v npm >/dev/null || { echo "The checks of the console need Node 20 or newer, with npm." >&2; exit 1; }
+command -v npm >/dev/null || { echo "The checks of the console need Node 26 or newer, with npm." >&2; exit 1; }
 [ -r target/web/schema.ts ] || { echo "The console is not built: run  make build" >&2; exit 1; }
 if ! cmp -s package-lock.json node_modules/installed-lock.json; then
   npm ci --ignore-scripts --no-audit --no-fund --loglevel=error

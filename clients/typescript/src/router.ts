@@ -79,7 +79,7 @@ export class Router {
 
   /** Waits until a second member should get the request. Returns false if the first copy ends before. */
   async #needsCopy<T>(route: Route<T>, first: Promise<T>): Promise<boolean> {
-    for (let pause = HEDGE_MILLIS; !(await settles(first, pause, route.signal)); ) {
+    for (let pause = HEDGE_MILLIS; !(await settles(first, pause, route.signal));) {
       const { pending } = route;
       pause = pending ? pending.since + HEDGE_MILLIS - performance.now() : HEDGE_MILLIS;
       if (!pending || pause > 0) continue;

@@ -12,7 +12,7 @@ export interface Limits {
   signal: AbortSignal;
 }
 
-/** A signal that follows others until it is aborted. In Node 20, `AbortSignal.any` leaks with a long-lived signal. */
+/** A signal that follows others until it is aborted. Unlike `AbortSignal.any`, it then leaves its parents at once. */
 export class Scope extends AbortController {
   readonly #actions = new Set<() => void>();
 

@@ -15,7 +15,7 @@ function ours() {
     async watch(count) {
       const watch = await client.watch("bench");
       console.log("ready");
-      for (let left = count; left > 0; ) left -= (await watch.read()).length;
+      for (let left = count; left > 0;) left -= (await watch.read()).length;
       watch.close();
     },
   };

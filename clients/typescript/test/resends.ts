@@ -68,7 +68,7 @@ function describeRequest(headers: IncomingHttpHeaders, body: Buffer, member: num
 async function scripted(count = 1) {
   let fates: Fate[] = [];
   const servers = Array.from({ length: count }, (_, member) =>
-    createServer().on("stream", (stream, headers) => {
+    createServer().on("stream", (stream: ServerHttp2Stream, headers) => {
       const parts: Buffer[] = [];
       stream.on("error", () => {}).on("data", (part: Buffer) => parts.push(part));
       stream.on("end", () => {

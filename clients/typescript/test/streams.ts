@@ -32,7 +32,7 @@ function begin(stream: ServerHttp2Stream): ServerHttp2Stream {
 async function scripted(serve: (method: string, stream: ServerHttp2Stream) => void) {
   const sessions = new Set<ServerHttp2Session>();
   const server = createServer().on("session", (session) => sessions.add(session.on("error", () => {})));
-  server.on("stream", (stream, headers) => {
+  server.on("stream", (stream: ServerHttp2Stream, headers) => {
     const method = String(headers[":path"]?.split("/").at(-1));
     member.calls.push(method);
     stream.on("error", () => {}).resume();
