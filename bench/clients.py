@@ -117,7 +117,7 @@ class Program:
             try:
                 if "CompilerThre" in (task / "comm").read_text():
                     compiling += int((task / "schedstat").read_text().split()[0])
-            except (FileNotFoundError, ProcessLookupError):
+            except FileNotFoundError, ProcessLookupError:
                 continue  # The thread ended, so it was no compiler.
         return time.clock_gettime_ns(clock) - compiling
 

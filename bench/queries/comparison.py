@@ -14,7 +14,7 @@ import tempfile
 import time
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 ROOT = Path(__file__).resolve().parents[2]
 WORK = ROOT / "bench/target/queries"
@@ -26,7 +26,6 @@ BATCH = 1000
 PIDS: dict[str, int] = {}
 
 Json = dict[str, Any]
-Case = TypeVar("Case")
 
 
 class Keyspace:
@@ -136,7 +135,7 @@ def cluster(default_members: int = 3) -> Iterator[int]:
         yield ports[0]
 
 
-def median_millis(cases: Sequence[Case], run: Callable[[Case], object]) -> float:
+def median_millis[Case](cases: Sequence[Case], run: Callable[[Case], object]) -> float:
     """The first half of the rounds warms up."""
     seconds = []
     for case in list(cases) * ROUNDS:

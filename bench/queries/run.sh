@@ -1,6 +1,6 @@
 #!/bin/sh
 # Compares answers and speeds with other systems on public data. The arguments are the parts; `lint` checks the scripts.
-# It needs Python 3.11, npm, and Debian's postgresql-15-postgis-3 and prometheus. MEMBERS is the size of the cluster.
+# It needs Python 3.15, npm, and Debian's postgresql-15-postgis-3 and prometheus. MEMBERS is the size of the cluster.
 set -eu
 cd "$(dirname -- "$0")"
 work=$PWD/../target/queries
@@ -11,7 +11,7 @@ if ! cmp -s requirements.txt "$work/requirements.txt"; then
   cp requirements.txt "$work"
 fi
 if [ "$*" = lint ]; then
-  pip install --quiet mypy==2.5.0 ruff==0.17.8
+  pip install --quiet mypy==2.5.0 ruff==0.17.9
   ruff check --no-cache
   ruff format --no-cache --check
   exec mypy --cache-dir "$work/mypy" .

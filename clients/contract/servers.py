@@ -115,7 +115,7 @@ class Gateway:
     def compact(self) -> None:
         self.call("kv/compaction", revision=self.revision())
 
-    def create_keyspace(self, name: str, shards: int = 0, **more: object) -> "Gateway":
+    def create_keyspace(self, name: str, shards: int = 0, **more: object) -> Gateway:
         self.call("concordkv/keyspaces/create", name=name, shards=shards, **more)
         created = Gateway(self.endpoint, name)
         eventually(created.serves)

@@ -7,7 +7,7 @@ root=${here%/packaging/site}
 . "$here/tools.sh"
 
 if ! command -v npm >/dev/null || ! python3 -c 'import ensurepip, tomllib' 2>/dev/null; then
-  echo "The website needs npm, and Python 3.11 or later with venv. On Debian: apt-get install npm python3-venv" >&2
+  echo "The website needs npm, and Python 3.15 or later with venv" >&2
   exit 1
 fi
 [ "$1" != --has-tools ] || exit 0

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Tests the Helm chart and the set-ups of kubeadm with a real control plane of Kubernetes. The arguments go to pytest.
 # The argument `lint` only checks these scripts, and lints and renders the chart.
-# It needs Linux with user namespaces, iproute2, Python 3.11 and micromamba, and installs all other programs in target/kubernetes.
+# It needs Linux with user namespaces, iproute2, Python 3.15 and micromamba, and installs all other programs in target/kubernetes.
 set -eu
 cd "$(dirname -- "$0")"
 root=$(cd ../.. && pwd -P)
@@ -26,7 +26,7 @@ conda_tools helm-program "kubernetes-helm=${HELM_VERSION:-4.2}"
 if ! cmp -s "$root/clients/python/requirements-test.txt" "$work/python/installed.txt"; then
   python3 -m venv "$work/python"
   pip install --quiet --disable-pip-version-check --no-compile -r "$root/clients/python/requirements-test.txt" \
-    pyyaml==6.0.2 types-pyyaml==6.0.12.20250516
+    pyyaml==6.0.5 types-pyyaml==6.0.12.20261230
   cp "$root/clients/python/requirements-test.txt" "$work/python/installed.txt"
 fi
 

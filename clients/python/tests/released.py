@@ -22,6 +22,9 @@ def load(client: Path) -> griffe.Object | griffe.Alias:
 
 
 def adapt(owner: griffe.Class) -> None:
+    # `class Name[T]` has this base without naming it.
+    if owner.type_parameters:
+        owner.bases.append("typing.Generic")
     for name, member in list(owner.members.items()):
         match member:
             # Only the client can call a constructor that takes one of its internal objects.

@@ -156,7 +156,7 @@ def interrupt_after_the_result(patches: pytest.MonkeyPatch) -> None:
     """A signal meets this moment only by chance."""
     run = _thread._Job.run
 
-    def interrupted(job: "_thread._Job[object]") -> None:
+    def interrupted(job: _thread._Job[object]) -> None:
         patches.undo()
         run(job)
         raise KeyboardInterrupt

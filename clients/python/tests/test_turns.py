@@ -18,7 +18,7 @@ class Scene:
         self.now = 0.0
         self.hot = HotKeys(lambda: self.now)
 
-    async def rerun(self, *keys: ScopedKey, timeout: float = math.inf) -> tuple[Turn, "asyncio.Task[bool]"]:
+    async def rerun(self, *keys: ScopedKey, timeout: float = math.inf) -> tuple[Turn, asyncio.Task[bool]]:
         """Returns when the transaction has entered the queue."""
         turn = Turn(self.hot, timeout)
         taken = asyncio.create_task(turn.after_conflict([*keys]))

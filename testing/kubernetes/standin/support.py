@@ -6,7 +6,7 @@ import subprocess
 import time
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 ROOT = Path(__file__).resolve().parents[3]
 WORK = ROOT / "target/kubernetes"
@@ -20,7 +20,6 @@ VERSION = re.findall(r"appVersion: (\S+)", (ROOT / "deploy/helm/concordkv/Chart.
 IS_SAMPLE = os.environ.get("AMOUNT") == "sample"
 
 Json = dict[str, Any]
-T = TypeVar("T")
 
 
 def run(*words: object, stdin: str = "") -> str:
@@ -32,7 +31,7 @@ def run(*words: object, stdin: str = "") -> str:
     return done.stdout
 
 
-def until(what: str, probe: Callable[[], T], seconds: float = 240) -> T:
+def until[T](what: str, probe: Callable[[], T], seconds: float = 240) -> T:
     """Returns the first true result of `probe`. A failed assertion counts as false."""
     end = time.monotonic() + seconds
     while True:

@@ -52,7 +52,7 @@ class Addition:
             raise self._error("OUT_OF_BOUNDS", f", delta {self.delta}{low}{high}")
         return b"%d" % total
 
-    def then(self, later: "Addition") -> "Addition | None":
+    def then(self, later: Addition) -> Addition | None:
         """Returns one add that succeeds exactly if both do, or `None`. `clients/contract/adds.tsv` has the rule."""
         (low, high), (later_low, later_high) = self._bounds(), later._bounds()
         # A missing bound moves only if the later delta could undo an overflow of the first sum.

@@ -8,6 +8,8 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from typing import Self, Unpack
 
+from google.protobuf.message import Message
+
 from ._batch import BatchResult, Condition, Operation
 from ._client import AsyncClient, ByKeyspace
 from ._coordination import AsyncLock
@@ -17,9 +19,9 @@ from ._index import AsyncIndex
 from ._keys import Data, KeyRange, Keys, KeyValue
 from ._lease import AsyncLease
 from ._many import Pairs, to_keys, to_pairs
-from ._method import A, Method, Q
+from ._method import Method
 from ._options import Options
-from ._process import T, in_thread
+from ._process import in_thread
 from ._series import MAX_POINTS, AsyncSeries, Point
 from ._store import Priority, StoreRuns
 from ._thread import Blocking, BlockingResource, blocking, direct, iterate, iterating, wait, wait_opened
@@ -40,7 +42,7 @@ class Transaction(Blocking[AsyncTransaction]):
         """Returns one result for each key, with at most one request. The numbers in the pair of an own write are 0."""
         return wait(self._inner.get_many(to_keys(keys)))
 
-    def guard(self, lock: "Lock") -> None:
+    def guard(self, lock: Lock) -> None:
         """Commits only while `lock`, of this keyspace, is held. Otherwise it raises `LeaseLostError`."""
         wait(self._inner.guard(lock._inner))
 
@@ -215,14 +217,14 @@ class Client(BlockingResource[AsyncClient]):
             self._inner.batch([*operations], when=[*when], otherwise=[*otherwise], idempotency_key=idempotency_key)
         )
 
-    def transact(
+    def transact[T](
         self, block: Callable[[Transaction], T], *, timeout: float | None = None, idempotency_key: str | None = None
     ) -> T:
         """Runs `block` and commits its writes. It runs again if its reads have changed: give it no other effects."""
         runs = wait(self._inner._runs(timeout, idempotency_key))
         return _run(runs, lambda: block(Transaction(runs.view(""))))
 
-    def transact_across(
+    def transact_across[T](
         self,
         block: Callable[[ByKeyspace[Transaction]], T],
         *,
@@ -261,11 +263,11 @@ class Client(BlockingResource[AsyncClient]):
     def series(self) -> Series:
         return Series(self._inner.series)
 
-    def call(self, method: Method[Q, A], request: Q, *, repeatable: bool = False) -> A:
+    def call[Q: Message, A: Message](self, method: Method[Q, A], request: Q, *, repeatable: bool = False) -> A:
         """Calls any method of `concordkv.proto`. It counts as a write unless it is `repeatable`."""
         return wait(self._inner.call(method, request, repeatable=repeatable))
 
-    def stream(self, method: Method[Q, A], request: Q) -> Iterator[A]:
+    def stream[Q: Message, A: Message](self, method: Method[Q, A], request: Q) -> Iterator[A]:
         """Calls a method that only reads and has several answers. The timeout applies to each of them."""
         return iterate(self._inner.stream(method, request))
 
@@ -275,7 +277,7 @@ async def _await_end(holder: AsyncLease | AsyncLock, timeout: float | None) -> L
         return await holder.wait_ended()
 
 
-def _run(runs: Runs, block: Callable[[], T]) -> T:
+def _run[T](runs: Runs, block: Callable[[], T]) -> T:
     """As `Runs.run`, with the block on the thread of the caller."""
     with BlockingResource(runs):
         try:

@@ -11,15 +11,17 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Any
 
+from google.protobuf.message import Message
+
 from ._backoff import backoff
 from ._dial import Dialer
 from ._errors import ConcordError, OutcomeUnknownError, OverdueError, RejectedError, refuses_token
 from ._http2 import Call, Headers
 from ._member import KEYSPACE, NEEDS_LEADER, Generations, Member
 from ._membership import follow_members
-from ._method import A, Method, Q
+from ._method import Method
 from ._options import Options, Password, check_options, parse_endpoints
-from ._process import T, in_thread
+from ._process import in_thread
 from ._renewals import Renewals
 from ._resend import KeyedWrite, KeySlots, needs_key
 from ._router import Route, Router
@@ -92,12 +94,12 @@ class Calls:
             self._routers.append(self._routers[-1].for_child())
         return self._routers[-1]
 
-    def with_timeout(self, seconds: float) -> "Calls":
+    def with_timeout(self, seconds: float) -> Calls:
         other = copy.copy(self)
         other.timeout = positive("timeout", seconds)
         return other
 
-    def within(self, seconds: float | None) -> "Calls":
+    def within(self, seconds: float | None) -> Calls:
         other = copy.copy(self)
         other.deadline = math.inf if seconds is None else time.monotonic() + positive("timeout", seconds)
         return other
@@ -107,14 +109,14 @@ class Calls:
             reason = "the transaction did not end within its timeout, and has written nothing"
             raise OverdueError(f"{reason}: {cause}" if cause else reason) from cause
 
-    def selecting(self, keyspace: str) -> "Calls":
+    def selecting(self, keyspace: str) -> Calls:
         """Returns calls without keys for another keyspace. A sharded one has the users of `default`."""
         other, users = copy.copy(self), {login.keyspace: [login] for login in self._others}
         other._headers = [*dict([*self._headers, *_selection(keyspace)]).items()]
         other._own = users.get(keyspace) or users.get("default") or self._own
         return other
 
-    def outlasting_overload(self) -> "Calls":
+    def outlasting_overload(self) -> Calls:
         """Returns calls that repeat each request after `TOO_MANY_REQUESTS`, with a backoff and within its timeout."""
         other = copy.copy(self)
         other._outlasts_overload = True
@@ -128,21 +130,25 @@ class Calls:
     def hot_keys(self) -> HotKeys:
         return self._hot_keys[self.router]
 
-    async def read(self, method: Method[Q, A], request: Q, *, local: bool = False) -> A:
+    async def read[Q: Message, A: Message](self, method: Method[Q, A], request: Q, *, local: bool = False) -> A:
         """Sends a request that several members may execute. A `local` one needs no leader."""
         return (await self._with_tokens(method, partial(self._unary, method, request, True), local))[0]
 
-    async def read_with_headers(self, method: Method[Q, A], request: Q) -> tuple[A, dict[str, str]]:
+    async def read_with_headers[Q: Message, A: Message](
+        self, method: Method[Q, A], request: Q
+    ) -> tuple[A, dict[str, str]]:
         """Selects no shard, so the headers are those of the whole keyspace."""
         return await self._with_tokens(method, partial(self._unary, method, request, True, routed=False))
 
-    async def write(self, method: Method[Q, A], request: Q, *, key: str | None = None, can_ask: bool = True) -> A:
+    async def write[Q: Message, A: Message](
+        self, method: Method[Q, A], request: Q, *, key: str | None = None, can_ask: bool = True
+    ) -> A:
         """Sends a write of `KV` with an idempotency key, and any other request at most once."""
         if key or needs_key(method, request):
             return await self.write_keyed(method, request, key, can_ask)
         return (await self._with_tokens(method, partial(self._unary, method, request, False)))[0]
 
-    async def write_keyed(
+    async def write_keyed[Q: Message, A: Message](
         self,
         method: Method[Q, A],
         request: Q,
@@ -192,7 +198,7 @@ class Calls:
         method: Method[Any, Any] = Store.Watch if isinstance(request, WatchRangeRequest) else Watch.Watch
         return await self._with_tokens(method, call)
 
-    async def stream(self, method: Method[Q, A], request: Q) -> AsyncGenerator[A, None]:
+    async def stream[Q: Message, A: Message](self, method: Method[Q, A], request: Q) -> AsyncGenerator[A]:
         """The timeout applies to each answer. After the first one, the call stays at its member."""
 
         def start(headers: Headers, deadline: float) -> Awaitable[Call]:
@@ -247,7 +253,7 @@ class Calls:
     async def _renewal_headers(self) -> Headers:
         return [*self._headers, *await self._tokens(self._own, time.monotonic() + self.timeout), NEEDS_LEADER]
 
-    async def _unary(
+    async def _unary[Q: Message, A: Message](
         self,
         method: Method[Q, A],
         request: Q,
@@ -273,7 +279,7 @@ class Calls:
 
         return await self.router.hedge(Route(method.name, attempt, deadline, repeatable, not local, first, write))
 
-    async def _with_tokens(
+    async def _with_tokens[T, Q: Message, A: Message](
         self, method: Method[Q, A], call: Callable[[Headers, float], Awaitable[T]], local: bool = False
     ) -> T:
         self._begin()
@@ -281,7 +287,7 @@ class Calls:
         with self._timing() as deadline:
             return await self._repeat(method, call, local, deadline)
 
-    async def _repeat(
+    async def _repeat[T, Q: Message, A: Message](
         self, method: Method[Q, A], call: Callable[[Headers, float], Awaitable[T]], local: bool, deadline: float
     ) -> T:
         """A member that refuses a token has not executed the call. So even a write is repeated after a login."""

@@ -3,7 +3,9 @@
 import copy
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable
 from datetime import timedelta
-from typing import Generic, Literal, Self, Unpack
+from typing import Literal, Self, Unpack
+
+from google.protobuf.message import Message
 
 from ._addition import Addition
 from ._batch import BatchResult, Condition, Delete, Operation, Put, execute, to_request
@@ -17,9 +19,8 @@ from ._index import AsyncIndex
 from ._keys import Data, KeyRange, Keys, KeyValue, Page, scanned_range, to_bytes, to_page, to_range
 from ._lease import AsyncLease, grant, put_expiring
 from ._many import Pairs, get_many, put_many, to_keys, to_pairs
-from ._method import A, Method, Q
+from ._method import Method
 from ._options import Options
-from ._process import T
 from ._resend import check_key
 from ._resource import Opening, Resource
 from ._scan import PAGE_SIZE, pages, pairs_of, take_snapshot
@@ -34,7 +35,7 @@ from .proto.etcd.rpc import KV
 from .proto.etcd.rpc_pb2 import RangeRequest
 
 
-class ByKeyspace(Generic[T]):
+class ByKeyspace[T]:
     """The parts of a transaction, by the name of their keyspace. The empty name is the keyspace of the client."""
 
     def __init__(self, part: Callable[[str], T]) -> None:
@@ -149,7 +150,7 @@ class AsyncClient(Resource):
         keys_only: bool = False,
         page_size: int = PAGE_SIZE,
         snapshot: str | None = None,
-    ) -> AsyncGenerator[KeyValue, None]:
+    ) -> AsyncGenerator[KeyValue]:
         """Yields a range page by page, as of one revision or a `snapshot`.
 
         In a sharded keyspace without a snapshot, each page shows the latest state.
@@ -172,7 +173,7 @@ class AsyncClient(Resource):
         check_key(idempotency_key)
         return await execute(self._calls, operations, when, otherwise, key=idempotency_key, can_ask=True)
 
-    async def transact(
+    async def transact[T](
         self,
         block: Callable[[AsyncTransaction], Awaitable[T]],
         *,
@@ -190,7 +191,7 @@ class AsyncClient(Resource):
         runs = await self._runs(timeout, idempotency_key)
         return await runs.run(lambda: block(runs.view("")))
 
-    async def transact_across(
+    async def transact_across[T](
         self,
         block: Callable[[ByKeyspace[AsyncTransaction]], Awaitable[T]],
         *,
@@ -227,7 +228,7 @@ class AsyncClient(Resource):
         page = await read_queue(self._calls, name)
         return page.pairs[0] if page.pairs else None
 
-    def observe(self, name: str, *, timeout: float | None = None) -> AsyncGenerator[KeyValue, None]:
+    def observe(self, name: str, *, timeout: float | None = None) -> AsyncGenerator[KeyValue]:
         """Yields the leader, and then each new leader or value. It omits those that were replaced meanwhile.
 
         Raises `TimeoutError` if one of these waits lasts for `timeout` seconds.
@@ -271,11 +272,11 @@ class AsyncClient(Resource):
     async def drop_keyspace(self, name: str) -> None:
         await self.call(Keyspaces.Drop, keyspaces_pb2.DropKeyspaceRequest(name=name))
 
-    async def call(self, method: Method[Q, A], request: Q, *, repeatable: bool = False) -> A:
+    async def call[Q: Message, A: Message](self, method: Method[Q, A], request: Q, *, repeatable: bool = False) -> A:
         """Calls any method of `concordkv.proto`. It counts as a write unless it is `repeatable`."""
         return await (self._calls.read(method, request) if repeatable else self._calls.write(method, request))
 
-    def stream(self, method: Method[Q, A], request: Q) -> AsyncGenerator[A, None]:
+    def stream[Q: Message, A: Message](self, method: Method[Q, A], request: Q) -> AsyncGenerator[A]:
         """Calls a method that only reads and has several answers. The timeout applies to each of them."""
         return self._calls.stream(method, request)
 

@@ -21,7 +21,6 @@ from ._calls import Calls
 from ._errors import ClosedError, CompactedError, ConcordError, LeaseLostError, OutcomeUnknownError, RejectedError
 from ._keys import Data, KeyRange, KeyValue, Page, prefix, to_bytes, to_page
 from ._lease import AsyncLease, grant
-from ._process import T
 from ._resource import Resource
 from ._router import abandon
 from ._watch import open_watch
@@ -169,7 +168,7 @@ async def read_queue(calls: Calls, name: str, until: int = 0) -> Page:
     return to_page(await calls.read(KV.Range, request))
 
 
-async def observe(calls: Calls, name: str, timeout: float | None) -> AsyncGenerator[KeyValue, None]:
+async def observe(calls: Calls, name: str, timeout: float | None) -> AsyncGenerator[KeyValue]:
     last: KeyValue | None = None
 
     async def next_leader() -> KeyValue:
@@ -196,7 +195,7 @@ async def _await_change(calls: Calls, keys: KeyRange, revision: int) -> None:
             await anext(watch)
 
 
-async def _until_answered(
+async def _until_answered[T](
     step: Callable[[], Awaitable[T]], deadline: float | None, repeated: type[ConcordError] = ConcordError
 ) -> T:
     """The queue outlives elections and restarts, and so does a waiting candidate."""

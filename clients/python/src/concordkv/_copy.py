@@ -202,7 +202,7 @@ class AsyncLocalCopy(Resource):
                 try:
                     if inspect.isawaitable(result := listener([*events.values()])):
                         await result
-                except (Exception, SystemExit):
+                except Exception, SystemExit:
                     logging.getLogger("concordkv").exception("a listener of a local copy has failed")
 
 

@@ -20,7 +20,7 @@ class Cursor:
         self.next_revision = next_revision
         self.positions = {getattr(each, "from"): each for each in positions}
 
-    def advance(self, progress: "Cursor") -> None:
+    def advance(self, progress: Cursor) -> None:
         self.next_revision = max(self.next_revision, progress.next_revision)
         self.positions |= progress.positions
 

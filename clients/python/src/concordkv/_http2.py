@@ -13,10 +13,10 @@ import time
 from collections import deque
 from collections.abc import Callable, Sequence
 from contextlib import suppress
-from typing import TypeAlias, cast
+from typing import cast
 from urllib.parse import unquote
 
-from google.protobuf.message import DecodeError
+from google.protobuf.message import DecodeError, Message
 from grpc import StatusCode
 from h2 import events
 from h2.config import H2Configuration
@@ -28,9 +28,8 @@ from hpack import NeverIndexedHeaderTuple
 from hyperframe.frame import Frame, GoAwayFrame
 
 from ._errors import NotSentError, RejectedError
-from ._method import A
 
-Headers: TypeAlias = Sequence[tuple[str, str]]
+type Headers = Sequence[tuple[str, str]]
 
 _MAX_HEADER_BYTES = 1 << 20
 _MAX_STREAM_ID = (1 << 31) - 1
@@ -71,7 +70,7 @@ class _Protocol(H2Connection):
 class Call:
     """The requests and the answers of one stream. A reader that is cancelled loses no answer."""
 
-    def __init__(self, connection: "Connection", stream: int) -> None:
+    def __init__(self, connection: Connection, stream: int) -> None:
         self.stream = stream
         self.headers: dict[str, str] = {}
         self.answers: deque[bytes] = deque()
@@ -113,7 +112,7 @@ class Call:
         self._open_window()
         return answer
 
-    def decode(self, answer: bytes, kind: type[A]) -> A:
+    def decode[A: Message](self, answer: bytes, kind: type[A]) -> A:
         try:
             return kind.FromString(answer)
         except DecodeError as error:

@@ -110,7 +110,7 @@ class AsyncIndex:
 
     async def scan(
         self, text: str = "", *, where: Iterable[pb.FieldCondition] = (), page_size: int = 1000, time_zone: str = ""
-    ) -> AsyncGenerator[KeyValue, None]:
+    ) -> AsyncGenerator[KeyValue]:
         """Yields all matching pairs in the order of their keys. Each page is a new query."""
         conditions, order, after = list(where), [pb.HitOrder(field="$key")], b""
         while True:

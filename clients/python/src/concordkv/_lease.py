@@ -147,7 +147,7 @@ async def put_expiring(calls: Calls, request: PutRequest, ttl: float, key: str |
     request.lease, _, _ = await _grant_once(calls, ttl)
     try:
         return await calls.write(KV.Put, request, key=key)
-    except (RejectedError, UnreachableError):
+    except RejectedError, UnreachableError:
         calls.router.spawn(_revoke_once(calls, request.lease), cleanup=True)  # the lease has no key
         raise
 

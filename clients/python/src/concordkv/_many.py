@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import Iterable, Mapping
-from typing import Any, TypeAlias
+from typing import Any
 
 from grpc import StatusCode
 
@@ -19,7 +19,7 @@ from .proto.etcd.rpc_pb2 import PutRequest
 MAX_CONCURRENT_PUTS = 32
 _UNSENT = "the put was not sent, since an earlier put of this key could still overwrite it: retry with a condition"
 
-Pairs: TypeAlias = Mapping[Any, Data] | Iterable[tuple[Data, Data]]
+type Pairs = Mapping[Any, Data] | Iterable[tuple[Data, Data]]
 
 
 def to_keys(keys: Iterable[Data]) -> list[bytes]:

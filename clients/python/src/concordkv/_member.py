@@ -3,19 +3,20 @@
 import asyncio
 import time
 from collections.abc import Callable, Coroutine
-from typing import Any, TypeAlias
+from typing import Any
 
+from google.protobuf.message import Message
 from grpc import StatusCode
 
 from ._dial import Dialer
 from ._errors import NotSentError, RejectedError, is_network_failure
 from ._http2 import Call, Connection, Headers
-from ._method import A, Method, Q
+from ._method import Method
 from ._options import Endpoint
 from .proto.grpc.health import Health
 from .proto.grpc.health_pb2 import HealthCheckRequest
 
-Spawn: TypeAlias = Callable[[Coroutine[Any, Any, Any]], "asyncio.Task[Any]"]
+type Spawn = Callable[[Coroutine[Any, Any, Any]], asyncio.Task[Any]]
 
 KEYSPACE = "concord-keyspace"
 NEEDS_LEADER = ("hasleader", "true")
@@ -87,13 +88,13 @@ class Member:
             raise NotSentError("there is no connection", self.endpoint.text)
         return self._connection
 
-    def for_renewals(self) -> "Member":
+    def for_renewals(self) -> Member:
         """Returns the same member with a second connection."""
         if self._second is None:
             self._second = Member(self.endpoint, self._dialer, self._selection, self._generations, self._spawn)
         return self._second
 
-    async def unary(
+    async def unary[Q: Message, A: Message](
         self, method: Method[Q, A], request: Q, headers: Headers, deadline: float
     ) -> tuple[A, dict[str, str]]:
         """Returns the answer with its headers."""
@@ -106,7 +107,7 @@ class Member:
             self.sharded = True
         return call.decode(call.take(), method.response), call.headers
 
-    async def start(
+    async def start[Q: Message, A: Message](
         self, method: Method[Q, A], request: Q, headers: Headers, deadline: float, single: bool = False
     ) -> Call:
         """Sends one request. Returns when the first answer has arrived; for a `single` one, when the call has ended."""

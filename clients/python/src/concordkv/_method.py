@@ -1,16 +1,12 @@
 """The description of a gRPC method."""
 
 from dataclasses import dataclass
-from typing import Generic, TypeVar
 
 from google.protobuf.message import Message
 
-Q = TypeVar("Q", bound=Message)
-A = TypeVar("A", bound=Message)
-
 
 @dataclass(frozen=True)
-class Method(Generic[Q, A]):
+class Method[Q: Message, A: Message]:
     """A method with the types of its messages. The modules of `concordkv.proto` have one for each call."""
 
     path: str

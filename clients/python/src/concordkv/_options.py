@@ -8,12 +8,12 @@ from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import TypeAlias, TypedDict
+from typing import TypedDict
 from urllib.parse import urlsplit
 
 import grpc
 
-Password: TypeAlias = str | Callable[[], str]
+type Password = str | Callable[[], str]
 """A password, or a function that supplies one for each login. The function may block."""
 
 DEFAULT_PORT = 2379

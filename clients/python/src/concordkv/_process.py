@@ -8,12 +8,9 @@ import threading
 import weakref
 from collections.abc import Callable
 from contextlib import suppress
-from typing import TypeVar
-
-T = TypeVar("T")
 
 _forks = 0
-_sockets: "weakref.WeakSet[socket.socket]" = weakref.WeakSet()
+_sockets: weakref.WeakSet[socket.socket] = weakref.WeakSet()
 
 
 def this_process() -> tuple[int, int]:
@@ -43,7 +40,7 @@ if hasattr(os, "register_at_fork"):
     os.register_at_fork(after_in_child=_leave_parent)
 
 
-async def in_thread(function: Callable[[], T]) -> T:
+async def in_thread[T](function: Callable[[], T]) -> T:
     """Runs a function that may block. Unlike `asyncio.to_thread`, it delays neither other work nor the exit."""
     loop, done = asyncio.get_running_loop(), asyncio.Event()
     outcome: list[T] = []

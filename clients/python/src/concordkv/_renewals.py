@@ -24,7 +24,7 @@ _PATIENCE_SECONDS = 2
 class _Renewal(NamedTuple):
     id: int
     sent: float
-    ttl: "asyncio.Future[int | None]"
+    ttl: asyncio.Future[int | None]
 
 
 class Renewals:
@@ -67,7 +67,7 @@ class _RenewalStream:
         late = self._pending and time.monotonic() - self._pending[0].sent > _PATIENCE_SECONDS
         return member is self._member and not (self.task.done() or late or (self._call and member.outdated))
 
-    def add(self, lease_id: int) -> "asyncio.Future[int | None]":
+    def add(self, lease_id: int) -> asyncio.Future[int | None]:
         self._pending.append(renewal := _Renewal(lease_id, time.monotonic(), asyncio.Future()))
         self._send(renewal)
         return renewal.ttl

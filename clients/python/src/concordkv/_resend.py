@@ -13,8 +13,9 @@ import secrets
 import time
 from collections import deque
 from collections.abc import Awaitable, Callable
-from typing import Any, Generic
+from typing import Any
 
+from google.protobuf.message import Message
 from grpc import StatusCode
 
 from ._backoff import backoff
@@ -28,8 +29,7 @@ from ._errors import (
 )
 from ._http2 import Headers
 from ._member import Member
-from ._method import A, Method, Q
-from ._process import T
+from ._method import Method
 from .proto.concord.store import KeyedKV, Store
 from .proto.concord.store_pb2 import CommitRequest
 from .proto.etcd.rpc import KV
@@ -67,7 +67,7 @@ class KeySlots:
         self._free.append(slot)
 
 
-class KeyedWrite(Generic[Q, A]):
+class KeyedWrite[Q: Message, A: Message]:
     """All requests of one write. Its error has a chosen key, and a generated one if the caller can ask with it."""
 
     def __init__(self, method: Method[Q, A], request: Q, slots: KeySlots, chosen: str | None, can_ask: bool) -> None:
@@ -87,7 +87,7 @@ class KeyedWrite(Generic[Q, A]):
         self._first_sent = 0.0
         self._first_failure: RejectedError | None = None
 
-    async def run(self, attempt: Callable[[], Awaitable[T]], deadline: float) -> T:
+    async def run[T](self, attempt: Callable[[], Awaitable[T]], deadline: float) -> T:
         """Repeats `attempt`, which calls `send` for one or more members, until the outcome is known."""
         retries = itertools.count()
         while True:
@@ -167,7 +167,7 @@ def check_key(key: str | None) -> None:
         raise ValueError(f"idempotency_key has {size} bytes: give 1 to {_MAX_KEY_BYTES}")
 
 
-def needs_key(method: Method[Q, A], request: Q) -> bool:
+def needs_key[Q: Message, A: Message](method: Method[Q, A], request: Q) -> bool:
     """Whether the request is a write of `KV`."""
     return method.path in _KEYED and changes_keys(request)
 

@@ -2,7 +2,7 @@
 
 from abc import ABC, abstractmethod
 from collections.abc import Coroutine, Generator
-from typing import Any, Generic, Self, TypeVar
+from typing import Any, Self
 
 
 class Resource(ABC):
@@ -16,10 +16,7 @@ class Resource(ABC):
         await self.close()
 
 
-R = TypeVar("R", bound=Resource)
-
-
-class Opening(Generic[R]):
+class Opening[R: Resource]:
     """A resource to enter with `async with`, or to `await` and close later."""
 
     def __init__(self, opening: Coroutine[Any, Any, R]) -> None:

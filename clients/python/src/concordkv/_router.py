@@ -17,7 +17,7 @@ from collections import Counter
 from collections.abc import Awaitable, Callable, Coroutine
 from contextlib import suppress
 from dataclasses import dataclass, field
-from typing import Any, Generic
+from typing import Any
 
 from grpc import StatusCode
 
@@ -42,7 +42,7 @@ from ._errors import (
 from ._http2 import Headers
 from ._member import Generations, Member
 from ._options import Endpoint, host_and_port
-from ._process import T, this_process
+from ._process import this_process
 from ._resend import KeyedWrite, is_definite
 
 _PATIENCE_SECONDS = 0.1
@@ -55,7 +55,7 @@ _MAX_CLOSING_SECONDS = 5
 
 
 @dataclass
-class Route(Generic[T]):
+class Route[T]:
     """A call on its way."""
 
     name: str
@@ -115,7 +115,7 @@ class Router:
         """Whether this is the copy in a forked child. Its leases, locks and watches are those of the parent."""
         return self._process != this_process()
 
-    def for_child(self) -> "Router":
+    def for_child(self) -> Router:
         router = Router(self.given, self._dialer, self._selection, self._generations)
         router.replace_listed([member.endpoint for member in self.members])
         router.closing = router._closed = self.closing
@@ -133,7 +133,7 @@ class Router:
     def _new_member(self, endpoint: Endpoint) -> Member:
         return Member(endpoint, self._dialer, self._selection, self._generations, self.spawn)
 
-    async def hedge(self, route: Route[T]) -> T:
+    async def hedge[T](self, route: Route[T]) -> T:
         """As `send`, and gives a repeatable request to a second member if the first one is silent."""
         if not route.repeatable or len(self.members) == 1:
             return await self.send(route)
@@ -154,7 +154,7 @@ class Router:
         finally:
             abandon(*copies)
 
-    async def _needs_copy(self, route: Route[T], first: "asyncio.Task[T]") -> bool:
+    async def _needs_copy[T](self, route: Route[T], first: asyncio.Task[T]) -> bool:
         """Waits until a second member should get the request. Returns false if the first copy ends before."""
         pause = _HEDGE_SECONDS
         while not (await asyncio.wait([first], timeout=pause))[0]:
@@ -174,13 +174,13 @@ class Router:
                     return True
         return False
 
-    async def send(self, route: Route[T]) -> T:
+    async def send[T](self, route: Route[T]) -> T:
         try:
             return await self._try_members(route)
         except ConcordError as error:
             raise route.explain(error) from None
 
-    async def _try_members(self, route: Route[T]) -> T:
+    async def _try_members[T](self, route: Route[T]) -> T:
         refusal: RejectedError | None = None
         failed = Counter[Member]()
         while True:
@@ -275,7 +275,7 @@ class Router:
         proxy = self._dialer.proxy_for(member.endpoint)
         return "no response in time" + (f" through the proxy {host_and_port(proxy.host, proxy.port)}" if proxy else "")
 
-    def spawn(self, work: Coroutine[Any, Any, T], *, cleanup: bool = False) -> "asyncio.Task[T]":
+    def spawn[T](self, work: Coroutine[Any, Any, T], *, cleanup: bool = False) -> asyncio.Task[T]:
         """Runs background work, at most until the client is closed. The closing waits a moment for a `cleanup`."""
         task = asyncio.create_task(work)
         for tasks in (self._tasks, self._cleanups) if cleanup else (self._tasks,):
@@ -328,7 +328,7 @@ class Router:
             await asyncio.wait(others, timeout=_MAX_CLOSING_SECONDS)
 
 
-def abandon(*tasks: "asyncio.Task[Any]") -> None:
+def abandon(*tasks: asyncio.Task[Any]) -> None:
     """Cancels tasks, and keeps asyncio from logging their failures."""
     for task in tasks:
         task.cancel()
@@ -340,7 +340,7 @@ def _has_wrong_role(error: RejectedError) -> bool:
     return unimplemented or error.name in WRONG_ROLE
 
 
-def _says_nothing(route: Route[T], error: BaseException | None) -> bool:
+def _says_nothing[T](route: Route[T], error: BaseException | None) -> bool:
     """Whether the other copy of a request may still succeed after this failure."""
     if route.write:
         return error is not None and not is_definite(error)
@@ -349,7 +349,7 @@ def _says_nothing(route: Route[T], error: BaseException | None) -> bool:
     return isinstance(error, ConcordError) and error.temporary
 
 
-def _final_error(route: Route[T], error: RejectedError) -> ConcordError | None:
+def _final_error[T](route: Route[T], error: RejectedError) -> ConcordError | None:
     """Returns the error that ends the call; `None` if another member may get it."""
     call = f"{route.name} at {error.endpoint}"
     late = error.code == StatusCode.DEADLINE_EXCEEDED

@@ -34,7 +34,7 @@ async def pages(
     keys_only: bool = False,
     page_size: int = PAGE_SIZE,
     snapshot: str | None = None,
-) -> AsyncGenerator[Page, None]:
+) -> AsyncGenerator[Page]:
     """Yields at least one page. Unless the keyspace is sharded, all show `revision`, or else that of the first one."""
     request = RangeRequest(key=keys.start, range_end=keys.end, limit=page_size, revision=revision, keys_only=keys_only)
     while True:
@@ -53,7 +53,7 @@ async def pages(
             request.revision = page.revision
 
 
-async def pairs_of(source: AsyncGenerator[Page, None]) -> AsyncGenerator[KeyValue, None]:
+async def pairs_of(source: AsyncGenerator[Page]) -> AsyncGenerator[KeyValue]:
     async for page in source:
         for pair in page.pairs:
             yield pair

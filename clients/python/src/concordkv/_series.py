@@ -65,7 +65,7 @@ class AsyncSeries:
         end: datetime | None = None,
         step: timedelta | None = None,
         measure: Literal["avg", "count", "sum", "min", "max", "first", "last"] | None = None,
-    ) -> AsyncGenerator[Point, None]:
+    ) -> AsyncGenerator[Point]:
         """Yields the points from `start` to before `end`, series by series; with `step`, a measure for each step."""
         request = pb.RangeSeriesRequest(
             selector=selector,
@@ -87,7 +87,7 @@ class AsyncSeries:
 
     async def list(
         self, selector: str = "", *, labels: Mapping[str, str] | None = None
-    ) -> AsyncGenerator[tuple[str, dict[str, str]], None]:
+    ) -> AsyncGenerator[tuple[str, dict[str, str]]]:
         """Yields the name and the labels of each series."""
         request = pb.ListSeriesRequest(selector=selector, matchers=_matchers(labels))
         while True:

@@ -21,7 +21,6 @@ from ._buckets import bucket_of
 from ._errors import ConcordError, RejectedError
 from ._http2 import Headers
 from ._member import Member
-from ._method import A
 from ._router import Router
 from .proto.concord.keyspaces_pb2 import Keyspace, Partitioning
 from .proto.concord.store_pb2 import CommitRequest, LockRequest, ReadRequest, ReleaseRequest
@@ -115,7 +114,7 @@ class ShardRoutes:
         replicas = [each for each in replicas if each.datacenter == self._router.members[0].datacenter or not local]
         return replicas[(self._seed + shard.id) % len(replicas)] if replicas else None
 
-    async def send(
+    async def send[A: Message](
         self, member: Member, shard: Shard, call: Callable[[Headers], Awaitable[tuple[A, dict[str, str]]]]
     ) -> tuple[A, dict[str, str]]:
         """Makes one attempt at the member of a route, and corrects the route by its result."""
@@ -195,7 +194,7 @@ class ShardRoutes:
             self._spreading = router.spawn(self._spread(checks))
         self._probe_at = now + _MIN_PAUSE_SECONDS
 
-    async def _spread(self, checks: "list[asyncio.Task[RejectedError | None]]") -> None:
+    async def _spread(self, checks: list[asyncio.Task[RejectedError | None]]) -> None:
         """Moves the calls without a route to a random member of the same datacenter."""
         await asyncio.wait(checks, timeout=_MIN_PAUSE_SECONDS)
         if near := [each for each in self._usable().values() if each.datacenter == self._router.members[0].datacenter]:

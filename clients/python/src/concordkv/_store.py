@@ -10,7 +10,7 @@ nothing. It then looks the key up.
 import asyncio
 import time
 from contextlib import suppress
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from grpc import StatusCode
 
@@ -23,7 +23,7 @@ from ._transaction import MAX_SCANNED_KEYS, Change, Runs
 from .proto.concord import store_pb2 as pb
 from .proto.concord.store import Store
 
-Priority: TypeAlias = Literal["low", "normal", "high"]
+type Priority = Literal["low", "normal", "high"]
 
 _MAX_REPEATED_RANGES = 1000
 

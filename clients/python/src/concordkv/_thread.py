@@ -5,21 +5,17 @@ import functools
 import sys
 import threading
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterator
-from typing import Concatenate, Generic, ParamSpec, Self, TypeVar
+from typing import Concatenate, Self
 
 from ._errors import ClosedError
-from ._process import T, this_process
-from ._resource import R, Resource
-
-P = ParamSpec("P")
-Inner = TypeVar("Inner")
-U = TypeVar("U")
+from ._process import this_process
+from ._resource import Resource
 
 _MAX_ITEMS_PER_SWITCH = 1000
 _THREAD = "concordkv-client"
 # The loops of the ancestors stay, so that no finalizer runs their tasks. A lock could stay locked after a fork.
 _loops: dict[tuple[int, int], asyncio.AbstractEventLoop] = {}
-_closing: set["asyncio.Task[None]"] = set()
+_closing: set[asyncio.Task[None]] = set()
 
 
 def _loop() -> asyncio.AbstractEventLoop:
@@ -40,7 +36,7 @@ def _serve(loop: asyncio.AbstractEventLoop) -> None:
     loop.close()
 
 
-class _Job(Generic[T]):
+class _Job[T]:
     """Work on the loop for a caller that a signal handler can interrupt at any point.
 
     A `concurrent.futures.Future` would not do: an interruption can leave it locked, and `cancel` drops its result.
@@ -87,7 +83,7 @@ class _Job(Generic[T]):
         self._task.add_done_callback(lambda _: self._running.release())
 
 
-def wait(work: Awaitable[T]) -> T:
+def wait[T](work: Awaitable[T]) -> T:
     """Blocks until `work` is done. An interruption cancels it."""
     job = _Job(work)
     try:
@@ -97,7 +93,7 @@ def wait(work: Awaitable[T]) -> T:
         raise
 
 
-def wait_opened(opening: Awaitable[R], handle: Callable[[R], T]) -> T:
+def wait_opened[R: Resource, T](opening: Awaitable[R], handle: Callable[[R], T]) -> T:
     """As `wait`. After an interruption it closes the resource, which nobody has received."""
     job = _Job(opening)
     try:
@@ -112,7 +108,7 @@ def _close_later(resource: Resource) -> None:
     task.add_done_callback(_closing.discard)
 
 
-def iterate(items: AsyncGenerator[T, None], at_once: int = 1) -> Iterator[T]:
+def iterate[T](items: AsyncGenerator[T], at_once: int = 1) -> Iterator[T]:
     """An abandoned generator needs no care: its loop closes it."""
 
     async def take() -> list[T]:
@@ -130,12 +126,12 @@ def iterate(items: AsyncGenerator[T, None], at_once: int = 1) -> Iterator[T]:
             raise ClosedError("this iterator belongs to the parent process: open another one after the fork")
 
 
-class Blocking(Generic[Inner]):
+class Blocking[Inner]:
     def __init__(self, inner: Inner) -> None:
         self._inner = inner
 
 
-class BlockingResource(Blocking[R]):
+class BlockingResource[R: Resource](Blocking[R]):
     def close(self) -> None:
         wait(self._inner.close())
 
@@ -146,7 +142,7 @@ class BlockingResource(Blocking[R]):
         self.close()
 
 
-def _forward(
+def _forward[Inner, **P, U, T](
     method: Callable[Concatenate[Inner, P], U], finish: Callable[[U], T]
 ) -> Callable[Concatenate[Blocking[Inner], P], T]:
     """Returns the blocking form of a method, with its signature and its documentation."""
@@ -158,15 +154,17 @@ def _forward(
     return call
 
 
-def direct(method: Callable[Concatenate[Inner, P], T]) -> Callable[Concatenate[Blocking[Inner], P], T]:
+def direct[Inner, **P, T](method: Callable[Concatenate[Inner, P], T]) -> Callable[Concatenate[Blocking[Inner], P], T]:
     return _forward(method, lambda result: result)
 
 
-def blocking(method: Callable[Concatenate[Inner, P], Awaitable[T]]) -> Callable[Concatenate[Blocking[Inner], P], T]:
+def blocking[Inner, **P, T](
+    method: Callable[Concatenate[Inner, P], Awaitable[T]],
+) -> Callable[Concatenate[Blocking[Inner], P], T]:
     return _forward(method, wait)
 
 
-def iterating(
-    method: Callable[Concatenate[Inner, P], AsyncGenerator[T, None]], at_once: int = _MAX_ITEMS_PER_SWITCH
+def iterating[Inner, **P, T](
+    method: Callable[Concatenate[Inner, P], AsyncGenerator[T]], at_once: int = _MAX_ITEMS_PER_SWITCH
 ) -> Callable[Concatenate[Blocking[Inner], P], Iterator[T]]:
     return _forward(method, lambda items: iterate(items, at_once))

@@ -8,7 +8,6 @@ from collections.abc import Awaitable, Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import replace
 from functools import cached_property
-from typing import TypeAlias
 
 from grpc import StatusCode
 
@@ -20,7 +19,6 @@ from ._errors import CompactedError, ConflictError, LeaseLostError, OverdueError
 from ._keys import Data, KeyRange, KeyValue, scanned_range, to_bytes, to_page
 from ._lease import grant_unrenewed
 from ._many import to_keys
-from ._process import T
 from ._resource import Resource
 from ._turns import ScopedKey, Turn, inside_block
 from .proto.etcd.rpc import KV
@@ -29,7 +27,7 @@ from .proto.etcd.rpc_pb2 import RangeRequest, RequestOp, TxnRequest
 MAX_RUNS = 100
 MAX_SCANNED_KEYS = 10_000
 
-Change: TypeAlias = tuple[str, Addition | Put | Delete]
+type Change = tuple[str, Addition | Put | Delete]
 """A change with the name of its keyspace."""
 
 
@@ -39,7 +37,7 @@ class AsyncTransaction:
     A failed read, guard or add prevents the commit, even if the block catches the error.
     """
 
-    def __init__(self, runs: "Runs", keyspace: str) -> None:
+    def __init__(self, runs: Runs, keyspace: str) -> None:
         self._runs = runs
         self._keyspace = keyspace
         self._stored: dict[bytes, KeyValue] = {}
@@ -266,7 +264,7 @@ class Runs(Resource, ABC):
             if not self.outdated:
                 raise
 
-    async def run(self, block: Callable[[], Awaitable[T]]) -> T:
+    async def run[T](self, block: Callable[[], Awaitable[T]]) -> T:
         async with self:
             try:
                 while True:

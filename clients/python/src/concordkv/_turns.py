@@ -12,11 +12,10 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar
 from dataclasses import dataclass, field
-from typing import TypeAlias
 
 from ._keys import KeyRange
 
-ScopedKey: TypeAlias = tuple[str, bytes]
+type ScopedKey = tuple[str, bytes]
 """A key with the name of its keyspace."""
 
 _MAX_GROUP_KEYS = 16
@@ -43,7 +42,7 @@ def inside_block(owner: object) -> Iterator[None]:
 @dataclass(eq=False)
 class _Group:
     keys: set[ScopedKey] = field(default_factory=set)
-    queue: deque["Turn"] = field(default_factory=deque)
+    queue: deque[Turn] = field(default_factory=deque)
     """The holder is first."""
     held_since: float = 0
 

@@ -57,7 +57,7 @@ class AsyncWatch(Resource):
     It also ends when the program has no reference to it any more.
     """
 
-    def __init__(self, receiver: "_Receiver") -> None:
+    def __init__(self, receiver: _Receiver) -> None:
         self._receiver = receiver
 
     @property

@@ -9,7 +9,6 @@ import itertools
 import time
 from abc import ABC, abstractmethod
 from collections import deque
-from typing import TypeAlias
 
 from ._errors import ConcordError, RejectedError
 from ._http2 import Call, Headers, status_code
@@ -19,8 +18,8 @@ from .proto.concord.store_pb2 import WatchesRequest, WatchesResponse, WatchRange
 from .proto.etcd.rpc import Watch
 from .proto.etcd.rpc_pb2 import WatchCancelRequest, WatchCreateRequest, WatchRequest, WatchResponse
 
-Request: TypeAlias = WatchCreateRequest | WatchRangeRequest
-Response: TypeAlias = WatchResponse | WatchRangeResponse
+type Request = WatchCreateRequest | WatchRangeRequest
+type Response = WatchResponse | WatchRangeResponse
 
 _NO_ID = -1
 
@@ -30,7 +29,7 @@ class WatchCall:
 
     __slots__ = ("_buffer", "_changed", "failure", "id", "stream")
 
-    def __init__(self, stream: "WatchStream") -> None:
+    def __init__(self, stream: WatchStream) -> None:
         self.stream = stream
         self.id = _NO_ID
         self.failure: RejectedError | None = None
