@@ -1,5 +1,8 @@
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 4.4)
 project(concordkv VERSION 1.2.0 LANGUAGES CXX)
+
+# There are no modules, and the scan would preprocess each file twice.
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 
 include(CMakePackageConfigHelpers)
 include(GNUInstallDirs)
@@ -76,7 +79,7 @@ add_library(concordkv
   src/watch_state.cpp
   ${proto_sources})
 add_library(concordkv::concordkv ALIAS concordkv)
-target_compile_features(concordkv PUBLIC cxx_std_20)
+target_compile_features(concordkv PUBLIC cxx_std_23)
 set_target_properties(concordkv PROPERTIES CXX_EXTENSIONS OFF POSITION_INDEPENDENT_CODE ON)
 target_include_directories(concordkv
   PUBLIC

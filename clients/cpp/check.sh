@@ -16,13 +16,13 @@ need() { # PACKAGE COMMAND...
   shift
   "$@" >/dev/null 2>&1 || missing="$missing $package"
 }
-header() { echo "#include <$1>" | c++ -E -x c++ -std=c++20 -; }
+header() { echo "#include <$1>" | c++ -E -x c++ -std=c++23 -; }
 need g++ c++ --version
 need cmake cmake --version
 need ninja-build ninja --version
 need pkg-config pkg-config --version
-need clang-format clang-format --version
-need clang-tidy clang-tidy --version
+need clang-format-22 clang-format-22 --version
+need clang-tidy-22 clang-tidy-22 --version
 need protobuf-compiler protoc --version
 need protobuf-compiler-grpc command -v grpc_cpp_plugin
 need openssl openssl version
@@ -41,7 +41,7 @@ mkdir -p "$out"
 unity='-DCMAKE_UNITY_BUILD=ON -DCMAKE_UNITY_BUILD_BATCH_SIZE=0'
 
 if [ "${1:-}" = --lint ]; then
-  find include src tests -name '*.?pp' -exec clang-format --dry-run --Werror {} +
+  find include src tests -name '*.?pp' -exec clang-format-22 --dry-run --Werror {} +
   cmake -G Ninja -S . -B "$out/lint" $unity -DCMAKE_EXPORT_COMPILE_COMMANDS=ON >/dev/null
   cmake --build "$out/lint" --target concordkv_messages concordkv_released
   releases=$(../released.sh)
@@ -49,12 +49,15 @@ if [ "${1:-}" = --lint ]; then
     old=$root/target/released/$commit
     # The first check compares all names, and the second the signatures that two programs use.
     { "$out/lint/tests/concordkv_released" "$old/clients/cpp/include/concordkv" include/concordkv &&
-      nice c++ -std=c++20 -fsyntax-only -I include -DCONCORDKV_HEADERS='""' \
+      nice c++ -std=c++23 -fsyntax-only -I include -DCONCORDKV_HEADERS='""' \
         "$old/examples/failover/counter.cpp" "$old/clients/cpp/tests/driver.cpp"; } ||
       { echo "The C++ client breaks the API of commit $commit. Keep the old form, and add the new one beside it." >&2; exit 1; }
   done
+  # Clang would take the standard library of the system's GCC, which may be older than the compiler.
+  library=--gcc-install-dir=$(dirname "$(c++ -print-libgcc-file-name)")
   find "$out/lint" -name 'unity_*.cxx' -print0 |
-    xargs -0 -n 1 -P "$jobs" nice clang-tidy -p "$out/lint" --quiet --config-file="$PWD/.clang-tidy"
+    xargs -0 -n 1 -P "$jobs" nice clang-tidy-22 -p "$out/lint" --quiet --config-file="$PWD/.clang-tidy" \
+      --extra-arg="$library"
   exit
 fi
 

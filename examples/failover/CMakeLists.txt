@@ -1,5 +1,5 @@
 # With REPOSITORY and COMMIT, the client comes from that Git repository; otherwise, from an installed package.
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 4.4)
 project(counter LANGUAGES CXX)
 
 if(REPOSITORY)

@@ -101,7 +101,7 @@ Result<Endpoint> Endpoint::parse(const std::string& text, bool secure, int defau
   }
   if (!port.empty()) {
     const auto* end = port.data() + port.size();
-    const auto parsed = std::from_chars(port.data(), end, endpoint.port);
+    const auto parsed = std::from_chars(port.data(), port.data() + port.size(), endpoint.port);
     if (parsed.ec != std::errc() || parsed.ptr != end || endpoint.port < 1 || endpoint.port > max_port) {
       return invalid(text, "the port is not a number from 1 to 65535");
     }

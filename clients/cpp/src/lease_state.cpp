@@ -208,7 +208,7 @@ Lease::Lease(std::shared_ptr<detail::LeaseState> state) : state_(std::move(state
 Lease::Lease(Lease&&) noexcept = default;
 
 Lease& Lease::operator=(Lease&& other) noexcept {
-  Lease old(std::move(*this));
+  const Lease old(std::move(*this));
   state_ = std::move(other.state_);
   return *this;
 }

@@ -96,7 +96,7 @@ void run_in_threads(std::size_t count, const std::function<void()>& work) {
     while (others.size() + 1 < count) {
       others.emplace_back(work);
     }
-  } catch (const std::system_error&) {
+  } catch (const std::system_error&) {  // NOLINT(bugprone-empty-catch)
     // The system has no more threads, so fewer ones share the work.
   }
   work();

@@ -155,7 +155,9 @@ class Poller {
     while (queue_.Next(&tag, &success)) {
       // With `begin_call`, this orders the start of a call before its end. gRPC does so, too, but the thread
       // sanitizer cannot see that.
-      { const std::lock_guard lock(mutex_); }
+      {
+        const std::lock_guard lock(mutex_);
+      }
       (*static_cast<const Completion*>(tag))(success);
     }
   }

@@ -37,4 +37,4 @@ target_compile_definitions(concordkv_driver PRIVATE CONCORDKV_HEADERS="${PROJECT
 target_link_libraries(concordkv_driver PRIVATE concordkv::concordkv)
 
 add_executable(concordkv_released EXCLUDE_FROM_ALL released.cpp)
-target_compile_features(concordkv_released PRIVATE cxx_std_20)
+target_compile_features(concordkv_released PRIVATE cxx_std_23)

@@ -79,7 +79,9 @@ TEST(Lock, a_stop_ends_the_wait_but_no_held_lock) {
 
 TEST(Lock, the_destructor_releases_it) {
   const auto client = Cluster::shared().client();
-  { const auto lock = client.lock("lock/b").value(); }
+  {
+    const auto lock = client.lock("lock/b").value();
+  }
   EXPECT_TRUE(succeeded(client.lock("lock/b", {.wait = milliseconds(0)})));
 }
 

@@ -632,6 +632,6 @@ int main() {
   for (std::string line; std::getline(std::cin, line);) {
     auto text = answer(driver, line);
     std::replace(text.begin(), text.end(), '\n', ' ');
-    std::cout << text << std::endl;
+    std::cout << text << '\n' << std::flush;
   }
 }

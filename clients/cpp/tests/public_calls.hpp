@@ -18,7 +18,7 @@ class PublicCalls {
   static std::set<std::string> in(const std::filesystem::path& directory) {
     PublicCalls calls;
     for (const auto& header : std::filesystem::directory_iterator(directory)) {
-      if (header.path().filename() != "expected.hpp") {  // it stands in for `std::expected`
+      if (header.path().filename() != "expected.hpp") {  // it has the API of `std::expected`
         calls.read(header.path());
       }
     }
@@ -80,16 +80,16 @@ class PublicCalls {
         name = word;
       }
     }
-    const bool declares = !keyword.empty() && statement_.find('(') == std::string::npos;
+    const bool declares = !keyword.empty() && !statement_.contains('(');
     return {name, declares && is_public() && !name.ends_with("detail"), keyword != "class"};
   }
 
   void note_function() {
     const auto head = statement_.substr(0, statement_.find('('));
-    const bool is_operator = head.find("operator") != std::string::npos;
+    const bool is_operator = head.contains("operator");
     // The parenthesis may also be in a template argument, or in the value of a field.
     const bool is_field = std::count(head.begin(), head.end(), '<') != std::count(head.begin(), head.end(), '>') ||
-                          head.find('=') != std::string::npos;
+                          head.contains('=');
     if (!is_public() || head == statement_ || (is_field && !is_operator)) {
       return;
     }

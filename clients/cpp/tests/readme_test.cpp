@@ -113,9 +113,10 @@ class FirstOutput : public std::streambuf {
     std::cout.rdbuf(terminal_);
   }
 
- private:
+ protected:
   int_type overflow(int_type /*next*/) override { throw std::runtime_error("the example has written something"); }
 
+ private:
   std::streambuf* terminal_;
 };
 

@@ -196,6 +196,7 @@ Result<void> run_transaction(std::shared_ptr<Core> core, std::chrono::millisecon
                              const TransactOptions& options, bool across,
                              const std::function<const Error*(Keyspaces&)>& block);
 
+// NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): the caller holds the error
 inline const Error& as_error(const Error& error) { return error; }
 /// For blocks whose results have an error type of the application.
 template <class Other>

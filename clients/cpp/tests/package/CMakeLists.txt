@@ -1,6 +1,6 @@
 # Builds the first program of the README as a project of a user does. With REPOSITORY, it takes the client from
 # that Git repository; otherwise, from an installed package.
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 4.4)
 project(readme LANGUAGES CXX)
 
 if(REPOSITORY)
