@@ -18,7 +18,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: ${{ inputs.amount == 'full' && 360 || 90 }}
     container:
-      # The C++ linters and etcd 3.4 are those of Debian 12. The Kubernetes tests create namespaces.
+      # The C++ libraries and linters, and etcd 3.4, are those of Debian 12. The Kubernetes tests create namespaces.
       image: buildpack-deps:bookworm
       options: --init --privileged
     env:
@@ -34,14 +34,15 @@ jobs:
           java-version: "25"
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache: false
       - uses: actions/setup-node@v5
         with:
-          node-version: "20"
+          node-version: "26"
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
+      - run: .github/toolchains.sh "$RUNNER_TEMP/toolchains" && echo "$RUNNER_TEMP/toolchains/bin" >>"$GITHUB_PATH"
       - run: git config --global --add safe.directory '*'
       - run: .ci/run ${GROUP:+"$GROUP"}
         env:
