@@ -23,7 +23,7 @@ std::string printable_key(std::string_view key) {
   constexpr std::string_view digits = "0123456789abcdef";
   const auto start = key.substr(0, named_bytes);
   std::string text(start);
-  if (std::any_of(start.begin(), start.end(), [](unsigned char byte) { return byte < ' ' || byte == 0x7F; })) {
+  if (std::ranges::any_of(start, [](unsigned char byte) { return byte < ' ' || byte == 0x7F; })) {
     text = "0x";
     for (const char each : start) {
       const auto byte = static_cast<unsigned char>(each);

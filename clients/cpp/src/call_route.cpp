@@ -17,7 +17,7 @@ constexpr std::chrono::milliseconds copy_after{500};
 Status silence() { return {.code = Code::deadline_exceeded, .text = "no response in time"}; }
 
 bool contains(const std::vector<Member*>& members, const Member* member) {
-  return std::find(members.begin(), members.end(), member) != members.end();
+  return std::ranges::find(members, member) != members.end();
 }
 
 }  // namespace
@@ -114,7 +114,7 @@ void CallRoute::send(Member& member) {
 }
 
 bool CallRoute::has_copy(const Member* member) const {
-  return std::any_of(copies_.begin(), copies_.end(), [member](const Copy& copy) { return copy.member == member; });
+  return std::ranges::any_of(copies_, [member](const Copy& copy) { return copy.member == member; });
 }
 
 void CallRoute::search() {

@@ -45,6 +45,7 @@ std::vector<std::shared_ptr<grpc::Channel>> open_channels(const Endpoint& endpoi
                 {.pem_root_certs = tls.authorities, .pem_private_key = tls.key, .pem_cert_chain = tls.certificate})
           : grpc::InsecureChannelCredentials();
   std::vector<std::shared_ptr<grpc::Channel>> channels;
+  channels.reserve(count);
   for (std::size_t i = 0; i < count; i++) {
     channels.push_back(grpc::CreateCustomChannel("dns:///" + target, identity, arguments));
   }

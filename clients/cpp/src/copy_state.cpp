@@ -73,7 +73,7 @@ Result<void> CopyState::load() {
   }
   watch_ = std::move(*watch);
   watch_->note_revision(content->revision);
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   std::swap(content_, *content);  // readers do not wait for the release of the old pairs
   stale_.reset();
   return {};
@@ -183,7 +183,7 @@ Result<void> CopyState::apply(std::vector<Event> events) {
     return unexpected(too_large());
   }
   {
-    const std::lock_guard lock(mutex_);
+    const std::scoped_lock lock(mutex_);
     content_.bytes = bytes;
     for (const auto& [key, event] : latest) {
       if (event->type == Event::Type::put) {
@@ -228,13 +228,13 @@ Error CopyState::too_large() const {
 }
 
 std::optional<KeyValue> CopyState::get(std::string_view key) const {
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   const auto found = content_.pairs.find(key);
   return found == content_.pairs.end() ? std::optional<KeyValue>() : found->second;
 }
 
 std::vector<KeyValue> CopyState::pairs() const {
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   std::vector<KeyValue> all;
   all.reserve(content_.pairs.size());
   for (const auto& [key, pair] : content_.pairs) {
@@ -244,13 +244,13 @@ std::vector<KeyValue> CopyState::pairs() const {
 }
 
 std::optional<Error> CopyState::stale() const {
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   return stop_.stop_requested() || client_closed_.stop_requested() ? copy_closed() : stale_;
 }
 
 void CopyState::on_change(Listener listener) {
   auto other = std::make_shared<const Listener>(std::move(listener));
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   listener_.swap(other);
 }
 

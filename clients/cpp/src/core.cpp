@@ -26,7 +26,7 @@ bool Member::fresh() const {
 }
 
 std::shared_ptr<HealthCheck> Member::check(const Options& options, const std::shared_ptr<Signal>& signal) {
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   auto shared = check_.lock();
   if (shared && Clock::now() - shared->begun < fresh_for) {
     shared->done->forward_to(signal);
@@ -46,17 +46,17 @@ std::shared_ptr<HealthCheck> Member::check(const Options& options, const std::sh
 }
 
 Member::Identity Member::identity() const {
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   return identity_;
 }
 
 void Member::identify(const Status& check) {
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   identity_ = {check.member.value_or(0), check.generation, check.datacenter};
 }
 
 void Member::avoid() {
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   identity_.id = 0;
 }
 
@@ -81,7 +81,7 @@ Core::~Core() = default;
 
 void Core::set_listed(const std::vector<Endpoint>& listed) {
   const auto has = [](const std::vector<Endpoint>& endpoints, const Member& member) {
-    return std::any_of(endpoints.begin(), endpoints.end(), [&member](const Endpoint& each) {
+    return std::ranges::any_of(endpoints, [&member](const Endpoint& each) {
       return each.address() == member.name() && each.secure == member.endpoint().secure;
     });
   };
@@ -89,17 +89,17 @@ void Core::set_listed(const std::vector<Endpoint>& listed) {
   Members all = members();
   const auto present = static_cast<std::ptrdiff_t>(all.size());
   for (const auto& endpoint : listed) {
-    if (std::none_of(all.begin(), all.end(), [&](const auto& member) { return has({endpoint}, *member); })) {
+    if (std::ranges::none_of(all, [&](const auto& member) { return has({endpoint}, *member); })) {
       all.push_back(std::make_shared<Member>(endpoint, dialing_));
     }
   }
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   std::erase_if(members_, [&](const auto& member) { return !has(given_, *member) && !has(listed, *member); });
   members_.insert(members_.end(), all.begin() + present, all.end());
 }
 
 std::shared_ptr<RenewalStream> Core::renewals() {
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   auto stream = renewals_.lock();
   if (!stream) {
     stream = std::make_shared<RenewalStream>(*this);
@@ -109,21 +109,20 @@ std::shared_ptr<RenewalStream> Core::renewals() {
 }
 
 Members Core::members() const {
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   return members_;
 }
 
 void Core::prefer(const Member& member) {
-  const std::lock_guard lock(mutex_);
-  const auto found =
-      std::find_if(members_.begin(), members_.end(), [&member](const auto& each) { return each.get() == &member; });
-  std::rotate(members_.begin(), found, members_.end());
+  const std::scoped_lock lock(mutex_);
+  const auto found = std::ranges::find_if(members_, [&member](const auto& each) { return each.get() == &member; });
+  std::ranges::rotate(members_, found);
 }
 
 void Core::move_on_from(const Member& member) {
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   if (members_.front().get() == &member) {
-    std::rotate(members_.begin(), members_.begin() + 1, members_.end());
+    std::ranges::rotate(members_, members_.begin() + 1);
   }
 }
 

@@ -33,7 +33,7 @@ bool take_prefix(std::string_view& text, std::string_view prefix) {
 /// Returns the address if the host is one. An IPv4 address is mapped to IPv6.
 std::optional<in6_addr> ip_address(const std::string& host) {
   in6_addr address{};
-  const std::string text = host.find(':') == std::string::npos ? "::ffff:" + host : host;
+  const std::string text = !host.contains(':') ? "::ffff:" + host : host;
   return inet_pton(AF_INET6, text.c_str(), &address) == 1 ? std::optional(address) : std::nullopt;
 }
 
@@ -54,7 +54,7 @@ bool Endpoint::wildcard() const {
 }
 
 std::string Endpoint::address() const {
-  const bool brackets = host.find(':') != std::string::npos;
+  const bool brackets = host.contains(':');
   return (brackets ? "[" + host + "]" : host) + ":" + std::to_string(port);
 }
 
@@ -65,7 +65,7 @@ Result<Endpoint> Endpoint::parse(const std::string& text, bool secure, int defau
     endpoint.secure = true;
   } else if (take_prefix(rest, "http://")) {
     endpoint.secure = false;
-  } else if (rest.find("://") != std::string_view::npos) {
+  } else if (rest.contains("://")) {
     return invalid(text, "the scheme is neither http nor https");
   }
   if (rest.ends_with('/')) {

@@ -74,7 +74,7 @@ constexpr std::array remedies{
 };
 
 bool is_one_of(std::string_view name, std::initializer_list<std::string_view> names) {
-  return std::find(names.begin(), names.end(), name) != names.end();
+  return std::ranges::find(names, name) != names.end();
 }
 
 Error describe(ErrorKind kind, const std::string& call, const Member& member, const Status& status) {
@@ -86,8 +86,7 @@ Error describe(ErrorKind kind, const std::string& call, const Member& member, co
               .name = status.name,
               .limit = status.limit};
   if (status.answered) {
-    const auto* remedy =
-        std::find_if(remedies.begin(), remedies.end(), [&](const Remedy& each) { return each.name == status.name; });
+    const auto* remedy = std::ranges::find_if(remedies, [&](const Remedy& each) { return each.name == status.name; });
     error.next_step = remedy == remedies.end() ? "correct the call, or see the log of the server" : remedy->next_step;
     if (names_shard(error)) {
       error.next_step = "check that most members of this shard run";
@@ -96,9 +95,8 @@ Error describe(ErrorKind kind, const std::string& call, const Member& member, co
     }
     return error;
   }
-  const auto* advice = std::find_if(connection_failures.begin(), connection_failures.end(), [&](const Advice& each) {
-    return status.text.find(each.sign) != std::string::npos;
-  });
+  const auto* advice =
+      std::ranges::find_if(connection_failures, [&](const Advice& each) { return status.text.contains(each.sign); });
   if (advice != connection_failures.end()) {
     error.cause = advice->cause;
     error.next_step = advice->next_step;
@@ -206,7 +204,7 @@ Error unreachable(const std::string& call, const std::vector<std::pair<const Mem
     if (all.cause.empty()) {
       all.cause = one.cause;
       all.next_step = one.next_step;
-    } else if (all.cause.find(one.cause) == std::string::npos) {
+    } else if (!all.cause.contains(one.cause)) {
       all.cause += "; " + member->name() + ": " + one.cause;
     }
   }

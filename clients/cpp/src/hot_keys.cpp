@@ -18,7 +18,7 @@ void HotKeys::trim() {
 
 std::shared_ptr<HotKeys::Group> HotKeys::remember(const std::vector<Key>& keys, bool complete) {
   trim();
-  const auto known = std::find_if(keys.begin(), keys.end(), [this](const Key& key) { return keys_.contains(key); });
+  const auto known = std::ranges::find_if(keys, [this](const Key& key) { return keys_.contains(key); });
   if (keys.empty() || (known == keys.end() && !complete)) {
     return nullptr;
   }
@@ -42,7 +42,7 @@ Turn::~Turn() {
   if (!held_) {
     return;
   }
-  const std::lock_guard lock(table_.mutex_);
+  const std::scoped_lock lock(table_.mutex_);
   if (auto* entry = guess_ ? in_held_group(*guess_) : nullptr) {
     entry->misguessed = true;
   }
@@ -87,7 +87,7 @@ bool Turn::before_read(const std::string& keyspace, const KeyRange& range) {
 
 void Turn::wrote(const std::string& keyspace, std::string_view key) {
   if (guess_) {
-    const std::lock_guard lock(table_.mutex_);
+    const std::scoped_lock lock(table_.mutex_);
     if (in_held_group({keyspace, std::string(key)}) != nullptr) {
       guess_.reset();
     }

@@ -5,7 +5,7 @@
 namespace concordkv::detail {
 
 void IdleWatches::add(WatchState& watch) {
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   watches_.insert(&watch);
   added_.notify_one();
   if (!thread_.joinable()) {
@@ -14,7 +14,7 @@ void IdleWatches::add(WatchState& watch) {
 }
 
 void IdleWatches::remove(WatchState& watch) {
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   watches_.erase(&watch);
 }
 

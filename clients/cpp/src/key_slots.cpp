@@ -10,7 +10,7 @@ namespace concordkv::detail {
 std::string KeySlot::random_id() {
   std::random_device random;
   std::string bytes(16, '\0');
-  std::generate(bytes.begin(), bytes.end(), [&random] { return static_cast<char>(random()); });
+  std::ranges::generate(bytes, [&random] { return static_cast<char>(random()); });
   return bytes;
 }
 
@@ -30,7 +30,7 @@ std::string KeySlot::key() const {
 }
 
 KeySlot KeySlots::acquire() {
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   if (const auto process = getpid(); std::exchange(process_, process) != process) {
     free_.clear();  // the parent of a fork still uses them
   }
@@ -45,7 +45,7 @@ KeySlot KeySlots::acquire() {
 
 void KeySlots::release(KeySlot slot) {
   constexpr std::size_t max_free_slots = 1024;
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   if (free_.size() < max_free_slots) {
     free_.push_back(std::move(slot));
   }

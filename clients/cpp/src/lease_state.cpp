@@ -103,12 +103,12 @@ LeaseState::LeaseState(std::shared_ptr<Core> core, std::int64_t id, std::chrono:
 LeaseState::~LeaseState() { stop(); }
 
 bool LeaseState::alive() const noexcept {
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   return !ended_ && schedule_.alive(Clock::now());
 }
 
 std::optional<Error> LeaseState::failure() const {
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   return failure_;
 }
 
@@ -149,7 +149,7 @@ void LeaseState::keep() {
 }
 
 void LeaseState::end_with(std::function<std::optional<Error>(const std::stop_token&)> wait) {
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   watcher_ = std::thread([this, run = std::move(wait)] {
     if (auto reason = run(ending_.get_token())) {
       abandon(std::move(*reason));

@@ -48,7 +48,7 @@ Result<std::string> Login::token(const Limit& limit) {
     pending_ = true;
   }
   auto fetched = fetch(limit);
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   pending_ = false;
   changed_.notify_all();
   if (fetched) {
@@ -58,7 +58,7 @@ Result<std::string> Login::token(const Limit& limit) {
 }
 
 std::optional<std::string> Login::present_token() {
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   return user_->user.empty() ? core_.options().token : token_;
 }
 
@@ -122,7 +122,7 @@ bool Login::renews(const std::string& old, std::string_view error) {
   const bool invalid =
       error == "INVALID_AUTH_TOKEN" || error == "AUTH_REVISION_OLD" || (old.empty() && error == "USER_EMPTY");
   if (invalid) {
-    const std::lock_guard lock(mutex_);
+    const std::scoped_lock lock(mutex_);
     if (token_ == old) {
       token_.reset();
     }

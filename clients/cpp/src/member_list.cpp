@@ -11,8 +11,8 @@ constexpr std::size_t max_listed_endpoints = 256;
 
 std::vector<Endpoint> usable_endpoints(const etcdserverpb::MemberListResponse& list,
                                        const std::vector<Endpoint>& given) {
-  const bool needs_tls = std::any_of(given.begin(), given.end(), [](const Endpoint& each) { return each.secure; });
-  const bool local = std::any_of(given.begin(), given.end(), [](const Endpoint& each) { return each.loopback(); });
+  const bool needs_tls = std::ranges::any_of(given, [](const Endpoint& each) { return each.secure; });
+  const bool local = std::ranges::any_of(given, [](const Endpoint& each) { return each.loopback(); });
   std::vector<Endpoint> usable;
   for (const auto& member : list.members()) {
     // A member that has not started has no name.

@@ -72,7 +72,7 @@ TimePoint MemberSearch::next_step() const {
 }
 
 bool MemberSearch::exhausted() const {
-  return std::all_of(checks_.begin(), checks_.end(), [](const Check& check) { return check.unreachable; });
+  return std::ranges::all_of(checks_, [](const Check& check) { return check.unreachable; });
 }
 
 Member* MemberSearch::leaderless() const {

@@ -49,7 +49,7 @@ Result<std::optional<Proxy>> Proxy::choose(const std::string& option) {
   Proxy proxy;
   if (const auto at = text.rfind('@'); at != std::string_view::npos) {
     const auto user = text.substr(0, at);
-    proxy.authorization = "Basic " + to_base64(percent_decoded(user) + (user.find(':') == user.npos ? ":" : ""));
+    proxy.authorization = "Basic " + to_base64(percent_decoded(user) + (!user.contains(':') ? ":" : ""));
     text.remove_prefix(at + 1);
   }
   const auto endpoint = Endpoint::parse(std::string(text), false, default_proxy_port);

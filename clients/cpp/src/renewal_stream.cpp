@@ -26,7 +26,7 @@ class RenewalStream::Pending final : public StreamListener {
  public:
   /// Returns false if the stream has ended or is stuck.
   bool add(const std::shared_ptr<Renewal>& renewal) {
-    const std::lock_guard lock(mutex_);
+    const std::scoped_lock lock(mutex_);
     if (ended_ || (!renewals_.empty() && renewal->sent - renewals_.front()->sent > renewal_patience)) {
       return false;
     }
@@ -36,7 +36,7 @@ class RenewalStream::Pending final : public StreamListener {
 
   void received(std::unique_ptr<MessageLite> message, const std::string& /*history*/) override {
     const auto& response = static_cast<const etcdserverpb::LeaseKeepAliveResponse&>(*message);
-    const std::lock_guard lock(mutex_);
+    const std::scoped_lock lock(mutex_);
     const auto found = std::ranges::find_if(renewals_, [&](const auto& each) { return each->id == response.id(); });
     if (found == renewals_.end()) {
       fail_all();
@@ -50,7 +50,7 @@ class RenewalStream::Pending final : public StreamListener {
   }
 
   void ended(const Status& /*status*/) override {
-    const std::lock_guard lock(mutex_);
+    const std::scoped_lock lock(mutex_);
     fail_all();
   }
 
@@ -79,7 +79,7 @@ std::optional<std::chrono::seconds> RenewalStream::renew(std::int64_t id, const 
 }
 
 bool RenewalStream::send(const std::shared_ptr<Renewal>& renewal) {
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   const auto preferred = core_.members().front();
   const auto token = core_.login().present_token();
   if (!token || core_.is_outdated(preferred->identity().generation)) {

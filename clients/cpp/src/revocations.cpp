@@ -9,7 +9,7 @@ namespace concordkv::detail {
 Result<void> Revocations::revoke(std::int64_t lease, const Limit& limit) {
   auto result = revoke_lease(core_, lease, limit);
   if (!result && !is_lasting(result.error())) {
-    const std::lock_guard lock(mutex_);
+    const std::scoped_lock lock(mutex_);
     pending_.push_back(lease);
     added_.notify_one();
     std::call_once(started_, [this] { thread_ = std::jthread([this](const std::stop_token& stop) { repeat(stop); }); });

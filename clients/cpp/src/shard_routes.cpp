@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <list>
+#include <ranges>
 #include <utility>
 
 #include "buckets.hpp"
@@ -123,14 +124,14 @@ void ShardRoutes::await_first_load(const Limit& limit) {
 }
 
 void ShardRoutes::end_first_load() {
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   loaded_ = true;
   first_load_.notify_all();
 }
 
 bool ShardRoutes::is_own_store_call(const MessageLite& request) const {
   const auto ranges = store_ranges(request);
-  return !ranges.empty() && std::all_of(ranges.begin(), ranges.end(), [this](const RoutedRange& each) {
+  return !ranges.empty() && std::ranges::all_of(ranges, [this](const RoutedRange& each) {
     return each.keyspace.empty() || each.keyspace == core_.options().keyspace;
   });
 }
@@ -141,7 +142,7 @@ ShardTarget ShardRoutes::find(const MessageLite& request, bool local) {
     return {};
   }
   const bool store = is_own_store_call(request);
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   stale_ = stale_ || store;  // its response has no hints, so only periodic loads show new leaders and splits
   if (stale_ && Clock::now() >= load_at_) {
     request_update();
@@ -181,7 +182,7 @@ ShardTarget ShardRoutes::find(const MessageLite& request, bool local) {
 void ShardRoutes::learn(const ShardTarget& target, const Status& status, const MessageLite& answer) {
   const auto& header = header_of<etcdserverpb::RangeResponse, etcdserverpb::PutResponse,
                                  etcdserverpb::DeleteRangeResponse, etcdserverpb::TxnResponse>(answer);
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   const auto found = shards_.find(target.shard);
   if (found == shards_.end()) {
     return;
@@ -197,7 +198,7 @@ void ShardRoutes::learn(const ShardTarget& target, const Status& status, const M
 }
 
 void ShardRoutes::invalidate() {
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   stale_ = true;
 }
 
@@ -213,8 +214,8 @@ std::uint64_t ShardRoutes::store_shard(const MessageLite& request) const {
     touched.insert(shard_of(range.key, range.end));
   }
   const bool all = touched.contains(0) && dynamic_cast<const v1::CommitRequest*>(&request) != nullptr;
-  const auto last = std::find_if(bounds_.rbegin(), bounds_.rend(),
-                                 [&](const auto& bound) { return all || touched.contains(bound.second); });
+  const auto last = std::ranges::find_if(std::views::reverse(bounds_),
+                                         [&](const auto& bound) { return all || touched.contains(bound.second); });
   return last == bounds_.rend() ? 0 : last->second;
 }
 
@@ -274,7 +275,7 @@ void ShardRoutes::load(const std::stop_token& stop) {
     return;
   }
   const auto keyspace = describe_keyspace(core_, Limit::of(core_.options().call_timeout, stop));
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   pause_ = std::min(2 * pause_, max_pause);
   if (keyspace) {
     const auto before = std::exchange(shards_, {});

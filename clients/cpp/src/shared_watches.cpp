@@ -43,8 +43,8 @@ bool absorb(v1::WatchRangeResponse& previous, const v1::WatchRangeResponse& next
   }
   auto& positions = *previous.mutable_cursor();
   for (const auto& position : next.cursor()) {
-    const auto known = std::find_if(positions.begin(), positions.end(),
-                                    [&](const auto& each) { return each.from() == position.from(); });
+    const auto known =
+        std::ranges::find_if(positions, [&](const auto& each) { return each.from() == position.from(); });
     (known == positions.end() ? *positions.Add() : *known) = position;
   }
   return true;
@@ -73,18 +73,18 @@ class WatchStream final : public StreamListener, public std::enable_shared_from_
   WatchStream(WatchProtocol protocol, std::string token) : protocol_(protocol), token_(std::move(token)) {}
 
   bool has_ended() {
-    const std::lock_guard lock(mutex_);
+    const std::scoped_lock lock(mutex_);
     return ended_;
   }
 
   /// Whether the member has recently rejected `Store/Watches` as unknown.
   bool unsupported() {
-    const std::lock_guard lock(mutex_);
+    const std::scoped_lock lock(mutex_);
     return Clock::now() < unsupported_until_;
   }
 
   void received(std::unique_ptr<MessageLite> message, const std::string& history) override {
-    const std::lock_guard lock(mutex_);
+    const std::scoped_lock lock(mutex_);
     history_ = history;
     if (ended_) {
       return;
@@ -99,7 +99,7 @@ class WatchStream final : public StreamListener, public std::enable_shared_from_
   }
 
   void ended(const Status& status) override {
-    const std::lock_guard lock(mutex_);
+    const std::scoped_lock lock(mutex_);
     if (protocol_ == WatchProtocol::store && status.code == Code::unimplemented) {
       unsupported_until_ = Clock::now() + retry_store_after;
       close(resumption());
@@ -113,7 +113,7 @@ class WatchStream final : public StreamListener, public std::enable_shared_from_
   using Inbox = std::shared_ptr<WatchInbox>;
 
   bool add(Connections& connections, MessageLite& request, const Headers& headers, const Inbox& inbox) {
-    const std::lock_guard lock(mutex_);
+    const std::scoped_lock lock(mutex_);
     if (ended_) {
       return false;
     }
@@ -262,12 +262,12 @@ class WatchStream final : public StreamListener, public std::enable_shared_from_
 };
 
 SharedWatch::~SharedWatch() {
-  const std::lock_guard lock(stream_->mutex_);
+  const std::scoped_lock lock(stream_->mutex_);
   stream_->leave(inbox_, {.code = Code::cancelled});
 }
 
 std::unique_ptr<MessageLite> SharedWatch::poll() {
-  const std::lock_guard lock(stream_->mutex_);
+  const std::scoped_lock lock(stream_->mutex_);
   if (inbox_->entries.empty()) {
     return nullptr;
   }
@@ -278,12 +278,12 @@ std::unique_ptr<MessageLite> SharedWatch::poll() {
 }
 
 std::string SharedWatch::history() const {
-  const std::lock_guard lock(stream_->mutex_);
+  const std::scoped_lock lock(stream_->mutex_);
   return stream_->history_;
 }
 
 void SharedWatch::ask_for_progress() {
-  const std::lock_guard lock(stream_->mutex_);
+  const std::scoped_lock lock(stream_->mutex_);
   inbox_->asks_for_progress = true;
   if (const auto now = Clock::now(); stream_->call_ && now >= stream_->progress_at_) {
     stream_->progress_at_ = now + progress_pause;
@@ -294,7 +294,7 @@ void SharedWatch::ask_for_progress() {
 }
 
 std::optional<Status> SharedWatch::end() const {
-  const std::lock_guard lock(stream_->mutex_);
+  const std::scoped_lock lock(stream_->mutex_);
   return inbox_->entries.empty() ? inbox_->end : std::nullopt;
 }
 
@@ -322,7 +322,7 @@ bool SharedWatches::store_admits(const MessageLite& request) const {
 
 std::unique_ptr<SharedWatch> SharedWatches::open(const etcdserverpb::WatchCreateRequest& create, bool sharded,
                                                  const Headers& headers, const std::shared_ptr<Signal>& signal) {
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   if (sharded && store_admits(create)) {
     v1::WatchesRequest request;
     *request.mutable_keys() = create;
@@ -337,7 +337,7 @@ std::unique_ptr<SharedWatch> SharedWatches::open(const etcdserverpb::WatchCreate
 
 std::unique_ptr<SharedWatch> SharedWatches::open(const v1::WatchRangeRequest& range, const Headers& headers,
                                                  const std::shared_ptr<Signal>& signal) {
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   v1::WatchesRequest request;
   *request.mutable_range() = range;
   if (store_admits(range)) {

@@ -46,17 +46,17 @@ inline void join_or_detach(std::thread& thread) {
 class Signal {
  public:
   void notify() {
-    const std::lock_guard lock(mutex_);
+    const std::scoped_lock lock(mutex_);
     wake();
     for (const auto& follower : followers_) {
-      const std::lock_guard inner(follower->mutex_);
+      const std::scoped_lock inner(follower->mutex_);
       follower->wake();
     }
   }
 
   /// Passes each later notification on to another signal, but not to the signals that it forwards to.
   void forward_to(std::shared_ptr<Signal> follower) {
-    const std::lock_guard lock(mutex_);
+    const std::scoped_lock lock(mutex_);
     followers_.push_back(std::move(follower));
   }
 

@@ -22,8 +22,8 @@ constexpr int max_add_commits = 10;
 /// Rewrites the refusal of a commit by a server that does not know its adds.
 Error explain_unsupported_add(const v1::CommitRequest& commit, Error error) {
   const auto& writes = commit.writes();
-  const bool expiring = std::any_of(writes.begin(), writes.end(), std::mem_fn(&v1::Write::has_expiring_add));
-  if (!expiring && std::none_of(writes.begin(), writes.end(), std::mem_fn(&v1::Write::has_add))) {
+  const bool expiring = std::ranges::any_of(writes, std::mem_fn(&v1::Write::has_expiring_add));
+  if (!expiring && std::ranges::none_of(writes, std::mem_fn(&v1::Write::has_add))) {
     return error;
   }
   if (error.code == Code::unimplemented) {
@@ -165,7 +165,7 @@ Result<bool> StoreRun::commit() {
   // A key can appear and vanish between the checks of two shards. Only the locks of a commit exclude this.
   const auto& reads = commit_.validate();
   const auto doubtful = [](const auto& each) { return each.count() == 0 || !each.range().range_end().empty(); };
-  if (commit_.writes().empty() && (shards_.size() < 2 || std::none_of(reads.begin(), reads.end(), doubtful))) {
+  if (commit_.writes().empty() && (shards_.size() < 2 || std::ranges::none_of(reads, doubtful))) {
     return true;
   }
   commit_.set_of_block(key_.has_value());

@@ -34,7 +34,7 @@ Result<std::string> read_pem(const std::string& path, const char* content) {
     return unusable(path, errno == 0 ? "cannot read the file" : std::generic_category().message(errno),
                     "check the paths in Options::tls");
   }
-  if (text.find("-----BEGIN ") == std::string::npos || text.find(content) == std::string::npos) {
+  if (!text.contains("-----BEGIN ") || !text.contains(content)) {
     return unusable(path, std::string("the file has no PEM block ") + content, "give a file in PEM format");
   }
   return text;

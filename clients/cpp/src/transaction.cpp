@@ -211,7 +211,7 @@ struct Transaction::State {
 
   [[nodiscard]] bool has_read(std::string_view key) const {
     return reads.contains(key) ||
-           std::any_of(ranges.begin(), ranges.end(), [key](const KeyRange& range) { return range.contains(key); });
+           std::ranges::any_of(ranges, [key](const KeyRange& range) { return range.contains(key); });
   }
 
   /// Keeps a write for the commit. An add that the write replaces must still be valid.

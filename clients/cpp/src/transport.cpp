@@ -137,13 +137,13 @@ class Poller {
   grpc::CompletionQueue* queue() { return &queue_; }
 
   void begin_call() {
-    const std::lock_guard lock(mutex_);
+    const std::scoped_lock lock(mutex_);
     calls_++;
   }
 
   /// After this, the call starts no operation.
   void end_call() {
-    const std::lock_guard lock(mutex_);
+    const std::scoped_lock lock(mutex_);
     calls_--;
     idle_.notify_all();
   }
@@ -156,7 +156,7 @@ class Poller {
       // With `begin_call`, this orders the start of a call before its end. gRPC does so, too, but the thread
       // sanitizer cannot see that.
       {
-        const std::lock_guard lock(mutex_);
+        const std::scoped_lock lock(mutex_);
       }
       (*static_cast<const Completion*>(tag))(success);
     }
@@ -316,7 +316,7 @@ class StreamExchange final : public RequestStream {
     std::unique_ptr<MessageLite> copy(request.New());
     copy->CheckTypeAndMergeFrom(request);
     {
-      const std::lock_guard lock(mutex_);
+      const std::scoped_lock lock(mutex_);
       if (last_) {
         return;
       }
@@ -394,7 +394,7 @@ class StreamExchange final : public RequestStream {
   template <class Change>
   void change(Change apply) {
     {
-      const std::lock_guard lock(mutex_);
+      const std::scoped_lock lock(mutex_);
       apply();
       if (finishing_ || !last_ || reading_ || writing_) {
         return;

@@ -77,7 +77,7 @@ Result<std::shared_ptr<WatchState>> WatchState::open(std::shared_ptr<Core> core,
 
 Result<std::vector<Event>> WatchState::next(const Limit& limit) {
   const std::stop_callback wake(limit.stop, [this] { cancel(); });
-  const std::lock_guard lock(driver_);
+  const std::scoped_lock lock(driver_);
   while (true) {
     const auto now = Clock::now();
     const bool cancelled = cancelled_;
@@ -111,12 +111,12 @@ bool WatchState::step_if_idle() {
 }
 
 void WatchState::note_revision(std::int64_t reported) {
-  const std::lock_guard lock(driver_);
+  const std::scoped_lock lock(driver_);
   known_.add({.revision = reported});
 }
 
 std::string WatchState::cursor() const {
-  const std::lock_guard lock(driver_);
+  const std::scoped_lock lock(driver_);
   return unread_.empty() ? cursor_.text() : unread_.front().cursor;
 }
 
@@ -346,7 +346,7 @@ void WatchState::disconnected(const Status& status) {
   if (says_wrong_member(status)) {
     wrong_.insert(member_->name());
     const auto all = core_->members();
-    if (std::all_of(all.begin(), all.end(), [this](const auto& each) { return wrong_.contains(each->name()); })) {
+    if (std::ranges::all_of(all, [this](const auto& each) { return wrong_.contains(each->name()); })) {
       end(std::move(reason));
     }
     return;
@@ -419,7 +419,7 @@ void WatchState::end(Error reason) {
 }
 
 void WatchState::interrupt(std::optional<Error> reason) {
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   if (!created_ && reason && interruption_ && names_shard(*interruption_) && !names_shard(*reason)) {
     return;  // the error of the opening names that shard
   }
@@ -427,7 +427,7 @@ void WatchState::interrupt(std::optional<Error> reason) {
 }
 
 std::optional<Error> WatchState::interruption() const {
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   return interruption_;
 }
 

@@ -163,6 +163,7 @@ void Cluster::resume(std::size_t node) { ::kill(-nodes_.at(node).process, SIGCON
 
 std::vector<std::string> Cluster::endpoints() const {
   std::vector<std::string> all;
+  all.reserve(nodes_.size());
   for (const auto& node : nodes_) {
     all.push_back("127.0.0.1:" + std::to_string(node.port));
   }

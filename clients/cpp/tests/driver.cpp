@@ -107,15 +107,14 @@ Words scan(concordkv::Pages pages) {
 Words get_many(const Client& client, const Words& keys) {
   Words results;
   const auto pairs = client.get_many(keys).value();
-  std::transform(pairs.begin(), pairs.end(), std::back_inserter(results),
-                 [](const auto& pair) { return pair ? shown(pair->key, pair->value) : "-"; });
+  std::ranges::transform(pairs, std::back_inserter(results),
+                         [](const auto& pair) { return pair ? shown(pair->key, pair->value) : "-"; });
   return results;
 }
 
 Words put_many(const Client& client, const Words& words) {
   std::vector<std::pair<std::string, std::string>> pairs;
-  std::transform(words.begin(), words.end(), std::back_inserter(pairs),
-                 [](const auto& word) { return cut(word, '='); });
+  std::ranges::transform(words, std::back_inserter(pairs), [](const auto& word) { return cut(word, '='); });
   Words results;
   for (const auto& result : client.put_many(pairs)) {
     results.push_back(result ? std::to_string(result->revision) : kind_of(result.error()));
@@ -258,7 +257,7 @@ Words contend(const Client& client, const Words& words) {
     }
   };
   std::vector<std::future<void>> workers(std::stoul(words.at(3)));
-  std::generate(workers.begin(), workers.end(), [&work] { return std::async(std::launch::async, work); });
+  std::ranges::generate(workers, [&work] { return std::async(std::launch::async, work); });
   for (auto& worker : workers) {
     worker.get();
   }
@@ -448,7 +447,7 @@ class Driver {
     std::vector<std::future<void>> callers(std::stoul(words.at(2)));
     for (auto& caller : callers) {
       caller = std::async(std::launch::async, work, steps);
-      std::reverse(steps.begin(), steps.end());
+      std::ranges::reverse(steps);
     }
     for (auto& caller : callers) {
       caller.get();
@@ -631,7 +630,7 @@ int main() {
   Driver driver;
   for (std::string line; std::getline(std::cin, line);) {
     auto text = answer(driver, line);
-    std::replace(text.begin(), text.end(), '\n', ' ');
+    std::ranges::replace(text, '\n', ' ');
     std::cout << text << '\n' << std::flush;
   }
 }

@@ -17,7 +17,7 @@ using std::chrono::seconds;
 /// A client that begins with one member.
 Client client_of(const Cluster& cluster, std::size_t node) {
   auto endpoints = cluster.endpoints();
-  std::rotate(endpoints.begin(), endpoints.begin() + static_cast<std::ptrdiff_t>(node), endpoints.end());
+  std::ranges::rotate(endpoints, endpoints.begin() + static_cast<std::ptrdiff_t>(node));
   return Client::open({.endpoints = endpoints, .call_timeout = seconds(60)}).value();
 }
 
@@ -59,7 +59,7 @@ class Load {
   void write(const Client& client, const std::string& key) {
     const auto result = client.put(key, "x");
     if (result) {
-      const std::lock_guard lock(mutex_);
+      const std::scoped_lock lock(mutex_);
       acknowledged_.emplace(key, result->revision);
       written_++;
     } else {

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <atomic>
 #include <fstream>
 #include <future>
@@ -76,7 +77,7 @@ TEST_F(Turns, waiters_are_served_first_in_first_out) {
   ASSERT_TRUE(holder->after_conflict(keys(0, 1), true));
   EXPECT_FALSE(holder->after_conflict(keys(1, 1), true)) << "a second turn";
   std::vector<std::future<int>> waiters(5);
-  std::generate(waiters.begin(), waiters.end(), [this] { return enqueue(); });
+  std::ranges::generate(waiters, [this] { return enqueue(); });
   holder.reset();
   int place = 0;
   for (auto& waiter : waiters) {
@@ -241,7 +242,7 @@ TEST_F(Turns, the_scenarios_of_the_contract_hold) {
   std::ifstream file(CONCORDKV_TURN_SCENARIOS);
   std::unique_ptr<TurnScenario> scenario;
   for (std::string line; std::getline(file, line) && !HasFatalFailure();) {
-    if (line.find('\t') != std::string::npos) {
+    if (line.contains('\t')) {
       scenario->replay(line);
     } else if (!line.empty() && !line.starts_with('#')) {
       scenario = std::make_unique<TurnScenario>();

@@ -88,8 +88,8 @@ class PublicCalls {
     const auto head = statement_.substr(0, statement_.find('('));
     const bool is_operator = head.contains("operator");
     // The parenthesis may also be in a template argument, or in the value of a field.
-    const bool is_field = std::count(head.begin(), head.end(), '<') != std::count(head.begin(), head.end(), '>') ||
-                          head.contains('=');
+    const bool is_field =
+        std::count(head.begin(), head.end(), '<') != std::count(head.begin(), head.end(), '>') || head.contains('=');
     if (!is_public() || head == statement_ || (is_field && !is_operator)) {
       return;
     }

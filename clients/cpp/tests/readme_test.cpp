@@ -54,7 +54,7 @@ TEST(Readme, the_order_counts_once) {
   while (!probed && probed.error().name == "UPGRADE_NOT_FINALIZED") {
     probed = probe();
   }
-  if (!probed && probed.error().cause.find("needs ConcordKV 1.2") != std::string::npos) {
+  if (!probed && probed.error().cause.contains("needs ConcordKV 1.2")) {
     GTEST_SKIP() << "etcd has no idempotency keys";
   }
   for (int round = 0; round < 2; round++) {

@@ -51,7 +51,7 @@ struct FailingPuts {
   Words keys = {};
 
   ScriptedMember::Reply serve(const grpc::GenericServerContext& call) {
-    const std::lock_guard lock(mutex);
+    const std::scoped_lock lock(mutex);
     const auto& failure = failures.at(std::min(requests.size(), failures.size() - 1));
     if (call.method().ends_with("/Check")) {
       // A member that stays down also fails its checks, so the deadline interrupts no put.

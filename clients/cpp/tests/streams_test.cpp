@@ -67,7 +67,7 @@ TEST(Streams, a_request_without_a_stream_is_sent_later_or_never) {
 
   cluster.freeze(0);
   std::vector<std::shared_ptr<detail::UnaryCall>> open(limit);
-  std::generate(open.begin(), open.end(), [&] { return put("open", patience); });
+  std::ranges::generate(open, [&] { return put("open", patience); });
   const auto later = put("held/later", patience);
   const auto withdrawn = put("held/withdrawn", patience);
   const auto overdue = await(*put("held/overdue", std::chrono::milliseconds(200)));
