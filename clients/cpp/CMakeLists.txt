@@ -15,7 +15,8 @@ find_package(Protobuf REQUIRED)
 find_package(gRPC CONFIG REQUIRED)
 
 if(PROJECT_IS_TOP_LEVEL)
-  add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror)
+  # The Abseil of Debian 12 includes <ciso646>, which has a #warning since C++20.
+  add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror -Wno-cpp)
 endif()
 if(CONCORDKV_SANITIZE)
   add_compile_options(-fsanitize=${CONCORDKV_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer)
