@@ -88,7 +88,7 @@ export function escapeBytes(bytes: Uint8Array): string {
   const whole = decodeUtf8(bytes);
   if (whole !== undefined) return visible(whole);
   let text = "";
-  for (let i = 0; i < bytes.length; ) {
+  for (let i = 0; i < bytes.length;) {
     const first = bytes[i];
     const length = first < 0xc2 ? 1 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
     const plausible = first < 0x80 || (length > 1 && (bytes[i + 1] & 0xc0) === 0x80);

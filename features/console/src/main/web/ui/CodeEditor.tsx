@@ -59,7 +59,7 @@ const ESCAPES = highlightSpecialChars({
 /** Shows the bytes of each visible line of hex as text beside it. */
 const ASCII_COLUMN = EditorView.decorations.of((view) => {
   const lines = [];
-  for (let at = view.viewport.from; at <= view.viewport.to; ) {
+  for (let at = view.viewport.from; at <= view.viewport.to;) {
     const line = view.state.doc.lineAt(at);
     if (line.length <= 3 * HEX_LINE_BYTES)
       lines.push(Decoration.line({ attributes: { "data-ascii": asciiOfHex(line.text) } }).range(line.from));

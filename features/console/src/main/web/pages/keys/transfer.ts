@@ -27,7 +27,7 @@ export async function readAll(
   const pairs: Pair[] = [];
   let [revision, limit, bytes] = [at, 16, 0];
   for (const { key: first, range_end } of ranges) {
-    for (let key: Uint8Array | undefined = first; key; ) {
+    for (let key: Uint8Array | undefined = first; key;) {
       let page: etcd.RangeResponse;
       try {
         page = await call("KV/Range", { key, range_end, revision, limit: BigInt(limit) }, { signal });
@@ -68,7 +68,7 @@ async function inBatches<T extends Pair>(
   send: (batch: T[]) => Promise<void>,
 ): Promise<void> {
   let most = sharded ? 1 : BATCH_KEYS;
-  for (let done = 0; done < pairs.length; ) {
+  for (let done = 0; done < pairs.length;) {
     signal.throwIfAborted();
     let bytes = 0;
     const batch = pairs.slice(done, done + most).filter(({ key, value }, at) => {
