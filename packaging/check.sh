@@ -78,7 +78,7 @@ build_typescript() (
   cd "$home/../typescript"
   cp "$root/examples/failover/counter.mts" .
   echo '{}' >package.json
-  quietly npm install --no-audit "$home"/clients/typescript/concordkv-client-*.tgz typescript@7.0.2
+  quietly npm install --no-audit "$home"/clients/typescript/concordkv-client-*.tgz typescript@7.1.2
   quietly node_modules/.bin/tsc --strict --module nodenext --target es2023 counter.mts
 )
 

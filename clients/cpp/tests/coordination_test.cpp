@@ -62,7 +62,7 @@ TEST(Lease, a_put_with_a_time_to_live_has_its_own_unless_it_is_refused) {
 
 TEST(Lock, a_stop_ends_the_wait_but_no_held_lock) {
   const auto client = Cluster::shared().client();
-  std::stop_source stop;
+  std::stop_source stop;  // NOLINT(misc-const-correctness): only libstdc++ has a const `request_stop`
   const LockOptions options{.ttl = long_ttl, .stop = stop.get_token()};
   auto holder = client.lock("lock/a", options).value();
   auto queue = client.watch(KeyRange::prefix("lock/a/"), {.start_revision = holder.fencing_revision() + 1}).value();

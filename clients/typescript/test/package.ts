@@ -8,7 +8,7 @@ import { before, describe, test } from "node:test";
 import { promisify } from "node:util";
 import { directory, endpoints, onlyConcordKv, root } from "./servers.js";
 
-const TOOLS = "jest@30.2.0 typescript@5.9.3 @types/node@26.6.13";
+const TOOLS = "jest@30.5.2 typescript@5.9.3 @types/node@26.6.13";
 const project = join(directory, "project");
 const options = JSON.stringify({ endpoints, timeoutMillis: 60_000 });
 const PROGRAM = `
