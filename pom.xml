@@ -67,7 +67,8 @@
 
     <grpc.version>1.86.0</grpc.version>
     <grpc.generator.version>1.86.0</grpc.generator.version>
-    <protobuf.version>4.37.1</protobuf.version>
+    <!-- Compiled with 4.37, generated code calls a method that the runtimes of Spring Boot lack. -->
+    <protobuf.version>4.36.2</protobuf.version>
     <!-- Generated code refuses an older runtime. Spring Boot 4.1.0 imposes this one, the oldest of all supported releases. -->
     <protobuf.generator.version>4.34.2</protobuf.generator.version>
     <netty.version>4.2.22.Final</netty.version>
