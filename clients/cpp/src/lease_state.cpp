@@ -115,7 +115,8 @@ std::optional<Error> LeaseState::failure() const {
 void LeaseState::keep() {
   auto stream = core_->renewals();
   std::unique_lock lock(mutex_);
-  while (!changed_.wait_until(lock, schedule_.due(), [this] { return ended_; }) && schedule_.alive(Clock::now())) {
+  while (!changed_.wait_until(lock, waitable(schedule_.due()), [this] { return ended_; }) &&
+         schedule_.alive(Clock::now())) {
     const auto sent = Clock::now();
     const Limit limit(schedule_.limit(sent), ending_.get_token());
     const bool shared = schedule_.uses_stream();

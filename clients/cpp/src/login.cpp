@@ -31,7 +31,7 @@ Result<std::string> Login::token(const Limit& limit) {
   }
   {
     std::unique_lock lock(mutex_);
-    if (!changed_.wait_until(lock, limit.stop, limit.deadline, [this] { return token_ || !pending_; })) {
+    if (!changed_.wait_until(lock, limit.stop, waitable(limit.deadline), [this] { return token_ || !pending_; })) {
       if (limit.stop.stop_requested()) {
         return unexpected(stopped(authenticate.name()));
       }

@@ -20,6 +20,12 @@ inline TimePoint after(TimePoint start, std::chrono::milliseconds duration) {
   return start + std::clamp<std::chrono::milliseconds>(duration, -limit, limit);
 }
 
+/// A limit that a condition variable can wait for. Some standard libraries convert it to the system clock, where
+/// `TimePoint::max()` overflows.
+inline TimePoint waitable(TimePoint limit) {
+  return std::min(limit, after(Clock::now(), std::chrono::milliseconds::max()));
+}
+
 /// The end of a wait: a time, or earlier a request of another thread.
 struct Limit {
   // NOLINTNEXTLINE(google-explicit-constructor): most waits have only a deadline
@@ -62,7 +68,7 @@ class Signal {
 
   void wait_until(TimePoint limit) {
     std::unique_lock lock(mutex_);
-    condition_.wait_until(lock, limit, [this] { return notified_; });
+    condition_.wait_until(lock, waitable(limit), [this] { return notified_; });
     notified_ = false;
   }
 
