@@ -65,8 +65,9 @@
     <!-- The Makefile sets it. -->
     <build.commit>unknown</build.commit>
 
-    <grpc.version>1.86.0</grpc.version>
-    <grpc.generator.version>1.86.0</grpc.generator.version>
+    <!-- 1.86 needs a newer Netty than the older supported releases of Spring Boot have. -->
+    <grpc.version>1.85.1</grpc.version>
+    <grpc.generator.version>1.83.1</grpc.generator.version>
     <!-- Compiled with 4.37, generated code calls a method that the runtimes of Spring Boot lack. -->
     <protobuf.version>4.36.2</protobuf.version>
     <!-- Generated code refuses an older runtime. Spring Boot 4.1.0 imposes this one, the oldest of all supported releases. -->
