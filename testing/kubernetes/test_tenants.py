@@ -26,6 +26,8 @@ def issue(name, subject, *addresses):
     words = ["req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", subject]
     if name != "ca":
         words += ["-CA", DIRECTORY / "ca.crt", "-CAkey", DIRECTORY / "ca.key", "-addext", "basicConstraints=CA:FALSE"]
+    else:
+        words += ["-addext", "keyUsage=critical,keyCertSign"]  # Python verifies strictly
     if addresses:
         words += ["-addext", "subjectAltName=" + ",".join(f"IP:{each}" for each in addresses)]
     run("openssl", *words, "-out", certificate, "-keyout", key)
