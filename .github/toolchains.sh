@@ -1,5 +1,5 @@
 #!/bin/sh
-# Installs Maven, Python, GCC and CMake, which are too old in Debian 12. Their programs are in $1/bin. It needs micromamba.
+# Installs Maven, Python, GCC and CMake, which are too old in Debian 12. Their programs are in $1/bin. It needs micromamba and any Maven.
 set -eu
 mkdir -p "${1:?usage: .github/toolchains.sh DIRECTORY}/bin"
 cd "$1"
@@ -18,7 +18,7 @@ for name in cc gcc; do launcher $name "'$here/gcc/bin/x86_64-conda-linux-gnu-gcc
 for name in c++ g++; do launcher $name "'$here/gcc/bin/x86_64-conda-linux-gnu-g++' $options"; done
 
 maven=3.10.3
-curl -fsSL -o maven.tar.gz "https://repo.maven.apache.org/maven2/org/apache/maven/apache-maven/$maven/apache-maven-$maven-bin.tar.gz"
-echo "b1700e1b386c37af31b844749c33b478b7074646af6bd7f399eede47538176a1  maven.tar.gz" | sha256sum --check --quiet
-tar -xzf maven.tar.gz
+mvn -B -q dependency:copy -DoutputDirectory="$here" -Dartifact="org.apache.maven:apache-maven:$maven:tar.gz:bin"
+echo "b1700e1b386c37af31b844749c33b478b7074646af6bd7f399eede47538176a1  apache-maven-$maven-bin.tar.gz" | sha256sum --check --quiet
+tar -xzf "apache-maven-$maven-bin.tar.gz"
 launcher mvn "'$here/apache-maven-$maven/bin/mvn'"

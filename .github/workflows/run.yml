@@ -42,6 +42,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
+      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends maven
       - run: .github/toolchains.sh "$RUNNER_TEMP/toolchains" && echo "$RUNNER_TEMP/toolchains/bin" >>"$GITHUB_PATH"
       - run: git config --global --add safe.directory '*'
       - run: .ci/run ${GROUP:+"$GROUP"}
