@@ -12,7 +12,7 @@ export interface Limits {
   signal: AbortSignal;
 }
 
-/** A signal that follows others until it is aborted. Unlike `AbortSignal.any`, it then leaves its parents at once. */
+/** A signal that follows others until it is aborted. It then removes its listeners from them. */
 export class Scope extends AbortController {
   readonly #actions = new Set<() => void>();
 
