@@ -303,8 +303,7 @@ def test_an_older_member_is_not_taken_for_a_missing_key(do, server, stop_later, 
 
 
 @pytest.mark.parametrize("fetch", [False, True])
-def test_callers_of_one_client_take_turns_at_hot_keys(do, client, keyspace, keys, name, fetch):
+def test_callers_of_one_client_lose_no_update_of_hot_keys(do, client, keyspace, keys, name, fetch):
     callers, rounds, ends = 16, 10, [f"fetch:{','.join(keys)}"] * fetch
-    (runs,) = do("race", client, callers, rounds, *ends, f"add:{keys[0]}=-1", f"add:{keys[1]}=1", *ends)
+    do("race", client, callers, rounds, *ends, f"add:{keys[0]}=-1", f"add:{keys[1]}=1", *ends)
     assert keyspace.contents(f"{name}/") == sorted([f"{keys[0]}={-callers * rounds}", f"{keys[1]}={callers * rounds}"])
-    assert int(runs) <= 2 * callers * rounds

@@ -1,11 +1,11 @@
-"""A failed or late transaction cannot commit, no commit applies twice, and turns delay no readers."""
+"""A failed or late transaction cannot commit, no commit applies twice, and turns delay only writers."""
 
 import threading
 import time
 
 import pytest
 
-from driver import LONG, eventually
+from driver import LONG, PATIENCE, eventually
 from members import PassingMember, reject
 from servers import only_concordkv, unknown_with_etcd
 
@@ -62,6 +62,19 @@ def fail_a_read(member, after, status, error):
                 reject(context, status, error)
 
     member.on_request = on_request
+
+
+def hold_reads(member, until):
+    """Delays reads until this monotonic time, and returns the list of those that arrive before it."""
+    early = []
+
+    def on_request(method, _):
+        if method.rpartition("/")[2] in (*READS, "Lock") and (seconds := until - time.monotonic()) > 0:
+            early.append(method)
+            time.sleep(seconds)
+
+    member.on_request = on_request
+    return early
 
 
 def test_a_caught_loss_of_a_lock_prevents_the_commit(do, client, transact, keyspace, name):
@@ -149,6 +162,30 @@ def test_readers_of_a_hot_key_run_concurrently(do, client, member, keyspace, nam
     member.on_request = hold
     assert do("race", client, 8, 1, f"get:{key}") == ["8"]
     assert max(most) >= 4
+
+
+@pytest.mark.parametrize("kind", ["etcd", pytest.param("sharded", marks=only_concordkv)])
+@pytest.mark.parametrize("read", ["get", "fetch"])
+def test_writers_of_a_hot_key_take_turns(do, client, member, keyspace, name, read):
+    """A slow machine makes waiters pass the holder, so only the reads before the limits of `turns.tsv` are counted."""
+    key, callers, early = f"{name}/k", 6, {}
+    hot_until = time.monotonic() + 4.9
+
+    def fail_all_commits():
+        keyspace.put(key, 100)
+        early["reruns"] = hold_reads(member, time.monotonic() + 0.9)
+
+    # A `Txn` can be a read or a commit, so the order tells them apart.
+    reads, commits = threading.Barrier(callers), threading.Barrier(callers, fail_all_commits)
+    barriers = iter([reads] * callers + [commits] * callers)
+    member.on_request = lambda method, _: method.endswith((*READS, "Commit")) and next(barriers).wait(PATIENCE)
+    do("race", client, callers, 1, f"add:{key}=1")
+    assert len(early["reruns"]) <= 1
+
+    early["first runs"] = hold_reads(member, min(time.monotonic() + 0.09, hot_until))
+    do("race", client, callers, 1, f"{read}:{key}", f"add:{key}=1")
+    assert len(early["first runs"]) <= 1
+    assert keyspace.contents(key) == [f"{key}={100 + 2 * callers}"]
 
 
 def test_several_keys_are_read_with_one_request(do, transact, member, keyspace, name):
