@@ -34,7 +34,7 @@ AMOUNT ?= full
 $(if $(filter small sample full,$(AMOUNT)),,$(error AMOUNT must be sample or full))
 AREA ?=
 # The commit of the last release. testing/kubernetes reads this line, too.
-FROM ?= 157810ec
+FROM ?= 6909269c
 ROTATION ?= $(shell tr -cd 0-9 <.ci/rotation)
 RESULTS ?= $@
 BASE ?=

@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.concordkv</groupId>
   <artifactId>concordkv</artifactId>
-  <version>1.2.0</version>
+  <version>1.2.1-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>ConcordKV</name>
   <description>A distributed, strongly consistent key-value store that speaks the etcd v3 API.</description>

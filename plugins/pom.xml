@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.concordkv</groupId>
     <artifactId>concordkv</artifactId>
-    <version>1.2.0</version>
+    <version>1.2.1-SNAPSHOT</version>
   </parent>
   <artifactId>plugins</artifactId>
   <packaging>pom</packaging>

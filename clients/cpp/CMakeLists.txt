@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 4.4)
-project(concordkv VERSION 1.2.0 LANGUAGES CXX)
+project(concordkv VERSION 1.2.1 LANGUAGES CXX)
 
 # There are no modules, and the scan would preprocess each file twice.
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)

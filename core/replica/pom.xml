@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.concordkv</groupId>
     <artifactId>concordkv</artifactId>
-    <version>1.2.0</version>
+    <version>1.2.1-SNAPSHOT</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>replica</artifactId>

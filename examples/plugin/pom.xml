@@ -10,7 +10,7 @@
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <concord.version>1.2.0</concord.version>
+    <concord.version>1.2.1-SNAPSHOT</concord.version>
   </properties>
 
   <dependencies>

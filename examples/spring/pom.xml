@@ -18,7 +18,7 @@
   </dependencyManagement>
 
   <dependencies>
-    <dependency><groupId>io.concordkv</groupId><artifactId>concordkv-spring-boot-starter</artifactId><version>1.2.0</version></dependency>
+    <dependency><groupId>io.concordkv</groupId><artifactId>concordkv-spring-boot-starter</artifactId><version>1.2.1-SNAPSHOT</version></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-webmvc</artifactId></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-actuator</artifactId></dependency>
     <dependency><groupId>org.springframework.cloud</groupId><artifactId>spring-cloud-commons</artifactId></dependency>

@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.concordkv</groupId>
     <artifactId>plugins</artifactId>
-    <version>1.2.0</version>
+    <version>1.2.1-SNAPSHOT</version>
   </parent>
   <artifactId>kafka</artifactId>
 

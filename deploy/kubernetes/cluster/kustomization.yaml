@@ -12,4 +12,4 @@ resources:
 images:
   - name: concordkv
     newName: concordkv # your registry
-    newTag: 1.2.0
+    newTag: 1.2.1
