@@ -4,16 +4,3 @@ name: default
 data-dir: data
 listen-client-urls: http://127.0.0.1:2379
 listen-peer-urls: http://127.0.0.1:2380
-
-# Keyspaces of tenants: a new one admits only the cluster's root, and the port of one serves no other.
-close-new-keyspaces: true
-keyspace-listen-exclusive: true
-# Watches end when their user is deleted or loses the permission.
-end-revoked-streams: true
-# A failed TLS handshake changes nothing for other clients.
-tls-provider-fallback: false
-# A primary and its standby never serve together.
-strict-detach: true
-strict-peer-cluster: true
-# Only the console may call this server from a browser.
-cors: none

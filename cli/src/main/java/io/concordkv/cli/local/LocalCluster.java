@@ -158,19 +158,8 @@ public final class LocalCluster {
                   "--name=" + node.name(),
                   "--data-dir=" + directory.resolve(node.name()),
                   "--listen-client-urls=" + node.listenUrl(),
-                  "--listen-peer-urls=" + node.peerUrl(),
-                  "--strict-detach=true",
-                  "--strict-peer-cluster=true",
-                  "--close-new-keyspaces=true",
-                  "--end-revoked-streams=true",
-                  "--keyspace-listen-exclusive=true"));
+                  "--listen-peer-urls=" + node.peerUrl()));
       command.addAll(sites().flags(node, all, plan.roundTripMillis()));
-      if (System.getenv("CONCORD_CORS") == null) {
-        command.add("--cors=none");
-      }
-      if (System.getenv("CONCORD_TLS_PROVIDER_FALLBACK") == null) {
-        command.add("--tls-provider-fallback=false");
-      }
       if (System.getenv("CONCORD_AUTO_FINALIZE_UPGRADES") == null) {
         command.add("--auto-finalize-upgrades=false");
       }

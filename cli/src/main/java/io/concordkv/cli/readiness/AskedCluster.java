@@ -2,11 +2,9 @@ package io.concordkv.cli.readiness;
 
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
-import io.concordkv.client.Credentials;
 import io.concordkv.proto.v1.DescribeRequest;
 import io.concordkv.proto.v1.DescribeResponse;
 import io.concordkv.proto.v1.DiagnoseResponse;
-import io.concordkv.proto.v1.Keyspace;
 import io.concordkv.proto.v1.MemberDescription;
 import io.concordkv.proto.v1.PairStatus;
 import io.concordkv.proto.v1.ShardDescription;
@@ -72,24 +70,6 @@ final class AskedCluster implements ProductionFacts {
 
   private DescribeResponse describe(DescribeRequest.Builder request) {
     return clients.apply(options).inspection().describe(request.build());
-  }
-
-  @Override
-  public List<String> openKeyspaces() {
-    boolean users = diagnosis.getCluster().getAuthentication();
-    return clients.apply(options).keyspaces().list().stream()
-        .filter(each -> !each.getName().equals("default") && !each.getClosing())
-        .filter(each -> each.hasPartitioning() ? !users : isOpen(each, users))
-        .map(Keyspace::getName)
-        .toList();
-  }
-
-  private boolean isOpen(Keyspace keyspace, boolean clusterHasUsers) {
-    if (clusterHasUsers && keyspace.getSettings().getClosed()) {
-      return false;
-    }
-    var stranger = options.withKeyspace(keyspace.getName()).withCredentials(new Credentials.None());
-    return !clients.apply(stranger).inspection().session().getAuthentication();
   }
 
   @Override

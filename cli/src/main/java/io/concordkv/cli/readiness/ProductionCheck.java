@@ -6,7 +6,7 @@ import java.util.Arrays;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/// The items of the checklist. Scripts use their names: never change one.
+/// The items of the checklist. Scripts use their names: renaming one needs an upgrade step.
 public enum ProductionCheck {
   HEALTH,
   REPLICAS,
@@ -14,9 +14,7 @@ public enum ProductionCheck {
   CLIENT_TLS,
   PEER_TLS,
   USERS,
-  KEYSPACES,
   WEB_PAGES,
-  REVOKED_STREAMS,
   COMPACTION,
   QUOTA,
   MEMORY,
@@ -53,9 +51,7 @@ public enum ProductionCheck {
       case CLIENT_TLS -> SecurityChecks.clientTls(facts);
       case PEER_TLS -> SecurityChecks.peerTls(facts);
       case USERS -> SecurityChecks.users(facts);
-      case KEYSPACES -> SecurityChecks.keyspaces(facts);
       case WEB_PAGES -> SecurityChecks.webPages(facts);
-      case REVOKED_STREAMS -> SecurityChecks.revokedStreams(facts);
       case COMPACTION -> CapacityChecks.compaction(facts);
       case QUOTA -> CapacityChecks.quota(facts);
       case MEMORY -> CapacityChecks.memory(facts);

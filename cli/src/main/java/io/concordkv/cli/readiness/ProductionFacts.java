@@ -16,8 +16,5 @@ interface ProductionFacts {
 
   List<ShardDescription> shards();
 
-  /// The names of the keyspaces beside `default` that admit clients without a login.
-  List<String> openKeyspaces();
-
   PairStatus pair();
 }

@@ -146,15 +146,7 @@ final class RecoveryChecks {
                     "Use only https:// in --peer-cluster.",
                     report ->
                         !SecurityChecks.hasPlainUrl(
-                            MemberRule.text(report, ServerSetting.PEER_CLUSTER))),
-                MemberRule.flag(
-                    ServerSetting.STRICT_DETACH,
-                    true,
-                    "A detach on %s can leave two clusters that accept writes."),
-                MemberRule.flag(
-                    ServerSetting.STRICT_PEER_CLUSTER,
-                    true,
-                    "After a loss of the data, %s may accept writes as an empty cluster.")));
+                            MemberRule.text(report, ServerSetting.PEER_CLUSTER)))));
   }
 
   private static CheckResult copy(PairStatus pair) {

@@ -1,10 +1,7 @@
 package io.concordkv.cli.readiness;
 
 import static io.concordkv.cli.config.ServerSetting.CERT_FILE;
-import static io.concordkv.cli.config.ServerSetting.CLOSE_NEW_KEYSPACES;
-import static io.concordkv.cli.config.ServerSetting.END_REVOKED_STREAMS;
 import static io.concordkv.cli.config.ServerSetting.KEYSPACE_LISTEN;
-import static io.concordkv.cli.config.ServerSetting.KEYSPACE_LISTEN_EXCLUSIVE;
 import static io.concordkv.cli.config.ServerSetting.LISTEN_CLIENT_HTTP_URLS;
 import static io.concordkv.cli.config.ServerSetting.LISTEN_CLIENT_URLS;
 import static io.concordkv.cli.config.ServerSetting.LISTEN_PEER_URLS;
@@ -88,44 +85,13 @@ final class SecurityChecks {
             "Run concord user add root, and then concord auth enable.");
   }
 
-  static CheckResult keyspaces(ProductionFacts facts) {
-    var open = facts.openKeyspaces();
-    var present =
-        open.isEmpty()
-            ? passed("No further keyspace is open, and new ones start closed.")
-            : failed(
-                "These keyspaces admit any client: " + listed(open) + ".",
-                facts.diagnosis().getCluster().getAuthentication()
-                    ? "Admit only the cluster's root with concord keyspace alter %s --closed. With --root-password, it gets a root of its own."
-                        .formatted(open.getFirst())
-                    : "Enable authentication first.");
-    return present.and(
-        MemberRule.all(
-            facts,
-            "",
-            MemberRule.flag(CLOSE_NEW_KEYSPACES, true, "New keyspaces start open on %s."),
-            new MemberRule(
-                "The port of a keyspace serves all other keyspaces on %s.",
-                "Restart them with --keyspace-listen-exclusive=true.",
-                report ->
-                    !isSet(report, KEYSPACE_LISTEN) || isSet(report, KEYSPACE_LISTEN_EXCLUSIVE))));
-  }
-
   static CheckResult webPages(ProductionFacts facts) {
     return MemberRule.all(
         facts,
         "Web pages of other origins cannot call the JSON gateway.",
         new MemberRule(
             "Any web page in a browser can call %s.",
-            "Restart them with --cors=none, or with the origins of your own pages.",
+            "Restart them without --cors, or with the origins of your own pages.",
             report -> !report.getOpenToWebPages()));
-  }
-
-  static CheckResult revokedStreams(ProductionFacts facts) {
-    return MemberRule.all(
-        facts,
-        "Watches end when their user loses the access.",
-        MemberRule.flag(
-            END_REVOKED_STREAMS, true, "The watches of a deleted user continue on %s."));
   }
 }

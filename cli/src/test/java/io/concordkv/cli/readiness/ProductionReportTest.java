@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class ProductionReportTest {
   private static final long DAY = Duration.ofDays(1).toMillis();
   private static final String FLAGS =
-      "--listen-client-urls=https://a:1 --listen-peer-urls=https://a:2 --cert-file=c --peer-cert-file=c --peer-trusted-ca-file=c --close-new-keyspaces --end-revoked-streams --quota-backend-bytes=0x100 --strict-detach --strict-peer-cluster --backup-target=nightly=/backups";
+      "--listen-client-urls=https://a:1 --listen-peer-urls=https://a:2 --cert-file=c --peer-cert-file=c --peer-trusted-ca-file=c --quota-backend-bytes=0x100 --backup-target=nightly=/backups";
 
   private final DescribeResponse.Builder cluster =
       DescribeResponse.newBuilder().setAuthentication(true);
@@ -77,7 +77,6 @@ final class ProductionReportTest {
       DiagnoseResponse diagnosis,
       List<MemberDescription> members,
       List<ShardDescription> shards,
-      List<String> openKeyspaces,
       PairStatus pair)
       implements ProductionFacts {}
 
@@ -85,8 +84,7 @@ final class ProductionReportTest {
     var built = cluster.build();
     var diagnosis = DiagnoseResponse.newBuilder().setCluster(built).build();
     return ProductionReport.of(
-        new Facts(
-            diagnosis, built.getMembersList(), built.getShardsList(), List.of(), pair.build()),
+        new Facts(diagnosis, built.getMembersList(), built.getShardsList(), pair.build()),
         Set.of(waived));
   }
 
@@ -103,7 +101,7 @@ final class ProductionReportTest {
 
   @Test
   void the_unspoiled_cluster_is_ready() {
-    assertThat(judged().verdict()).startsWith("Ready for production: 15 passed");
+    assertThat(judged().verdict()).startsWith("Ready for production: 13 passed");
   }
 
   @ParameterizedTest
@@ -115,9 +113,6 @@ final class ProductionReportTest {
         "CLIENT_TLS --cert-file=",
         "PEER_TLS --peer-trusted-ca-file=",
         "PEER_TLS --listen-peer-urls=http://a:2",
-        "KEYSPACES --close-new-keyspaces=false",
-        "KEYSPACES --keyspace-listen=orders=https://a:3",
-        "REVOKED_STREAMS --end-revoked-streams=0",
         "QUOTA --quota-backend-bytes=-1",
         "QUOTA --quota-backend-bytes=1001",
         "SAFEGUARDS --force-new-cluster",
@@ -125,8 +120,7 @@ final class ProductionReportTest {
         "BACKUP --backup-target=",
         "BACKUP --backup-target=weekly=/backups",
         "BACKUP --backup-target=nightly=/elsewhere",
-        "STANDBY --peer-cluster=west=http://w:1",
-        "STANDBY --strict-detach=false"
+        "STANDBY --peer-cluster=west=http://w:1"
       })
   void one_member_with_a_risky_setting_fails_only_that_check(ProductionCheck check, String flag) {
     cluster.getMembersBuilder(1).setReport(report(List.of(flag)));
@@ -156,9 +150,9 @@ final class ProductionReportTest {
   @Test
   void a_failure_hides_no_member_that_could_not_be_checked() {
     cluster.getMembersBuilder(0).getReportBuilder().clearSettings();
-    cluster.getMembersBuilder(1).setReport(report(List.of("--end-revoked-streams=false")));
+    cluster.getMembersBuilder(1).setReport(report(List.of("--force-new-cluster")));
     cluster.getMembersBuilder(2).clearReport();
-    expect(ProductionCheck.REVOKED_STREAMS, FAILED, "on n2. Not checked: n3, n1.");
+    expect(ProductionCheck.SAFEGUARDS, FAILED, "on n2. Not checked: n3, n1.");
   }
 
   @Test

@@ -15,9 +15,6 @@ public enum ServerSetting {
       "", "client URLs that this member advertises (default: the listen addresses)"),
   KEYSPACE_DOMAIN("", "host names NAME.DOMAIN select the keyspace NAME"),
   KEYSPACE_LISTEN("", "listen addresses that select a keyspace: name=url,name=url"),
-  KEYSPACE_LISTEN_EXCLUSIVE(
-      "false", "each address of --keyspace-listen rejects all other keyspaces"),
-  CLOSE_NEW_KEYSPACES("false", "only the cluster's root may use a new keyspace until it has users"),
   LISTEN_PEER_URLS("http://127.0.0.1:2380", "listen addresses for other members"),
   PEER_TRANSPORT("tcp", "protocol between members, the same on all: tcp or grpc"),
   INITIAL_ADVERTISE_PEER_URLS(
@@ -55,17 +52,14 @@ public enum ServerSetting {
   COMPACT_HASH_CHECK_TIME(
       "1m", "interval at which the leader checks for a new compaction to verify"),
   INITIAL_CORRUPT_CHECK("false", "compare this member's data with its peers at startup"),
-  ENABLE_LEASE_CHECKPOINT("false", "preserve remaining lease TTLs across leader changes"),
-  ENABLE_LEASE_CHECKPOINT_PERSIST("false", "same as --enable-lease-checkpoint"),
-  FEATURE_GATES(
-      "", "features as Name=true,...: CompactHashCheck, InitialCorruptCheck, LeaseCheckpoint"),
+  FEATURE_GATES("", "features as Name=true,...: CompactHashCheck, InitialCorruptCheck"),
   WATCH_PROGRESS_NOTIFY_INTERVAL(
       "10m", "interval of progress notifications to idle watches that request them"),
   LISTEN_METRICS_URLS("", "additional addresses for /metrics, /health, /livez and /readyz only"),
   LISTEN_CLIENT_HTTP_URLS("", "additional addresses for HTTP clients"),
   ENABLE_GRPC_GATEWAY("true", "serve the API as JSON over HTTP, below /v3/"),
   ENABLE_CONSOLE("", "serve the web console at /console/ (default: true, but false for bin/etcd)"),
-  CORS("*", "origins allowed to make cross-origin gateway requests: https://a.example,... or none"),
+  CORS("none", "origins of the web pages that may call the gateway: https://a.example,... or *"),
   HOST_WHITELIST("*", "accepted host names of HTTP requests without TLS"),
   METRICS("basic", "basic, or extensive to add gRPC latency histograms"),
   ENABLE_PPROF("false", "explain at /debug/pprof how to profile the server"),
@@ -86,7 +80,6 @@ public enum ServerSetting {
       "simple", "token type: simple, or jwt,sign-method=RS256,priv-key=FILE,pub-key=FILE,ttl=5m"),
   AUTH_TOKEN_TTL("300", "seconds until an unused token expires"),
   REQUIRE_AUTH("false", "accept only root's client certificate until authentication is enabled"),
-  END_REVOKED_STREAMS("false", "cancel a local user's watches when its access is revoked"),
   BCRYPT_COST("10", "bcrypt cost for password hashes: 4 to 31; each step doubles the work"),
   AUTHENTICATORS("", "authentication by LDAP, OpenID Connect or other plugins, as a YAML map"),
   PLUGIN_DIR("", "directory of additional plugins, one subdirectory each"),
@@ -129,11 +122,6 @@ public enum ServerSetting {
   PEER_CLUSTER(
       "",
       "the other cluster (primary or standby) and its client URLs: east=https://e1:2379,https://e2:2379"),
-  STRICT_DETACH(
-      "false", "a primary with fencing refuses to detach while its standby is unreachable"),
-  STRICT_PEER_CLUSTER(
-      "false",
-      "an unused cluster rejects clients while its --peer-cluster is unreachable or has data"),
   STANDBY_OF("", "a name in --peer-cluster; a new cluster rejects clients and becomes its standby"),
   PEER_CLUSTER_USER("", "name:password of a user with the role root in --peer-cluster"),
   PEER_CLUSTER_CA_FILE(
@@ -157,8 +145,6 @@ public enum ServerSetting {
   CIPHER_SUITES("", "allowed TLS 1.2 cipher suites, by their Go names (default: Java's defaults)"),
   TLS_MIN_VERSION("TLS1.2", "minimum TLS version: TLS1.2 or TLS1.3"),
   TLS_MAX_VERSION("", "maximum TLS version: TLS1.2 or TLS1.3 (default: TLS1.3)"),
-  TLS_PROVIDER_FALLBACK(
-      "true", "after a failed handshake with BoringSSL, use the JDK's TLS for a limited time"),
   WAL_DIR(
       "",
       "write-ahead log directory, for example on a dedicated disk (default: wal in --data-dir)"),

@@ -30,7 +30,6 @@ record SettingVariables(Map<String, ServerSettings.Value> values, List<String> w
           "CONCORD_JAVA_OPTS",
           "CONCORD_KEY",
           "CONCORD_PROXY",
-          "CONCORD_PROXY_FROM_ENV",
           "CONCORD_SERVER_JAVA_OPTS",
           "ETCD_UNSUPPORTED_ARCH");
 

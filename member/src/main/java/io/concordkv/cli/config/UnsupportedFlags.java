@@ -7,11 +7,11 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/// Handles flags of etcd that have no [ServerSetting].
+/// Handles flags that have no [ServerSetting]: those of etcd, and the safety switches of 1.2.
 ///
 /// An operator must learn immediately that a flag has no effect. So a flag is refused, with an
 /// alternative, unless its value leaves the feature disabled. Flags that only tune internals of
-/// etcd are accepted with a note.
+/// etcd are accepted with a note, and so is the safe value of a safety switch.
 final class UnsupportedFlags {
   private static final String EXPERIMENTAL = "experimental-";
   private static final List<String> NOTHING = List.of();
@@ -23,6 +23,8 @@ final class UnsupportedFlags {
 
   private static final String AUTHORITIES =
       "etcd 3 has no such flag: use --trusted-ca-file and --peer-trusted-ca-file";
+
+  private static final String CHECKPOINTS = "leases always keep their remaining time";
 
   /// A flag that is refused unless its value is harmless.
   ///
@@ -56,6 +58,8 @@ final class UnsupportedFlags {
           entry("discovery-keepalive-timeout", ""),
           entry("discovery-proxy", ""),
           entry("downgrade-check-time", ""),
+          entry("enable-lease-checkpoint", CHECKPOINTS),
+          entry("enable-lease-checkpoint-persist", CHECKPOINTS),
           entry("initial-election-tick-advance", ""),
           entry("max-snapshots", ""),
           entry("max-wals", ""),
@@ -80,6 +84,51 @@ final class UnsupportedFlags {
           entry("proxy-refresh-interval", ""),
           entry("proxy-write-timeout", ""));
 
+  /// A switch whose safe behavior is the only one.
+  ///
+  /// @param safe the value that is accepted
+  /// @param rule the behavior
+  /// @param step the upgrade step for a configuration with the other value
+  private record Fixed(boolean safe, String rule, String step) {}
+
+  private static final Map<String, Fixed> FIXED =
+      Map.of(
+          "close-new-keyspaces",
+          new Fixed(
+              true,
+              "authentication always protects all keyspaces",
+              "give each open keyspace users or a tenant certificate"),
+          "keyspace-listen-exclusive",
+          new Fixed(
+              true,
+              "the port of a keyspace always serves only that keyspace",
+              "let clients of several keyspaces use --listen-client-urls"),
+          "end-revoked-streams",
+          new Fixed(
+              true,
+              "streams always end when their access is revoked",
+              "grant the permissions that open watches need"),
+          "strict-detach",
+          new Fixed(
+              true,
+              "a primary with fencing never detaches from an unreachable standby by itself",
+              "detach from a lost standby with --standby-is-stopped"),
+          "strict-peer-cluster",
+          new Fixed(
+              true,
+              "an unused cluster always waits for its --peer-cluster",
+              "start both new clusters, or run `concord standby detach`"),
+          "tls-provider-fallback",
+          new Fixed(
+              false,
+              "a failed handshake never changes the TLS provider",
+              "reissue unusual client certificates, or force the JDK's TLS"),
+          "proxy-from-env",
+          new Fixed(
+              true,
+              "outgoing connections always follow HTTP_PROXY, HTTPS_PROXY and NO_PROXY",
+              "add the hosts for direct connections to NO_PROXY"));
+
   /// Those of these flags that are on without a value.
   private static final List<String> SWITCHES =
       List.of(
@@ -91,6 +140,8 @@ final class UnsupportedFlags {
           "socket-reuse-address",
           "unsafe-no-fsync",
           "enable-v2",
+          "enable-lease-checkpoint",
+          "enable-lease-checkpoint-persist",
           "memory-mlock",
           "txn-mode-write-with-shared-buffer",
           "stop-grpc-service-on-defrag");
@@ -99,7 +150,7 @@ final class UnsupportedFlags {
 
   static boolean known(String key) {
     var plain = plain(key);
-    return REFUSED.containsKey(plain) || IGNORED.containsKey(plain);
+    return REFUSED.containsKey(plain) || IGNORED.containsKey(plain) || FIXED.containsKey(plain);
   }
 
   /// Whether a variable or a key of the file turns the v2 API on. etcd 3.7 starts with these, and
@@ -123,15 +174,28 @@ final class UnsupportedFlags {
       }
       return "";
     }
-    var why = IGNORED.getOrDefault(plain, "");
+    var fixed = FIXED.get(plain);
+    if (fixed != null && !value.text().isEmpty() && isOn(value) != fixed.safe) {
+      throw new ConfigException(
+          "%s (%s) is not supported: %s. To upgrade, %s, and remove this setting"
+              .formatted(value.origin(), value.text(), fixed.rule, fixed.step));
+    }
+    var why = fixed != null ? fixed.rule : IGNORED.getOrDefault(plain, "");
     return value.origin()
         + " is accepted and has no effect here"
         + (why.isEmpty() ? "" : ": " + why);
   }
 
+  private static boolean isOn(ServerSettings.Value value) {
+    var text = value.text().strip().toLowerCase(Locale.ROOT);
+    return text.equals("yes") || text.equals("on") || ServerSettings.isOn(value.origin(), text);
+  }
+
   /// Whether the flag takes no value, so that the next word is not part of it.
   static boolean isSwitch(String key) {
-    return ServerSetting.of(key).map(ServerSetting::isSwitch).orElse(SWITCHES.contains(plain(key)));
+    return ServerSetting.of(key)
+        .map(ServerSetting::isSwitch)
+        .orElse(SWITCHES.contains(plain(key)) || FIXED.containsKey(plain(key)));
   }
 
   static Stream<String> all() {

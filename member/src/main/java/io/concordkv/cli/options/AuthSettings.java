@@ -32,7 +32,7 @@ final class AuthSettings {
         ttl(settings),
         jwt(settings.text(ServerSetting.AUTH_TOKEN), settings.origin(ServerSetting.AUTH_TOKEN)),
         PluginOptions.authenticators(settings, plugins),
-        settings.flag(ServerSetting.END_REVOKED_STREAMS),
+        true,
         required);
   }
 

@@ -17,15 +17,6 @@ final class ComparisonSettings {
         settings.text(ServerSetting.FEATURE_GATES), settings.origin(ServerSetting.FEATURE_GATES));
   }
 
-  /// Whether the leader records the remaining time of leases.
-  static boolean leaseCheckpoints(ServerSettings settings) {
-    var gates = gates(settings);
-    return gates.contains("LeaseCheckpoint")
-        || gates.contains("LeaseCheckpointPersist")
-        || settings.flag(ServerSetting.ENABLE_LEASE_CHECKPOINT)
-        || settings.flag(ServerSetting.ENABLE_LEASE_CHECKPOINT_PERSIST);
-  }
-
   static ComparisonRules of(ServerSettings settings) {
     var gates = gates(settings);
     boolean atStart =

@@ -50,11 +50,7 @@ public record KeyspaceOptions(
       }
       listen.add(new Address(name, ListenUrl.parse(part.substring(equals + 1), origin)));
     }
-    return new KeyspaceOptions(
-        domain,
-        listen,
-        settings.flag(ServerSetting.CLOSE_NEW_KEYSPACES),
-        settings.flag(ServerSetting.KEYSPACE_LISTEN_EXCLUSIVE));
+    return new KeyspaceOptions(domain, listen, true, true);
   }
 
   /// @param dialing for connections to the client addresses of other members

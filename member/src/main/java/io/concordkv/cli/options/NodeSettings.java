@@ -72,7 +72,7 @@ final class NodeSettings {
         settings.duration(ServerSetting.REPLACE_AFTER),
         PlacementSettings.balancing(settings),
         settings.number(ServerSetting.SHARD_SPLIT_BYTES, 0, Long.MAX_VALUE),
-        settings.flag(ServerSetting.STRICT_DETACH),
+        true,
         settings.flag(ServerSetting.AUTO_FINALIZE_UPGRADES));
   }
 
@@ -90,7 +90,7 @@ final class NodeSettings {
     return BackgroundLimits.builder()
         .retention(RetentionSettings.of(settings))
         .comparison(ComparisonSettings.of(settings))
-        .leaseCheckpoints(ComparisonSettings.leaseCheckpoints(settings))
+        .leaseCheckpoints(true)
         .journalBytes(settings.number(ServerSetting.JOURNAL_BYTES, 1024, Long.MAX_VALUE))
         .snapshotBytesPerSecond(
             settings.number(ServerSetting.SNAPSHOT_BYTES_PER_SECOND, 0, 1L << 40))

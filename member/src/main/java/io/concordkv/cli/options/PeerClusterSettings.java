@@ -43,10 +43,7 @@ final class PeerClusterSettings {
           "%s names an unknown cluster. Add --peer-cluster=%s=URL"
               .formatted(settings.origin(ServerSetting.STANDBY_OF), primary));
     }
-    return new PairRules(
-        settings.flag(ServerSetting.STRICT_PEER_CLUSTER),
-        primary,
-        settings.flag(ServerSetting.CLOSE_NEW_KEYSPACES));
+    return new PairRules(true, primary, true);
   }
 
   /// A URL without a name belongs to the cluster before it.

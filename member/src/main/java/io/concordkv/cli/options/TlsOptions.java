@@ -124,7 +124,7 @@ public record TlsOptions(
         logins,
         settings.flag(automatic) && files.certFile().isEmpty() && files.keyFile().isEmpty(),
         Math.toIntExact(settings.number(ServerSetting.SELF_SIGNED_CERT_VALIDITY, 1, MAX_YEARS)),
-        settings.flag(ServerSetting.TLS_PROVIDER_FALLBACK));
+        false);
   }
 
   private static TlsProtocols protocols(ServerSettings settings) {

@@ -186,15 +186,6 @@ final class ServerSettingsTest {
                 .comparison()
                 .atStart())
         .isTrue();
-    assertThat(options("--feature-gates=AllAlpha=true").node().background().leaseCheckpoints())
-        .isTrue();
-    assertThat(
-            options("--experimental-enable-lease-checkpoint")
-                .node()
-                .background()
-                .leaseCheckpoints())
-        .isTrue();
-    assertThat(options().node().background().leaseCheckpoints()).isFalse();
     assertThat(
             options("--experimental-compact-hash-check-enabled").node().background().comparison())
         .isEqualTo(new ComparisonRules(false, Duration.ZERO, minute));
