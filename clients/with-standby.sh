@@ -21,12 +21,14 @@ start() { # NAME URL OPTION...
   CONCORD_JAVA_OPTS='-Xmx256m -XX:TieredStopAtLevel=1' "$home/bin/concord" server --data-dir="$name" --bcrypt-cost=4 \
     --listen-client-urls="$url" --listen-peer-urls="http://127.0.0.1:$((${url##*:} + 3))" "$@" >"$name.log" 2>&1 &
   echo $! >"$name.pid"
-  await "$name serves" curl --fail "$url/readyz/primary"
 }
+await_serving() { await "$1 serves" curl --fail "$2/readyz/primary"; }
 
 cp -R "$home/plugins/target/shipped/json-schema" plugins/only-east
 start east "$east" --peer-cluster="west=$west" --peer-cluster-user=root:secret --plugin-dir=plugins
 start west "$west" --peer-cluster="east=$east" --peer-cluster-user=root:secret
+await_serving east "$east"
+await_serving west "$west"
 manage() { quietly concord --dial-timeout=1m --user=root:secret "$@"; }
 endpoints=$east
 manage keyspace create wide --shards=2
@@ -40,6 +42,7 @@ kill -STOP "$(cat east.pid)"
 cp -R east outdated
 kill -CONT "$(cat east.pid)"
 start outdated "$outdated"
+await_serving outdated "$outdated"
 
 cat >switchover <<END
 #!/bin/sh

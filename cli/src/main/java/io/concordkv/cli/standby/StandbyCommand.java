@@ -246,7 +246,7 @@ public final class StandbyCommand {
   static final class Detach extends Confirmed {
     @Option(
         names = "--standby-is-stopped",
-        description = "you have stopped all members of the standby; overrides --strict-detach")
+        description = "you have stopped all members of the standby, so it cannot take over")
     private boolean standbyIsStopped;
 
     @Option(

@@ -202,7 +202,7 @@ public final class Node {
             hosted.parts.context.writes(),
             () -> access.leadsCluster() && access.hasAppliedEarlierTerms());
     hosted.whenReady(upgrade::sweep);
-    pair = new ClusterPair(journals, config.members());
+    pair = new ClusterPair(journals);
     shards.obey(pair::refusal);
     lostVersions = new LostMapVersions(hosted.stateMachine()::shardMap, keyspaces()::change);
     backups =

@@ -166,7 +166,7 @@ final class AutoCompactionTest {
 
   @Test
   void a_held_upgrade_compacts_but_stores_no_ages() {
-    var holding = new MemberRules(true, 1, 0, MemberRules.REPLACE_AFTER, null, 0, false, false);
+    var holding = new MemberRules(true, 1, 0, MemberRules.REPLACE_AFTER, null, 0, false);
     var limits = BackgroundLimits.builder().retention(new HistoryRetention.Period(PERIOD)).build();
     founded = TestNodes.of(1, NodeConfig.builder().members(holding).background(limits).build());
     nodes().startUpgraded("n0");

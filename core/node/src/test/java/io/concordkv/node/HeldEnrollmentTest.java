@@ -32,8 +32,7 @@ final class HeldEnrollmentTest {
       TestNodes.of(
           1,
           NodeConfig.builder()
-              .members(
-                  new MemberRules(true, 1, 0, MemberRules.REPLACE_AFTER, null, 0, false, false))
+              .members(new MemberRules(true, 1, 0, MemberRules.REPLACE_AFTER, null, 0, false))
               .build());
   private final NodeCalls calls = new NodeCalls(nodes, nodes.startUpgraded("n0").node());
   private final HostedShard shard = calls.node().defaultShard();

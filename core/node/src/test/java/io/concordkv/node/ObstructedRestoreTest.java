@@ -112,7 +112,7 @@ final class ObstructedRestoreTest {
 
   @Test
   void a_held_upgrade_refuses_a_restore_that_would_end_authentication() {
-    var rules = new MemberRules(true, 1, 0, MemberRules.REPLACE_AFTER, null, 0, false, false);
+    var rules = new MemberRules(true, 1, 0, MemberRules.REPLACE_AFTER, null, 0, false);
     nodes = TestNodes.of(1, NodeConfig.builder().members(rules).build());
     nodes.startUpgraded("n0");
     nodes.settle();

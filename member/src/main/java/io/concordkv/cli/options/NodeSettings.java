@@ -72,7 +72,6 @@ final class NodeSettings {
         settings.duration(ServerSetting.REPLACE_AFTER),
         PlacementSettings.balancing(settings),
         settings.number(ServerSetting.SHARD_SPLIT_BYTES, 0, Long.MAX_VALUE),
-        true,
         settings.flag(ServerSetting.AUTO_FINALIZE_UPGRADES));
   }
 

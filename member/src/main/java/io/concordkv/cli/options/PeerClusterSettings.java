@@ -6,7 +6,6 @@ import io.concordkv.cli.config.ServerSettings;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.Credentials;
 import io.concordkv.client.Endpoint;
-import io.concordkv.node.standby.PairRules;
 import io.concordkv.tls.TlsSettings;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -36,14 +35,15 @@ final class PeerClusterSettings {
     return Collections.unmodifiableSortedMap(clusters);
   }
 
-  static PairRules rules(ServerSettings settings) {
+  /// The cluster that a new one follows by itself, or empty if there is none.
+  static String standbyOf(ServerSettings settings) {
     var primary = settings.text(ServerSetting.STANDBY_OF).strip().toLowerCase(Locale.ROOT);
     if (!primary.isEmpty() && !endpoints(settings).containsKey(primary)) {
       throw new ConfigException(
           "%s names an unknown cluster. Add --peer-cluster=%s=URL"
               .formatted(settings.origin(ServerSetting.STANDBY_OF), primary));
     }
-    return new PairRules(true, primary, true);
+    return primary;
   }
 
   /// A URL without a name belongs to the cluster before it.

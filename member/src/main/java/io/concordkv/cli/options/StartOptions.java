@@ -3,9 +3,7 @@ package io.concordkv.cli.options;
 import io.concordkv.cli.config.ServerSetting;
 import io.concordkv.cli.config.ServerSettings;
 import io.concordkv.client.ClientOptions;
-import io.concordkv.node.standby.PairRules;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.SortedMap;
 
 /// Options that matter only while a member starts.
@@ -16,6 +14,7 @@ import java.util.SortedMap;
 /// @param encrypted whether the settings name keys for the data directory
 /// @param backups the targets that the start connects to the node
 /// @param peerClusters the clusters that may be the primary or the standby of this one, by name
+/// @param standbyOf the cluster that a new one follows by itself, or empty if there is none
 public record StartOptions(
     String walDir,
     boolean forceNewCluster,
@@ -24,45 +23,7 @@ public record StartOptions(
     boolean encrypted,
     TargetOptions backups,
     SortedMap<String, ClientOptions> peerClusters,
-    PairRules pairRules) {
-  public StartOptions(
-      String walDir,
-      boolean forceNewCluster,
-      DiscoveryOptions discovery,
-      boolean lenient,
-      boolean encrypted,
-      TargetOptions backups,
-      SortedMap<String, ClientOptions> peerClusters) {
-    this(
-        walDir,
-        forceNewCluster,
-        discovery,
-        lenient,
-        encrypted,
-        backups,
-        peerClusters,
-        PairRules.DEFAULT);
-  }
-
-  /// @deprecated use the canonical constructor
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public StartOptions(
-      String walDir,
-      boolean forceNewCluster,
-      DiscoveryOptions discovery,
-      boolean lenient,
-      boolean encrypted) {
-    this(
-        walDir,
-        forceNewCluster,
-        discovery,
-        lenient,
-        encrypted,
-        TargetOptions.NONE,
-        Collections.emptySortedMap());
-  }
-
+    String standbyOf) {
   /// The setting `rejoin-after`.
   public Duration rejoinAfter() {
     return discovery instanceof JoinOptions join ? join.rejoinAfter() : Duration.ZERO;
@@ -82,6 +43,6 @@ public record StartOptions(
             || settings.given(ServerSetting.ENCRYPTION_KEY_COMMAND),
         TargetOptions.of(settings),
         PeerClusterSettings.of(settings),
-        PeerClusterSettings.rules(settings));
+        PeerClusterSettings.standbyOf(settings));
   }
 }

@@ -243,7 +243,7 @@ public final class RunningServer implements AutoCloseable {
     var links = new TreeMap<String, ClusterLink>();
     peerClusters.forEach((name, client) -> links.put(name, new RemoteLink(client, env.loop())));
     var asked = new CompletableFuture<Boolean>();
-    node.standby().connect(links, options.start().pairRules(), () -> asked.complete(true));
+    node.standby().connect(links, options.start().standbyOf(), () -> asked.complete(true));
     node.transactions().observeBlocked(problem -> LOG.warn("{}", problem));
     node.observeDamage(problem -> LOG.error("data {}", problem));
     node.observeConditions(change -> LOG.warn("state of the member {}", change));

@@ -14,7 +14,6 @@ import org.jspecify.annotations.Nullable;
 /// @param replaceAfter time of silence after which other nodes get the replicas of a node
 /// @param balancing what the leader balances; null: it moves no replica to balance nodes
 /// @param splitBytes the size above which this node splits the shards that it leads; 0: none
-/// @param strictDetach whether a primary with a fence refuses to detach from a silent standby
 /// @param autoFinalize whether the cluster may finalize an upgrade by itself. One member without it
 ///   holds the upgrade
 public record MemberRules(
@@ -24,7 +23,6 @@ public record MemberRules(
     Duration replaceAfter,
     @Nullable BalancingStrategy balancing,
     long splitBytes,
-    boolean strictDetach,
     boolean autoFinalize) {
   public static final Duration REPLACE_AFTER = Duration.ofMinutes(10);
 
@@ -50,26 +48,7 @@ public record MemberRules(
       Duration replaceAfter,
       @Nullable BalancingStrategy balancing,
       long splitBytes) {
-    this(strict, maxLearners, promotionMargin, replaceAfter, balancing, splitBytes, false);
-  }
-
-  public MemberRules(
-      boolean strict,
-      int maxLearners,
-      long promotionMargin,
-      Duration replaceAfter,
-      @Nullable BalancingStrategy balancing,
-      long splitBytes,
-      boolean strictDetach) {
-    this(
-        strict,
-        maxLearners,
-        promotionMargin,
-        replaceAfter,
-        balancing,
-        splitBytes,
-        strictDetach,
-        true);
+    this(strict, maxLearners, promotionMargin, replaceAfter, balancing, splitBytes, true);
   }
 
   public MemberRules {

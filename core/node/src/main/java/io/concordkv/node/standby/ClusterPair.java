@@ -4,7 +4,6 @@ import io.concordkv.backup.journal.Completion;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.api.FanOut;
-import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.copy.CallPayloads;
 import io.concordkv.node.copy.ClusterJournals;
@@ -17,7 +16,6 @@ import io.concordkv.node.journal.SinkShard;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -54,16 +52,7 @@ public final class ClusterPair implements Standby {
   private boolean closed;
 
   /// Called on the loop.
-  ///
-  /// @deprecated use the constructor with [MemberRules]
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
   public ClusterPair(ClusterJournals journals) {
-    this(journals, MemberRules.DEFAULT);
-  }
-
-  /// Called on the loop.
-  public ClusterPair(ClusterJournals journals, MemberRules rules) {
     this.journals = journals;
     context = journals.context();
     told = context.copies().pair();
@@ -71,7 +60,7 @@ public final class ClusterPair implements Standby {
     clones = new CloneCheck(journals, watch);
     driver = new PairDriver(journals, watch, clones);
     hold = new NewClusterHold(context, watch, this::sweep);
-    commands = new PairCommands(journals, watch, hold, clones, rules.strictDetach());
+    commands = new PairCommands(journals, watch, hold, clones);
     setup = new PairSetup(journals, watch, hold, commands);
     diagnosis = new PairDiagnosis(journals, watch, driver, clones);
     journals.registerPairStatus(() -> CallPayloads.encode(localStatus()::write));
@@ -149,18 +138,13 @@ public final class ClusterPair implements Standby {
   }
 
   @Override
-  public void connect(SortedMap<String, ClusterLink> peers) {
-    connect(peers, PairRules.DEFAULT, () -> {});
-  }
-
-  @Override
-  public void connect(SortedMap<String, ClusterLink> peers, PairRules rules, Runnable asked) {
+  public void connect(SortedMap<String, ClusterLink> peers, String standbyOf, Runnable asked) {
     context
         .env()
         .loop()
         .post(() -> {
           watch.connect(peers);
-          hold.connect(rules);
+          hold.connect(standbyOf);
           whenAsked = asked;
           sweep();
         });
@@ -202,14 +186,6 @@ public final class ClusterPair implements Standby {
           observers.add(observer);
           observer.accept(told.role(), told.generation());
         });
-  }
-
-  /// @deprecated use [StandbyStatus#lagMillis]
-  @Deprecated
-  @Override
-  public long lagMillis() {
-    var copy = driver.copy();
-    return copy == null ? -1 : copy.lagMillis();
   }
 
   private StandbyStatus localStatus() {
@@ -276,16 +252,6 @@ public final class ClusterPair implements Standby {
 
   @Override
   public void follow(
-      String peer, Duration fenceAfter, boolean discard, Reply<StandbyStatus> reply) {
-    follow(
-        peer,
-        fenceAfter,
-        discard ? EnumSet.of(Consent.DISCARD) : EnumSet.noneOf(Consent.class),
-        reply);
-  }
-
-  @Override
-  public void follow(
       String peer, Duration fenceAfter, Set<Consent> consents, Reply<StandbyStatus> reply) {
     change(reply, done -> setup.follow(peer, fenceAfter, consents, done));
   }
@@ -298,16 +264,6 @@ public final class ClusterPair implements Standby {
   @Override
   public void failover(boolean primaryIsStopped, boolean dryRun, Reply<StandbyStatus> reply) {
     change(reply, done -> commands.failover(primaryIsStopped, dryRun, done));
-  }
-
-  @Override
-  public void detach(Reply<StandbyStatus> reply) {
-    detach(false, reply);
-  }
-
-  @Override
-  public void detach(boolean standbyIsStopped, Reply<StandbyStatus> reply) {
-    detach(standbyIsStopped, false, reply);
   }
 
   @Override

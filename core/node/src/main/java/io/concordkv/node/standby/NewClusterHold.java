@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
 /// Keeps a cluster that has never been a primary or a standby from serving while another cluster
 /// may have its data. On the loop.
 ///
-/// Each member asks the clusters in its settings, and serves nobody until each call has ended. The
-/// leader stores the name of a peer that expects this cluster. Only `follow` and `detach` end that.
+/// Each member asks the clusters in its settings, and serves nobody until each call has ended. An
+/// unused cluster also waits while a peer is unreachable or has data. The leader stores the name of
+/// a peer that expects this cluster. Only `follow` and `detach` end that.
 final class NewClusterHold {
   private static final Duration PERIOD = Duration.ofMillis(500);
   private static final Duration AFTER_REFUSAL = Duration.ofSeconds(5);
@@ -27,7 +28,10 @@ final class NewClusterHold {
   private final PeerWatch watch;
   private final Runnable changed;
   private List<Inquiry> inquiries = List.of();
-  private PairRules rules = PairRules.DEFAULT;
+
+  /// The cluster that a new one follows by itself, or empty if there is none.
+  private String standbyOf = "";
+
   private boolean storing;
 
   /// The questions to one cluster, with the last answer and the last failure.
@@ -79,7 +83,7 @@ final class NewClusterHold {
     /// Empty: this peer is no reason to wait.
     String doubt() {
       if (facts != null) {
-        return rules.strictStart() && isUnused() && facts.written()
+        return isUnused() && facts.written()
             ? "this cluster is new, and %s has data. Run `concord standby follow %s` here"
                     .formatted(name, name)
                 + OR_ALONE
@@ -87,7 +91,7 @@ final class NewClusterHold {
       } else if (error == null) {
         return "this cluster waits for the first response from " + name + ". Try again";
       }
-      return isUnused() && (rules.strictStart() || refuses())
+      return isUnused()
           ? "this cluster is new, and %s, which may have its data, does not respond (%s). Start it, and check --peer-cluster and its login"
                   .formatted(name, error.getMessage())
               + OR_ALONE
@@ -102,13 +106,13 @@ final class NewClusterHold {
     this.changed = changed;
   }
 
-  void connect(PairRules given) {
-    rules = given;
+  void connect(String primary) {
+    standbyOf = primary;
     inquiries = watch.names().stream().map(Inquiry::new).toList();
   }
 
-  PairRules rules() {
-    return rules;
+  String standbyOf() {
+    return standbyOf;
   }
 
   /// Whether the cluster has peers in its settings, but has never been a primary or a standby. A
@@ -148,7 +152,7 @@ final class NewClusterHold {
       }
     }
     var stored = context.copies().pair().peer();
-    return stored.isEmpty() ? rules.standbyOf() : stored;
+    return stored.isEmpty() ? standbyOf : stored;
   }
 
   /// Why this member serves nobody, with the next step; empty: it serves.

@@ -36,17 +36,10 @@ final class PairCommands {
   private final PeerWatch watch;
   private final NewClusterHold hold;
   private final CloneCheck clones;
-  private final boolean strictDetach;
 
-  PairCommands(
-      ClusterJournals journals,
-      PeerWatch watch,
-      NewClusterHold hold,
-      CloneCheck clones,
-      boolean strictDetach) {
+  PairCommands(ClusterJournals journals, PeerWatch watch, NewClusterHold hold, CloneCheck clones) {
     this.clones = clones;
     this.hold = hold;
-    this.strictDetach = strictDetach;
     this.journals = journals;
     this.watch = watch;
     context = journals.context();
@@ -283,14 +276,7 @@ final class PairCommands {
       } else {
         leave(
             Completion.of(
-                _ -> detachPrimary(true, reply),
-                error -> {
-                  if (strictDetach) {
-                    reply.failed(stillFenced(error));
-                  } else {
-                    detachPrimary(false, reply);
-                  }
-                }));
+                _ -> detachPrimary(true, reply), error -> reply.failed(stillFenced(error))));
       }
       return;
     }
@@ -370,17 +356,9 @@ final class PairCommands {
           requireRole(PairRole.PRIMARY);
           var pair = copies.pair();
           require(!watch.isSuperseded(), "the cluster " + pair.peer() + " has taken over");
-          require(
-              released || pair.fenceMillis() == 0 || !strictDetach,
-              "fencing has just started. Try again");
+          require(released || pair.fenceMillis() == 0, "fencing has just started. Try again");
           var alone =
-              PairState.of(
-                      PairRole.ALONE,
-                      pair.id(),
-                      pair.generation(),
-                      pair.peer(),
-                      0,
-                      released ? 0 : pair.fenceMillis())
+              PairState.of(PairRole.ALONE, pair.id(), pair.generation(), pair.peer(), 0, 0)
                   .withCut(pair.cut());
           return List.of(
               ClusterCopies.row(alone), ClusterCopies.deletion(StandbyCopy.READER.name()));

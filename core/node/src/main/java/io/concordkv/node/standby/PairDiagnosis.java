@@ -145,6 +145,7 @@ final class PairDiagnosis {
   List<String> warnings() {
     var pair = context.copies().pair();
     if (pair.role() == PairRole.ALONE) {
+      // Releases before 2.0 could detach without a response, and then stored the fence.
       return pair.wantedFenceMillis() == 0
           ? List.of()
           : List.of(

@@ -56,10 +56,10 @@ final class PairSetup {
     journals.register(ClusterCall.ATTACH, this::attach);
   }
 
-  /// Follows the cluster of [PairRules#standbyOf]. A rebuilt standby keeps the fence setting of the
-  /// earlier replication.
+  /// Follows the cluster of [NewClusterHold#standbyOf]. A rebuilt standby keeps the fence setting
+  /// of the earlier replication.
   void sweep() {
-    var peer = hold.rules().standbyOf();
+    var peer = hold.standbyOf();
     if (!busy && !peer.isEmpty() && hold.applies()) {
       busy = true;
       Completion<Boolean> ended =
@@ -180,9 +180,7 @@ final class PairSetup {
     var own = context.map().keyspace(source.name());
     return !copied.isSharded()
         && !copied.settings().closed()
-        && (own == null
-            ? hold.rules().closesKeyspaces()
-            : own.isSharded() || own.settings().closed());
+        && (own == null || own.isSharded() || own.settings().closed());
   }
 
   private void join(

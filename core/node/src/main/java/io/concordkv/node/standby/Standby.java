@@ -29,14 +29,7 @@ public interface Standby {
   /// @param unverified the keyspaces with a shard whose last copied record cannot be compared.
   ///   After a start on older disks, they may have further losses
   record Loss(
-      List<LostChange> changes, long total, List<String> keyspaces, List<String> unverified) {
-    /// @deprecated use the canonical constructor
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester")
-    public Loss(List<LostChange> changes, long total, List<String> keyspaces) {
-      this(changes, total, keyspaces, List.of());
-    }
-  }
+      List<LostChange> changes, long total, List<String> keyspaces, List<String> unverified) {}
 
   /// The comparison of a shard in both clusters, at `revision`.
   record Comparison(String keyspace, long shard, long revision, boolean equal) {}
@@ -52,61 +45,34 @@ public interface Standby {
   }
 
   /// Sets the other clusters that this member may call, by name. Their links complete on the loop.
-  void connect(SortedMap<String, ClusterLink> peers);
-
-  /// As [#connect(SortedMap)].
   ///
+  /// @param standbyOf the cluster that a new one follows by itself, or empty if there is none
   /// @param asked runs on the loop once the calls have ended that decide whether this member serves
-  default void connect(SortedMap<String, ClusterLink> peers, PairRules rules, Runnable asked) {
-    connect(peers);
-    asked.run();
-  }
+  void connect(SortedMap<String, ClusterLink> peers, String standbyOf, Runnable asked);
 
   /// Reports on the loop why this new cluster serves nobody, now and at each change; empty: it
   /// serves.
-  default void observeWaiting(Consumer<String> observer) {
-    observer.accept("");
-  }
+  void observeWaiting(Consumer<String> observer);
 
   /// The status of about a second ago, which needs no quorum; empty: the cluster serves alone. On
   /// the loop.
-  default Optional<StandbyStatus> recentStatus() {
-    return Optional.empty();
-  }
+  Optional<StandbyStatus> recentStatus();
 
   /// The founding id of this cluster; 0: unknown. On the loop.
-  default long founding() {
-    return 0;
-  }
+  long founding();
 
   /// Risks that do not stop the copy, such as a missing backup schedule. On the loop.
-  default List<String> warnings() {
-    return List.of();
-  }
+  List<String> warnings();
 
   /// Reports the role and the generation on the loop, now and at each change.
   void observeRole(BiConsumer<PairRole, Long> observer);
-
-  /// The lag of a standby in milliseconds. Only the leader of the default shard knows it; -1
-  /// elsewhere. On the loop.
-  ///
-  /// @deprecated use [StandbyStatus#lagMillis]
-  @Deprecated
-  long lagMillis();
 
   void status(Reply<StandbyStatus> reply);
 
   /// Makes this cluster the standby of `peer`.
   ///
   /// @param fenceAfter the primary stops after this time without its standby; zero: never
-  /// @param discard whether the data of this cluster may be deleted
-  void follow(String peer, Duration fenceAfter, boolean discard, Reply<StandbyStatus> reply);
-
-  /// As [#follow(String, Duration, boolean, Reply)].
-  default void follow(
-      String peer, Duration fenceAfter, Set<Consent> consents, Reply<StandbyStatus> reply) {
-    follow(peer, fenceAfter, consents.contains(Consent.DISCARD), reply);
-  }
+  void follow(String peer, Duration fenceAfter, Set<Consent> consents, Reply<StandbyStatus> reply);
 
   /// Exchanges the roles without a loss. Both clusters accept it. It takes at most 30 seconds.
   void switchover(Reply<StandbyStatus> reply);
@@ -118,20 +84,14 @@ public interface Standby {
 
   /// Ends the replication between the clusters. A primary continues to serve alone; a standby or a
   /// waiting cluster becomes independent.
-  void detach(Reply<StandbyStatus> reply);
-
-  /// As [#detach(Reply)].
   ///
-  /// @param standbyIsStopped lets a primary with a fence detach without an answer of its standby
-  default void detach(boolean standbyIsStopped, Reply<StandbyStatus> reply) {
-    detach(reply);
-  }
-
-  /// As [#detach(boolean, Reply)].
-  ///
+  /// @param standbyIsStopped lets a primary with a fence detach without a response from its standby
   /// @param allowOpen lets a standby open copied keyspaces without the users that protect them
-  default void detach(boolean standbyIsStopped, boolean allowOpen, Reply<StandbyStatus> reply) {
-    detach(standbyIsStopped, reply);
+  void detach(boolean standbyIsStopped, boolean allowOpen, Reply<StandbyStatus> reply);
+
+  /// As [#detach(boolean, boolean, Reply)], without an override.
+  default void detach(Reply<StandbyStatus> reply) {
+    detach(false, false, reply);
   }
 
   /// On a fenced cluster: the changes that the failover has lost, at most `limit` and 1,000.

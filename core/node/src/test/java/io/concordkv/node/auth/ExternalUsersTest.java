@@ -130,7 +130,7 @@ final class ExternalUsersTest {
   /// Older releases store one set of roles for each user, so other roles must end its sessions.
   @Test
   void before_an_upgrade_is_finalized_no_session_gets_the_roles_of_a_later_login() {
-    var held = new MemberRules(true, 1, 0, MemberRules.REPLACE_AFTER, null, 0, false, false);
+    var held = new MemberRules(true, 1, 0, MemberRules.REPLACE_AFTER, null, 0, false);
     nodes = TestNodes.of(3, NodeConfig.builder().members(held).build());
     List.of("n0", "n1", "n2").forEach(nodes::startUpgraded);
     nodes.settle();

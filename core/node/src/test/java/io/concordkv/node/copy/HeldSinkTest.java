@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 final class HeldSinkTest {
   @Test
   void data_that_the_previous_release_cannot_read_is_refused() {
-    var rules = new MemberRules(true, 1, 0, MemberRules.REPLACE_AFTER, null, 0, false, false);
+    var rules = new MemberRules(true, 1, 0, MemberRules.REPLACE_AFTER, null, 0, false);
     var nodes = TestNodes.of(1, NodeConfig.builder().members(rules).build());
     var context = nodes.startUpgraded("n0").node().copies().context();
     nodes.settle();

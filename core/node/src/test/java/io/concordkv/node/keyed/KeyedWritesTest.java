@@ -277,7 +277,7 @@ final class KeyedWritesTest {
   private void holdUpgrade() {
     var held =
         NodeConfig.builder()
-            .members(new MemberRules(true, 1, 0, MemberRules.REPLACE_AFTER, null, 0, false, false))
+            .members(new MemberRules(true, 1, 0, MemberRules.REPLACE_AFTER, null, 0, false))
             .build();
     nodes = TestNodes.of(3, held);
     NAMES.forEach(nodes::startUpgraded);

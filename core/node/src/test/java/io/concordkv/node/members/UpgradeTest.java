@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Test;
 final class UpgradeTest {
   private static final NodeConfig HOLDING =
       NodeConfig.builder()
-          .members(new MemberRules(true, 1, 0, MemberRules.REPLACE_AFTER, null, 0, false, false))
+          .members(new MemberRules(true, 1, 0, MemberRules.REPLACE_AFTER, null, 0, false))
           .build();
 
   private static final List<String> ALL = List.of("n0", "n1", "n2");

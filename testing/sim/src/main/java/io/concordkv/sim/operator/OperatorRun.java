@@ -5,7 +5,6 @@ import io.concordkv.base.InvariantError;
 import io.concordkv.node.api.BackgroundLimits;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.journal.PairRole;
-import io.concordkv.node.standby.PairRules;
 import io.concordkv.node.standby.StandbyStatus;
 import io.concordkv.sim.engine.EngineReport;
 import io.concordkv.sim.engine.EngineSim;
@@ -54,8 +53,6 @@ public final class OperatorRun {
             .map(name ->
                 new OperatedCluster(simulation, name, random.nextInt(4) == 0 ? 3 : 1, config))
             .toList();
-    var starts = simulation.random("starts");
-    clusters.forEach(each -> each.site.rules = new PairRules(starts.nextInt(4) == 0, "", false));
     clusters.getFirst().site.pairWith(clusters.getLast().site);
     sites = clusters.stream().map(each -> new SiteOperator(each, random, story)).toList();
     writers = new KeyWriters(simulation, clusters);

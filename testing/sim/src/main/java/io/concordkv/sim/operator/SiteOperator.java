@@ -15,6 +15,7 @@ import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.standby.Standby;
 import io.concordkv.node.standby.StandbyStatus;
 import io.concordkv.sim.standby.SimSite;
+import java.util.Set;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -153,7 +154,8 @@ final class SiteOperator {
   private void follow(OperatedCluster primary) {
     var fence = told("fence", Duration.ofSeconds(random.nextInt(3) == 0 ? 3 : 0));
     boolean discard = told("discard", random.nextInt(5) > 0);
-    pair((standby, reply) -> standby.follow(primary.site.name, fence, discard, reply));
+    Set<Standby.Consent> consents = discard ? Set.of(Standby.Consent.DISCARD) : Set.of();
+    pair((standby, reply) -> standby.follow(primary.site.name, fence, consents, reply));
     rebuiltMillis = 0;
     promises.inherited();
   }

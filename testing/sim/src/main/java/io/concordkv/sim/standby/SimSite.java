@@ -15,7 +15,6 @@ import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.copy.ClusterCall;
 import io.concordkv.node.copy.ClusterLink;
 import io.concordkv.node.journal.PairState;
-import io.concordkv.node.standby.PairRules;
 import io.concordkv.sim.net.FrameObserver;
 import io.concordkv.sim.net.SimNetwork;
 import io.concordkv.storage.wal.WalOptions;
@@ -59,8 +58,8 @@ public final class SimSite {
   /// The name from which the ids of the cluster and its members follow.
   private final String token;
 
-  /// The settings for later starts.
-  public PairRules rules = PairRules.DEFAULT;
+  /// The setting `standby-of` for later starts.
+  String standbyOf = "";
 
   /// Whether clients avoid this site.
   boolean closed;
@@ -139,7 +138,7 @@ public final class SimSite {
                 other.name,
                 (call, request, reply) -> tamper.apply(link).send(call, request, reply));
           }
-          node.standby().connect(peers, rules, () -> {});
+          node.standby().connect(peers, standbyOf, () -> {});
           opened.accept(env, node);
           nodes.put(member, node);
         });

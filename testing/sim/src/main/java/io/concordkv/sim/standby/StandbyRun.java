@@ -25,6 +25,7 @@ import io.concordkv.sim.net.NetworkQuality;
 import io.concordkv.sim.violation.Violation;
 import io.concordkv.testkit.SimEnv;
 import io.concordkv.testkit.Simulation;
+import io.concordkv.node.standby.Standby.Consent;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -225,7 +226,12 @@ public final class StandbyRun {
             this.<StandbyStatus>ask(
                 standby,
                 (node, reply) ->
-                    node.standby().follow(primary.name, fence, history.failovers() > 0, reply)));
+                    node.standby()
+                        .follow(
+                            primary.name,
+                            fence,
+                            history.failovers() > 0 ? Set.of(Consent.DISCARD) : Set.of(),
+                            reply)));
     awaitReady();
   }
 

@@ -40,6 +40,7 @@ import io.concordkv.node.transaction.CommitOutcome;
 import io.concordkv.node.transaction.CommitRequest;
 import io.concordkv.txn.Priority;
 import io.concordkv.txn.TransactionId;
+import java.util.Set;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -254,7 +255,7 @@ class ClusterCopyTest {
     sites.create(east, "a");
     sites.put(east, "a", "saved");
     sites.<StandbyStatus>ask(
-        reply -> node(west).standby().follow("east", Duration.ZERO, false, reply));
+        reply -> node(west).standby().follow("east", Duration.ZERO, Set.of(), reply));
     var sink = staged(sink(east, Scope.REPLACE));
     sites.put(east, "a", "later");
     sites.put(east, "default", "later");
@@ -303,7 +304,7 @@ class ClusterCopyTest {
   void a_recovered_standby_that_lacks_a_part_of_its_cut_names_the_way_out() {
     sites.create(east, "a");
     sites.<StandbyStatus>ask(
-        reply -> node(west).standby().follow("east", Duration.ZERO, false, reply));
+        reply -> node(west).standby().follow("east", Duration.ZERO, Set.of(), reply));
     sites.until(() -> west.is(PairState::complete));
     // The cut gets an item that only lost replicas have staged.
     var context = ((ClusterJournals) node(west).journals()).context();

@@ -15,6 +15,9 @@ import io.concordkv.node.command.ScheduleChange;
 import io.concordkv.node.copy.ClusterCall;
 import io.concordkv.node.journal.PairRole;
 import io.concordkv.node.standby.Standby;
+import io.concordkv.node.journal.ClusterCopies;
+import io.concordkv.node.journal.PairState;
+import java.util.Set;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -166,14 +169,21 @@ class HandoverTest {
   }
 
   @Test
-  void a_detached_primary_stops_when_it_hears_of_a_failover() {
-    sites.follow(west, 3);
-    east.mute = true;
-    sites.run(east, Standby::detach);
+  void a_primary_that_an_older_release_has_detached_without_a_response_warns() {
+    var stored = ClusterCopies.row(PairState.of(PairRole.ALONE, 1, 1, "west", 0, 3000));
+    sites.<Boolean>call(
+        reply -> node(east).journals().context().update(() -> List.of(stored), reply));
     assertThat(node(east).standby().warnings())
         .singleElement()
         .asString()
         .contains("both clusters would serve");
+  }
+
+  @Test
+  void a_detached_primary_stops_when_it_hears_of_a_failover() {
+    sites.follow(west, 3);
+    east.mute = true;
+    sites.run(east, (standby, reply) -> standby.detach(true, false, reply));
     sites.put(east, "default", "lost");
     sites.failover(west, false);
     east.mute = false;
@@ -190,7 +200,10 @@ class HandoverTest {
         link ->
             (call, request, reply) ->
                 link.send(call, call == ClusterCall.BASE ? Bytes.EMPTY : request, reply);
-    sites.run(west, (standby, reply) -> standby.follow("east", Duration.ZERO, true, reply));
+    sites.run(
+        west,
+        (standby, reply) ->
+            standby.follow("east", Duration.ZERO, Set.of(Standby.Consent.DISCARD), reply));
     sites.pass(5);
     assertThat(ids(west).defaultHistory())
         .isNotIn(discarded.defaultHistory(), ids(east).defaultHistory());

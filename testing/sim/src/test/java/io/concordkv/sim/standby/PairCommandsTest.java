@@ -15,7 +15,6 @@ import io.concordkv.mvcc.watch.WatchRequest;
 import io.concordkv.mvcc.watch.WatchSink;
 import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.Caller;
-import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
@@ -29,8 +28,8 @@ import io.concordkv.node.copy.ClusterLink;
 import io.concordkv.node.cut.CutPosition;
 import io.concordkv.node.journal.PairRole;
 import io.concordkv.node.shadow.ShadowState;
-import io.concordkv.node.standby.PairRules;
 import io.concordkv.node.standby.Standby;
+import java.util.Set;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,17 +43,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class PairCommandsTest {
-  private TwoSites sites = new TwoSites(1 << 20);
-  private SimSite east = sites.east;
-  private SimSite west = sites.west;
-
-  private void useStrictDetach() {
-    sites =
-        new TwoSites(
-            1 << 20, new MemberRules(true, 1, 0, MemberRules.REPLACE_AFTER, null, 0, true));
-    east = sites.east;
-    west = sites.west;
-  }
+  private final TwoSites sites = new TwoSites(1 << 20);
+  private final SimSite east = sites.east;
+  private final SimSite west = sites.west;
 
   @Test
   void wrong_commands_are_refused_with_the_reason() {
@@ -107,6 +98,10 @@ class PairCommandsTest {
     sites.put(west, "team", "k");
   }
 
+  private static void connect(SimSite site, Map<String, ClusterLink> peers) {
+    node(site).standby().connect(new TreeMap<>(peers), "", () -> {});
+  }
+
   private void enter(ShadowMode mode) {
     var shadow = TwoSites.shard(east, "team").shadow();
     long version = shadow.current().version();
@@ -142,7 +137,7 @@ class PairCommandsTest {
 
   @Test
   void a_cluster_cannot_follow_itself() {
-    node(west).standby().connect(new TreeMap<>(Map.of("east", node(west).journals())));
+    connect(west, Map.of("east", node(west).journals()));
     assertThatThrownBy(() -> sites.follow(west, 0)).hasMessageContaining("cannot follow itself");
   }
 
@@ -168,7 +163,7 @@ class PairCommandsTest {
     sites.pass(4);
     assertThatThrownBy(() -> sites.put(east, "default", "b"))
         .hasMessageContaining("standby detach");
-    sites.run(east, Standby::detach);
+    sites.run(east, (standby, reply) -> standby.detach(true, false, reply));
     assertThat(sites.keys(east, "default")).containsExactly("a");
   }
 
@@ -249,18 +244,17 @@ class PairCommandsTest {
     west.mute = true;
     sites.run(west, Standby::detach);
     west.mute = false;
-    sites.run(west, (standby, reply) -> standby.follow("east", Duration.ZERO, true, reply));
-    node(east).standby().connect(new TreeMap<>());
+    sites.run(
+        west,
+        (standby, reply) ->
+            standby.follow("east", Duration.ZERO, Set.of(Standby.Consent.DISCARD), reply));
+    connect(east, Map.of());
     sites.until(() -> west.is(pair -> pair.complete()));
     // Now only the calls of the primary arrive.
-    node(west)
-        .standby()
-        .connect(
-            new TreeMap<>(
-                Map.<String, ClusterLink>of(
-                    "east",
-                    (_, _, reply) -> reply.failed(new ConcordException(ErrorCode.TIMEOUT)))));
-    node(east).standby().connect(new TreeMap<>(Map.of("west", node(west).journals())));
+    connect(
+        west,
+        Map.of("east", (_, _, reply) -> reply.failed(new ConcordException(ErrorCode.TIMEOUT))));
+    connect(east, Map.of("west", node(west).journals()));
     sites.until(() -> east.is(pair -> pair.fenceMillis() == 0));
 
     assertThatThrownBy(() -> sites.failover(west, false))
@@ -291,7 +285,6 @@ class PairCommandsTest {
 
   @Test
   void a_cut_off_primary_cannot_detach_from_a_standby_that_trusts_its_fence() {
-    useStrictDetach();
     sites.follow(west, 3);
     east.mute = true;
     assertThatThrownBy(() -> sites.run(east, Standby::detach))
@@ -299,15 +292,6 @@ class PairCommandsTest {
     sites.failover(west, false);
     assertThatThrownBy(() -> sites.put(east, "default", "k"))
         .hasMessageContaining("not the primary");
-  }
-
-  @Test
-  void a_strict_primary_detaches_from_a_stopped_standby() {
-    useStrictDetach();
-    sites.follow(west, 3);
-    east.mute = true;
-    sites.run(east, (standby, reply) -> standby.detach(true, reply));
-    assertThat(sites.put(east, "default", "k")).isPositive();
   }
 
   @Test
@@ -321,7 +305,6 @@ class PairCommandsTest {
 
   @Test
   void a_primary_detaches_from_a_standby_that_has_left() {
-    useStrictDetach();
     sites.follow(west, 3);
     west.mute = true;
     sites.run(west, Standby::detach);
@@ -401,23 +384,16 @@ class PairCommandsTest {
 
   @ParameterizedTest
   @CsvSource({
-    // in the primary, in this cluster, whether this one closes new keyspaces, refused
-    "open, closed, false, true",
-    "open, sharded, false, true",
-    "open, absent, true, true",
-    "open, absent, false, false",
-    "open, open, true, false",
-    "closed, closed, true, false",
-    "sharded, closed, true, false",
+    // in the primary, in this cluster, refused
+    "open, closed, true",
+    "open, sharded, true",
+    "open, absent, true",
+    "open, open, false",
+    "closed, closed, false",
+    "sharded, closed, false",
   })
   void following_opens_no_protected_keyspace_without_consent(
-      String copied, String own, boolean closes, boolean refused) {
-    node(west)
-        .standby()
-        .connect(
-            new TreeMap<>(Map.of("east", node(east).journals())),
-            new PairRules(false, "", closes),
-            () -> {});
+      String copied, String own, boolean refused) {
     for (var site : List.of(east, west)) {
       var kind = site.equals(east) ? copied : own;
       if (!kind.equals("absent")) {

@@ -17,7 +17,6 @@ import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.copy.ClusterCall;
-import io.concordkv.node.standby.PairRules;
 import io.concordkv.node.standby.Standby;
 import io.concordkv.node.standby.Standby.Consent;
 import java.time.Duration;
@@ -30,8 +29,6 @@ class RebuiltSiteTest {
   private final TwoSites sites = new TwoSites(1 << 20);
   private final SimSite east = sites.east;
   private final SimSite west = sites.west;
-
-  private static final PairRules STRICT = new PairRules(true, "", false);
 
   private String problem(SimSite site) {
     return sites.run(site, Standby::status).problem();
@@ -110,20 +107,17 @@ class RebuiltSiteTest {
   }
 
   @Test
-  void without_the_setting_a_new_cluster_serves_until_its_silent_peer_answers() {
+  void a_rebuilt_primary_waits_while_its_standby_is_unreachable() {
+    sites.put(east, "default", "k");
     sites.follow(west, 0);
-    east.mute = true;
-    west.wipe();
+    west.mute = true;
+    east.wipe();
     sites.pass(5);
-    sites.put(west, "default", "k");
-    east.mute = false;
-    sites.pass(5);
-    neverServes(sites, west);
+    neverServes(sites, east);
   }
 
   @Test
-  void a_strict_cluster_waits_for_a_peer_that_is_silent_or_has_data() {
-    west.rules = STRICT;
+  void a_new_cluster_waits_for_a_peer_that_is_silent_or_has_data() {
     east.stop();
     west.wipe();
     neverServes(sites, west);
@@ -136,11 +130,10 @@ class RebuiltSiteTest {
   }
 
   @Test
-  void a_strict_cluster_with_data_serves_before_its_first_standby_exists() {
+  void a_cluster_with_data_serves_before_its_first_standby_exists() {
     sites.put(east, "default", "k");
     west.stop();
     east.stop();
-    east.rules = STRICT;
     east.start();
     sites.pass(5);
     assertThat(sites.keys(east, "default")).containsExactly("k");
@@ -165,7 +158,7 @@ class RebuiltSiteTest {
   void a_cluster_that_starts_as_a_standby_follows_with_the_fence_of_the_lost_one() {
     sites.put(east, "default", "k");
     sites.follow(west, 3);
-    west.rules = new PairRules(false, "east", false);
+    west.standbyOf = "east";
     east.stop();
     west.wipe();
     neverServes(sites, west);

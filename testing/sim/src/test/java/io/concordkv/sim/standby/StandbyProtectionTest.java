@@ -10,10 +10,10 @@ import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.copy.ClusterCall;
 import io.concordkv.node.journal.PairState;
-import io.concordkv.node.standby.PairRules;
 import io.concordkv.node.standby.Standby;
 import io.concordkv.node.standby.Standby.Consent;
 import io.concordkv.testkit.SimEncryption;
+import java.util.Set;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -44,9 +44,6 @@ class StandbyProtectionTest {
 
   @Test
   void follow_opens_keyspaces_only_with_consent() {
-    west.rules = new PairRules(false, "", true);
-    west.wipe();
-    sites.pass(3);
     List.of("both", "closed", "fresh").forEach(name -> sites.create(east, name));
     sites.create(west, "both");
     sites.<ShardMap>ask(reply ->
@@ -71,7 +68,7 @@ class StandbyProtectionTest {
                           == ShardMap.DEFAULT_SHARD;
               link.send(call, users ? Bytes.EMPTY : request, reply);
             };
-    sites.run(west, (standby, reply) -> standby.follow("east", Duration.ZERO, false, reply));
+    sites.run(west, (standby, reply) -> standby.follow("east", Duration.ZERO, Set.of(), reply));
     sites.pass(5);
     assertThat(TwoSites.names(west)).doesNotContain("closed");
     assertThatThrownBy(() -> sites.run(west, Standby::detach)).hasMessageContaining("--allow-open");

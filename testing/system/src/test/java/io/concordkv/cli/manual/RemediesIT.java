@@ -563,9 +563,9 @@ final class RemediesIT {
     var west = described(1, "--backup-target=nightly=" + directory.resolve("west"));
     east.startInProcess(0, east.all(), "--peer-cluster=west=" + west.url(0))
         .awaitReady(TestCluster.READY);
-    filled(east).ok("backup schedule nightly --yes");
     west.startInProcess(0, west.all(), "--peer-cluster=east=" + east.url(0))
         .awaitReady(TestCluster.READY);
+    filled(east).ok("backup schedule nightly --yes");
     var doctor = new PrintedRemedies(west, ended);
     west.ok("standby follow east");
     var _ = Eventually.until(() -> west.run("standby verify"), ran -> ran.exit() == 0);
