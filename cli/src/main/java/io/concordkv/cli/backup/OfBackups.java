@@ -41,16 +41,8 @@ abstract class OfBackups extends ClientCommand {
     }
   }
 
-  /// An adoption before the restore is the likely mistake after the loss of a cluster.
-  void warnOfEmptyAdoption() {
-    if (isEmpty()) {
-      warn(
-          "this cluster is empty. After --adopt, its backup is the newest one, and a schedule prunes earlier ones."
-              + " To recover a lost cluster, restore it with a --time before now");
-    }
-  }
-
-  private boolean isEmpty() {
+  /// Whether the cluster has no key and no second keyspace.
+  boolean isEmpty() {
     var all = ByteString.copyFrom(new byte[1]);
     var count = RangeRequest.newBuilder().setKey(all).setRangeEnd(all).setCountOnly(true).build();
     try {

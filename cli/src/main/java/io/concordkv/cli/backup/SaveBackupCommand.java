@@ -84,9 +84,7 @@ final class SaveBackupCommand extends OfRepository {
           "the cluster encrypts its data, but the backup would not be encrypted. Give a key with --key-file, or accept that with --plain");
     }
     requireFormat(status, yes);
-    if (adopt) {
-      warnOfEmptyAdoption();
-    }
+    boolean empty = adopt && isEmpty();
     var client = cluster();
     var left = skipped.stream().map(name -> name.strip().toLowerCase(Locale.ROOT)).toList();
     if (left.contains("default")) {
@@ -110,7 +108,9 @@ final class SaveBackupCommand extends OfRepository {
                 RepositorySink.create(
                     new RepositoryWorker(env, env.workers(), repository),
                     OBJECT_BYTES,
-                    RepositoryClaim.first(repository, adopt).checkedBy(check()),
+                    RepositoryClaim.first(repository, adopt)
+                        .byEmptyCluster(empty)
+                        .checkedBy(check()),
                     left);
             follow(
                 env,

@@ -107,9 +107,6 @@ final class ScheduleCommands {
       }
       var before = status();
       requireFormat(before, yes);
-      if (adopt) {
-        warnOfEmptyAdoption();
-      }
       questionShortKeep(before, request.build());
       cluster().backups().schedule(request.build());
       for (var each : status().getSchedulesList()) {

@@ -12,7 +12,9 @@ import io.concordkv.backup.schedule.RestoreProof;
 import io.concordkv.backup.schedule.ScheduleRunner;
 import io.concordkv.backup.schedule.TargetState;
 import io.concordkv.backup.store.BackupException;
+import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
+import io.concordkv.mvcc.Span;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.SteadyClock;
@@ -157,7 +159,13 @@ public final class BackupSchedules {
                   : "the member has no target"
                       + (targets.isEmpty() ? "" : " of this name, only " + targets())
                       + ". Start all members with --backup-target=NAME=URL";
-          if (problem == null && (wanted.adopts() || table().schedules().containsKey(name))) {
+          if (problem == null && startsAdoption(wanted) && isEmpty()) {
+            checkEmptyAdoption(
+                requireNonNull(targets.get(name)),
+                reply,
+                () -> submit(new ScheduleChange.Put(wanted), reply));
+          } else if (problem == null
+              && (wanted.adopts() || table().schedules().containsKey(name))) {
             submit(new ScheduleChange.Put(wanted), reply);
           } else if (problem == null) {
             checkOwner(
@@ -170,6 +178,35 @@ public final class BackupSchedules {
                     ErrorCode.BAD_SETTING, ErrorCode.BAD_SETTING.message() + ": " + problem));
           }
         });
+  }
+
+  private boolean startsAdoption(BackupSchedule wanted) {
+    var present = table().schedules().get(wanted.name());
+    return wanted.adopts()
+        && (present == null || present.requestedMillis() != wanted.requestedMillis());
+  }
+
+  private boolean isEmpty() {
+    var state = shards.cluster();
+    return state.store().count(Span.prefix(Bytes.EMPTY)) == 0
+        && state.shardMap().keyspaces().stream().filter(each -> !each.isHidden()).count() == 1;
+  }
+
+  /// The running schedule adopts without a check, so a target that cannot be read fails the
+  /// request.
+  private void checkEmptyAdoption(RepositoryWorker target, Reply<?> reply, Runnable then) {
+    var identity = shards.cluster().tables().identity();
+    target.run(
+        () -> {
+          RepositoryClaim.first(target.repository(), true)
+              .byEmptyCluster(true)
+              .check(cluster, identity);
+          return true;
+        },
+        Completion.of(
+            _ -> then.run(),
+            error ->
+                reply.failed(CopyErrors.of(error.code(), String.valueOf(error.getMessage())))));
   }
 
   /// Refuses a foreign repository at once. The running schedule reports all other problems.

@@ -14,12 +14,14 @@ import org.jspecify.annotations.Nullable;
 /// may use it.
 ///
 /// A repository belongs to one founding. It passes to another one with the same cluster id that was
-/// restored from a backup of the owner, and to any other only by adoption.
+/// restored from a backup of the owner, and to any other only by adoption. An empty cluster adopts
+/// no backups of another one, because its schedule would prune them.
 public final class RepositoryClaim {
   private final Repository repository;
   private long id;
   private boolean used;
   private boolean adopts;
+  private boolean sourceIsEmpty;
 
   /// Whether the backup of an adoption is still to come.
   private boolean adopting;
@@ -70,6 +72,12 @@ public final class RepositoryClaim {
   /// first use.
   public RepositoryClaim checkedBy(SingleSaveCheck check) {
     saveCheck = adopts ? null : check;
+    return this;
+  }
+
+  /// Sets whether the cluster has no key and no second keyspace. Call it before the first use.
+  public RepositoryClaim byEmptyCluster(boolean empty) {
+    sourceIsEmpty = empty;
     return this;
   }
 
@@ -141,8 +149,14 @@ public final class RepositoryClaim {
 
   private @Nullable Owner check(@Nullable Owner header, long cluster, SourceIdentity source) {
     var owner = present(header);
-    if (owner == null || adopts) {
-      return owner;
+    if (owner == null) {
+      return null;
+    } else if (adopts) {
+      if (sourceIsEmpty && hasForeignBackups(owner, cluster, source)) {
+        throw BackupException.refused(
+            "this cluster is empty, and %s has the backups of another one, which would be pruned after --adopt. Run `concord backup restore` first, or use another directory or prefix"
+                .formatted(repository.location()));
+      }
     } else if (owner.cluster != cluster) {
       throw BackupException.refused(
           "%s has the backups of the cluster %x, but this is the cluster %x. Use another directory or prefix, or take it over with --adopt"
@@ -157,6 +171,12 @@ public final class RepositoryClaim {
       WriterLease.requireEnded(repository, owner.founding, clock.wall().toEpochMilli());
     }
     return owner;
+  }
+
+  private boolean hasForeignBackups(Owner owner, long cluster, SourceIdentity source) {
+    return (owner.cluster != cluster || owner.founding != source.ids().founding())
+        && !repository.ids(Repository.COMPLETE).isEmpty()
+        && !succeeds(owner, source);
   }
 
   private boolean succeeds(Owner owner, SourceIdentity source) {

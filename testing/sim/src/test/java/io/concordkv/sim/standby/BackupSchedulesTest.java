@@ -22,6 +22,7 @@ import io.concordkv.raft.Role;
 import io.concordkv.sim.net.LinkSet;
 import io.concordkv.sim.net.NetworkFault;
 import io.concordkv.testkit.SimEnv;
+import io.concordkv.base.Bytes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,6 +64,37 @@ class BackupSchedulesTest {
     env().limitMemory(64 << 20);
     sites.pass(3);
     return env().memory();
+  }
+
+  private void adopt(SimSite site, Repository repository) {
+    var env = site.envs().getFirst();
+    var backups = node(site).backups();
+    backups.connect(Map.of("a", new RepositoryWorker(env, env.workers(), repository)));
+    var schedule = new BackupSchedule("a", 60_000, 60_000, 0, backups.nowMillis(), 0, true);
+    sites.<Boolean>ask(reply -> backups.schedule("a", _ -> schedule, reply));
+    sites.pass(5);
+  }
+
+  @Test
+  void an_empty_cluster_adopts_only_a_repository_without_foreign_backups() {
+    var repository = repository("a");
+    adopt(sites.east, repository);
+    adopt(sites.east, repository);
+    assertThat(repository.backups()).isNotEmpty();
+
+    assertThatThrownBy(() -> adopt(sites.west, repository)).hasMessageContaining("is empty");
+    assertThat(node(sites.west).backups().table().schedules()).isEmpty();
+  }
+
+  @Test
+  void an_empty_cluster_does_not_adopt_a_repository_that_it_cannot_read() {
+    var target = sites.simulation.env("a");
+    var store = new DirectoryStore(target.files());
+    var repository = new Repository(store, null, target::entropy);
+    adopt(sites.east, repository);
+    store.put("REPOSITORY", Bytes.of("unreadable"));
+
+    assertThatThrownBy(() -> adopt(sites.west, repository)).hasMessageContaining("REPOSITORY");
   }
 
   @Test

@@ -15,7 +15,6 @@ import io.concordkv.node.command.ScheduleChange;
 import io.concordkv.node.copy.ClusterCall;
 import io.concordkv.node.journal.PairRole;
 import io.concordkv.node.standby.Standby;
-import io.concordkv.node.copy.ClusterJournals;
 import io.concordkv.node.journal.ClusterCopies;
 import io.concordkv.node.journal.PairState;
 import java.util.Set;
@@ -172,8 +171,8 @@ class HandoverTest {
   @Test
   void a_primary_that_an_older_release_has_detached_without_a_response_warns() {
     var stored = ClusterCopies.row(PairState.of(PairRole.ALONE, 1, 1, "west", 0, 3000));
-    sites.<Boolean>call(reply ->
-        ((ClusterJournals) node(east).journals()).context().update(() -> List.of(stored), reply));
+    sites.<Boolean>call(
+        reply -> node(east).copies().context().update(() -> List.of(stored), reply));
     assertThat(node(east).standby().warnings())
         .singleElement()
         .asString()

@@ -83,23 +83,19 @@ class BackupEvidenceIT {
   }
 
   @Test
-  void an_adoption_by_an_empty_cluster_is_a_warning() {
-    try (var empty = member("empty")) {
-      assertThat(warnings(empty, "backup save --yes", repository())).doesNotContain("is empty");
-      assertThat(warnings(empty, "backup save --adopt", repository())).contains("is empty");
-      empty.ok("put a 1");
-      assertThat(warnings(empty, "backup save --adopt", repository())).doesNotContain("is empty");
-      empty.ok("del a");
-      assertThat(warnings(empty, "backup schedule t --adopt")).contains("is empty");
-      empty.ok("keyspace create team");
-      assertThat(warnings(empty, "backup schedule t --adopt")).doesNotContain("is empty");
+  void an_empty_cluster_does_not_adopt_the_backups_of_another_one() {
+    try (var lost = member("lost")) {
+      lost.ok("backup save --yes --adopt", repository());
+      lost.ok("backup save --adopt", repository());
+      lost.ok("put a 1");
+      lost.ok("backup save", repository());
     }
-  }
-
-  private static String warnings(SingleMember member, String line, Object... more) {
-    var ran = member.run(line, more);
-    var _ = ran.succeeded();
-    return ran.err();
+    try (var empty = member("empty")) {
+      assertThat(empty.refused("backup save --yes --adopt", repository())).contains("is empty");
+      assertThat(empty.refused("backup schedule t --yes --adopt")).contains("is empty", "restore");
+      empty.ok("put b 1");
+      empty.ok("backup save --yes --adopt", repository());
+    }
   }
 
   @Test
