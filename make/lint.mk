@@ -24,5 +24,6 @@ lint-queries: ## check types and lint of the scripts of bench-queries
 lint-chart: ## lint and render the Helm chart, and check the scripts of test-kubernetes
 	@testing/kubernetes/run.sh lint
 
-lint-deploy: ## lint the Dockerfile and the manifests for Kubernetes
-	@deploy/check.sh
+lint-deploy: ## lint the Dockerfile
+	@command -v hadolint >/dev/null || { echo "lint-deploy: install hadolint, and add it to the PATH" >&2; exit 1; }
+	@cd deploy && hadolint Dockerfile

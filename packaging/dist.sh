@@ -43,7 +43,7 @@ cp -R proto/src/main/protobuf "$tree/proto/src/main/"
 tar --create --exclude=node_modules --exclude=__pycache__ --exclude=dist --exclude=build --exclude=proto \
   --exclude='*.tgz' clients/cpp clients/go clients/python clients/typescript clients/make-certificates.sh clients/contract/README.md \
   clients/contract/*.tsv | tar --extract --directory="$tree"
-rm -f "$tree"/clients/*/check.sh "$tree/deploy/check.sh"
+rm -f "$tree"/clients/*/check.sh
 
 cp -R docs "$tree/"
 mkdir "$tree/examples"

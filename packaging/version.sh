@@ -40,7 +40,6 @@ place "$plain" '"@concordkv/client",\s*"version": "' clients/typescript/package.
 place "$plain" '"@concordkv/client",\s*"version": "' clients/typescript/package-lock.json
 place "$plain" '\sversion: ' deploy/helm/concordkv/Chart.yaml
 place "$plain" 'appVersion: ' deploy/helm/concordkv/Chart.yaml
-place "$plain" 'newTag: ' deploy/kubernetes/cluster/kustomization.yaml
 place "$plain" 'concordkv-client-|/concordkv:|name: concordkv, version: ' "$@"
 
 [ $status -eq 0 ] && echo "$version"

@@ -92,7 +92,7 @@ class DocumentsTest {
     var named =
         """
         benchmarks.md develop/embedded.md operate/datacenters.md operate/kubernetes.md#events
-        operate/kubernetes.md#plain-manifests-deprecated operate/members.md operate/proxies.md
+        operate/members.md operate/proxies.md
         operate/recovery.md#lost-member operate/recovery.md#lost-quorum operate/recovery.md#lost-site
         operate/recovery.md#lost-writes operate/security.md operate/servers.md operate/shadow.md
         operate/sizing.md operate/standby.md reference/command-line.md reference/compatibility.md

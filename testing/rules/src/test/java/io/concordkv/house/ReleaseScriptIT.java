@@ -44,7 +44,7 @@ final class ReleaseScriptIT {
           packaging/release.sh packaging/version.sh packaging/README.md docs/README.md docs/operate/installation.md \
           clients/cpp/CMakeLists.txt clients/python/pyproject.toml clients/typescript/README.md \
           clients/typescript/package.json clients/typescript/package-lock.json \
-          deploy/helm/concordkv/Chart.yaml deploy/kubernetes/cluster/kustomization.yaml | tar -x
+          deploy/helm/concordkv/Chart.yaml | tar -x
         mkdir -p bin target cli/target $NAMES $SAMPLES
         echo 'cat target/built' >bin/concord && chmod +x bin/concord
         echo old | tee $NAMES/api.txt >$SAMPLES/release-1.8.0.zip.base64
