@@ -31,8 +31,8 @@ class Release:
         self.helm(verb, NAME, chart, "--values=-", *flags, stdin=yaml.safe_dump(self.values))
 
     def apply_rendering(self, *flags, chart=CHART, **changes):
-        """Runs `helm template | kubectl apply`."""
-        self.values |= changes
+        """Runs `helm template | kubectl apply`, with the request to bootstrap."""
+        self.values |= {"bootstrap": {"enabled": True}} | changes
         rendered = self.helm("template", NAME, chart, "--values=-", *flags, stdin=yaml.safe_dump(self.values))
         self.kubectl("apply", "--filename=-", stdin=rendered)
 

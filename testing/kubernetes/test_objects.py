@@ -167,8 +167,6 @@ def the_quota_follows_a_volume_expansion(release, _):
     release.apply("upgrade", storage={"size": "25G"})
     quota = {"name": "CONCORD_QUOTA_BACKEND_BYTES", "value": "4000000000"}
     assert quota in specification(release)["template"]["spec"]["containers"][0]["env"]
-    fallback = {"name": "CONCORD_TLS_PROVIDER_FALLBACK", "value": "false"}
-    assert fallback in specification(release)["template"]["spec"]["containers"][0]["env"]
 
 
 @scenario
@@ -181,7 +179,10 @@ def an_upgrade_from_1_0_keeps_the_secrets_and_settings(release, _):
     secrets, before = release.secrets(), settings()
     release.helm("upgrade", NAME, CHART, "--reuse-values")
     release.apply("upgrade")
-    assert settings() == before | {"CONCORD_TLS_PROVIDER_FALLBACK": "true", "CONCORD_PROXY_FROM_ENV": "false"}
+    assert settings() == before
+    rules = json.loads(release.kubectl("get", "networkpolicy", NAME, "--output=json"))["spec"]["ingress"]
+    (metrics,) = [each for each in rules if each["ports"][0]["port"] == 2381]
+    assert metrics["from"]
     release.helm("rollback", NAME, "1")
     assert (release.secrets(), settings()) == (secrets, before)
 
@@ -195,8 +196,6 @@ def a_rollback_does_not_restore_a_ca_of_a_chart_without_the_hook(release, direct
     assert specification(release)["volumeClaimTemplates"] == volumes
     quota = {"name": "CONCORD_QUOTA_BACKEND_BYTES", "value": str(8 << 30)}
     assert quota in specification(release)["template"]["spec"]["containers"][0]["env"]
-    fallback = {"name": "CONCORD_TLS_PROVIDER_FALLBACK", "value": "true"}
-    assert fallback in specification(release)["template"]["spec"]["containers"][0]["env"]
     release.helm("rollback", NAME, "1")
     assert release.secrets() == first
 

@@ -9,7 +9,9 @@ from charts import CHART, parent_chart
 from manual import blocks
 from standin.support import ROOT, run
 
-EVERYTHING = {
+UNSUPPORTED_FLAGS = ROOT / "member/src/main/java/io/concordkv/cli/config/UnsupportedFlags.java"
+FIRST_APPLY = {"bootstrap": {"enabled": True}}
+EVERYTHING = FIRST_APPLY | {
     "tls": {"source": "cert-manager", "dnsNames": ["kv.example.com"]},
     "users": {"123": [{"access": "read", "prefix": "/a: b/$(HOME)\n"}]},
     "monitoring": {"serviceMonitor": True, "alerts": True, "labels": {"release": "prometheus"}},
@@ -110,11 +112,10 @@ def metrics_sources(values):
     return rule.get("from")
 
 
-def test_only_the_pods_of_a_new_release_reach_its_metrics():
+def test_only_the_pods_of_a_release_reach_its_metrics():
     (own,) = metrics_sources({})
     assert own["podSelector"]["matchLabels"]["app.kubernetes.io/instance"] == "concord"
     assert metrics_sources(EVERYTHING) == EVERYTHING["networkPolicy"]["metricsFrom"]
-    assert metrics_sources({"monitoring": {"serviceMonitor": True}}) is None
 
 
 def test_the_documented_rendering_rejects_fewer_replicas():
@@ -183,23 +184,25 @@ def test_dependencies_have_their_own_names(tmp_path):
 
 @pytest.mark.parametrize("size, disk", [("20Gi", 20 << 30), ("10.5G", 10.5e9), ("10000000000", 1e10), ("1Ti", 1 << 40)])
 def test_the_quota_fits_the_volume(size, disk):
-    quota = int(variables(render({"storage": {"size": size}}))["CONCORD_QUOTA_BACKEND_BYTES"])
+    quota = int(variables(render(FIRST_APPLY | {"storage": {"size": size}}))["CONCORD_QUOTA_BACKEND_BYTES"])
     assert quota == min(8 << 30, int((disk - 3e9) / 5.5))
 
 
-@pytest.mark.parametrize("bootstrap", [{"enabled": False}, {"restoreFrom": "s3://bucket"}])
+@pytest.mark.parametrize("bootstrap", [{}, {"enabled": False}, {"enabled": True, "restoreFrom": "s3://bucket"}])
 def test_unknown_data_gets_the_largest_quota(bootstrap):
     assert variables(render({"bootstrap": bootstrap}))["CONCORD_QUOTA_BACKEND_BYTES"] == str(8 << 30)
 
 
-@pytest.mark.parametrize(("settings", "value"), [({}, "false"), ({"tls-provider-fallback": True}, "true")])
-def test_a_new_installation_has_no_provider_fallback(settings, value):
-    assert variables(render({"settings": settings}))["CONCORD_TLS_PROVIDER_FALLBACK"] == value
-
-
-@pytest.mark.parametrize(("env", "value"), [([], "true"), ([{"name": "CONCORD_PROXY_FROM_ENV", "value": "no"}], "no")])
-def test_a_new_installation_follows_the_proxy_variables(env, value):
-    assert variables(render({"env": env}))["CONCORD_PROXY_FROM_ENV"] == value
+def test_a_safety_switch_of_1_2_is_accepted_only_with_its_safe_value():
+    switches = re.findall(r'"([-\w]+)",\s+new Fixed\(\s*(true|false)', UNSUPPORTED_FLAGS.read_text())
+    assert len(switches) == 7
+    safe = {name: value == "true" for name, value in switches}
+    assert render({"settings": safe, "env": [{"name": "CONCORD_PROXY_FROM_ENV", "value": "true"}]})
+    plain = variables(render({}))
+    for name, value in safe.items():
+        assert "CONCORD_" + name.upper().replace("-", "_") not in plain
+        with pytest.raises(AssertionError, match=f"remove settings.{name}"):
+            render({"settings": {name: not value}})
 
 
 def test_the_jvm_options_of_members_leave_commands_in_their_pods_alone():
@@ -210,8 +213,7 @@ def test_the_jvm_options_of_members_leave_commands_in_their_pods_alone():
 
 def test_the_chart_knows_the_settings_of_the_server():
     documented = re.findall(r"(?m)^\| `--([-\w]+)`", (ROOT / "docs/reference/settings.md").read_text())
-    source = ROOT / "member/src/main/java/io/concordkv/cli/config/UnsupportedFlags.java"
-    of_etcd = re.findall(r'entry\("([-\w]+)"', source.read_text())
+    of_etcd = re.findall(r'entry\("([-\w]+)"', UNSUPPORTED_FLAGS.read_text())
     launcher = ["java-opts", "server-java-opts"]
     others = [*launcher, "command-timeout", "dial-timeout", "experimental-snapshot-catch-up-entries"]
     assert set((CHART / "files/settings.txt").read_text().split()) == {*documented, *of_etcd, *others}
@@ -239,19 +241,23 @@ def test_only_the_first_setup_adopts_a_repository():
     assert list(hook) == ["await", "quorum", "setup", "schedule"]
     assert "--adopt" not in hook["schedule"]
     assert "--adopt" not in str(render(EVERYTHING, "--is-upgrade"))
-    later = render(EVERYTHING | {"bootstrap": {"enabled": False}})
-    assert "--adopt" not in str(later)
-    assert not {"init", "await"} & set(steps(later))
+
+
+@pytest.mark.parametrize("bootstrap", [{}, {"enabled": False}, {"restoreFrom": "s3://bucket"}])
+def test_a_rendering_bootstraps_only_on_request(bootstrap):
+    objects = render(EVERYTHING | {"bootstrap": bootstrap})
+    assert "--adopt" not in str(objects)
+    assert not {"init", "await"} & set(steps(objects))
 
 
 @pytest.mark.parametrize("source", ["helm", "cert-manager", "existing"])
 def test_two_renderings_are_equal(source):
-    values = {"tls": {"source": source}}
+    values = FIRST_APPLY | {"tls": {"source": source}}
     assert render(values) == render(values)
 
 
 def test_the_longest_name_fits_the_limits_of_kubernetes():
-    assert max(len(each["metadata"]["name"]) for each in render({}, name="a" * 45)) <= 63
+    assert max(len(each["metadata"]["name"]) for each in render(FIRST_APPLY, name="a" * 45)) <= 63
     with pytest.raises(AssertionError, match="at most 45"):
         render({}, name="a" * 46)
 
@@ -262,6 +268,9 @@ def test_the_longest_name_fits_the_limits_of_kubernetes():
         ({"settings": {"audit-log-directory": "/data"}}, "settings.audit-log-directory is unknown"),
         ({"settings": {"experimental-force-new-cluster": True}}, "remove settings.force-new-cluster"),
         ({"networkPolicy": {"metricsFrom": [{"namespace": "a"}]}}, "namespace"),
+        ({"monitoring": {"serviceMonitor": True}}, "requires networkPolicy.metricsFrom"),
+        ({"env": [{"name": "CONCORD_PROXY_FROM_ENV", "value": "no"}]}, "remove the variable CONCORD_PROXY_FROM_ENV"),
+        ({"bootstrap": {"enabled": "yes"}}, "enabled"),
         ({"image": {"digest": "latest"}}, "digest"),
         ({"rbac": {"create": False}, "serviceAccount": {"create": True}}, "set rbac.serviceAccountName"),
         ({"rbac": {"serviceAccountName": "hooks"}}, "requires rbac.create=false"),

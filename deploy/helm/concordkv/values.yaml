@@ -66,11 +66,13 @@ backup:
   keep: 7d
   proveEvery: 7d
   # Take the target over from a lost cluster, during the first setup. Later upgrades ignore it.
+  # If the target has backups, the setup fails while the cluster is empty: also set bootstrap.restoreFrom.
   adopt: false
 
 bootstrap:
-  # Bootstrap the cluster during `helm install`. With Argo CD, turn it off after the first sync.
-  enabled: true
+  # auto: `helm install` bootstraps the cluster, but a rendering does not, because it cannot see existing volumes.
+  # With `helm template` or Argo CD, set it to true for the first apply only.
+  enabled: auto
   # A backup repository that a new cluster starts with.
   restoreFrom: ""
 
@@ -83,7 +85,6 @@ settings:
   rejoin-after: 10m
   # JVM options of the members. Those in java-opts also apply to commands under `kubectl exec`.
   # server-java-opts: -Xmx1g
-  # Unless it is set here, tls-provider-fallback is false in a new installation, and `helm upgrade` keeps its value.
 
 spread:
   # required: each member has a node of its own. preferred: members may share one, as in a trial.
@@ -125,12 +126,12 @@ networkPolicy:
   enabled: true
   # The allowed sources, as in `from` of a NetworkPolicy. Empty: all.
   clientsFrom: []
-  # The metrics need no certificate, and show the names and the load of all keyspaces. Empty: only the pods of the release,
-  # but all with monitoring.serviceMonitor, or if the installed release admits all.
+  # The metrics need no certificate, and show the names and the load of all keyspaces. Empty: only the pods of the release.
   metricsFrom: []
 
 # Both need the Prometheus Operator.
 monitoring:
+  # It requires networkPolicy.metricsFrom.
   serviceMonitor: false
   alerts: false
   # Labels by which Prometheus selects these objects.
@@ -139,7 +140,6 @@ monitoring:
 clusterDomain: cluster.local
 
 # These apply to the members and to the setup, for example for the credentials and keys of backups.
-# Unless it is set in env, CONCORD_PROXY_FROM_ENV is true in a new installation, and `helm upgrade` keeps its value.
 env: []
 envFrom: []
 volumes: []

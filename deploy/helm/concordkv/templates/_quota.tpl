@@ -18,7 +18,7 @@
 {{- end -}}
 {{- end -}}
 {{- $quota = max $quota $current -}}
-{{- else if or .installed.claims .Values.bootstrap.restoreFrom (not .Values.bootstrap.enabled) -}}
+{{- else if or .installed.claims .Values.bootstrap.restoreFrom (not (include "concordkv.bootstraps" .)) -}}
 {{- $quota = $most -}}
 {{- end -}}
 {{ $quota }}

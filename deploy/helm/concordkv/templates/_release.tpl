@@ -83,22 +83,12 @@ Looks up the installed objects once, and stores these facts in .installed:
 {{- end }}
 
 {{/*
-"true" if any pod may read the metrics. The chart does not know the namespace of Prometheus, so it closes
-the port neither for a ServiceMonitor nor in an installed release that has it open.
+"true" if the release may found a cluster. A rendering is always an installation, and is applied repeatedly.
+After the loss of the volumes, it would found an empty cluster, so it needs an explicit request.
 */}}
-{{- define "concordkv.hasOpenMetrics" -}}
-{{- $name := include "concordkv.name" . -}}
-{{- $isOpen := not .Values.networkPolicy.enabled -}}
-{{- if not (or $isOpen .Values.networkPolicy.metricsFrom) -}}
-{{- $wasOpen := not (empty .installed.pod) -}}
-{{- if $wasOpen -}}
-{{- range dig "spec" "ingress" list (lookup "networking.k8s.io/v1" "NetworkPolicy" .Release.Namespace $name) -}}
-{{- if and .from (contains "2381" (toJson .ports)) -}}
-{{- $wasOpen = false -}}
-{{- end -}}
-{{- end -}}
-{{- end -}}
-{{- $isOpen = or $wasOpen .Values.monitoring.serviceMonitor -}}
-{{- end -}}
-{{- if $isOpen }}true{{ end -}}
+{{- define "concordkv.bootstraps" -}}
+{{- include "concordkv.lookUp" . -}}
+{{- $isRendering := or (not .installed.visible) (and .Release.IsInstall .installed.statefulSet) -}}
+{{- $enabled := toString .Values.bootstrap.enabled -}}
+{{- if or (eq $enabled "true") (and (eq $enabled "auto") (not $isRendering)) }}true{{ end -}}
 {{- end }}

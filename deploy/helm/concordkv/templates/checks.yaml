@@ -31,8 +31,29 @@
 {{- fail "service.nodePort requires the service.type NodePort or LoadBalancer" }}
 {{- end }}
 
+{{- if and .Values.monitoring.serviceMonitor .Values.networkPolicy.enabled (not .Values.networkPolicy.metricsFrom) }}
+{{- fail "monitoring.serviceMonitor requires networkPolicy.metricsFrom: name the namespace or the pods of Prometheus there" }}
+{{- end }}
+
+{{- /* The safety switches of 1.2, with their safe values. A member does not start with the other value. */}}
+{{- $switches := dict "close-new-keyspaces" true "end-revoked-streams" true "keyspace-listen-exclusive" true "proxy-from-env" true
+  "strict-detach" true "strict-peer-cluster" true "tls-provider-fallback" false }}
+{{- range $switch, $isOn := $switches }}
+{{- $given := dict (print "settings." $switch) (get $.Values.settings $switch) }}
+{{- range $.Values.env }}
+{{- if eq .name (print "CONCORD_" (upper $switch | replace "-" "_")) }}
+{{- $_ := get . "value" | set $given (print "the variable " .name) }}
+{{- end }}
+{{- end }}
+{{- range $place, $value := $given }}
+{{- if has (toString $value | lower) (ternary "false f 0 no off" "true t 1 yes on" $isOn | splitList " ") }}
+{{- fail (printf "remove %s: it is always %t. docs/reference/upgrade-notes.md has the upgrade step" $place $isOn) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{- /* A member only warns about an unknown variable. */}}
-{{- $known := .Files.Lines "files/settings.txt" }}
+{{- $known := concat (.Files.Lines "files/settings.txt") (keys $switches) }}
 {{- range $setting, $_ := .Values.settings }}
 {{- if not (or (has $setting $known) (has (trimPrefix "experimental-" $setting) $known)) }}
 {{- fail (printf "settings.%s is unknown: see docs/reference/settings.md. Pass a setting of a newer image in env" $setting) }}

@@ -31,7 +31,7 @@ spec:
 {{- end }}
 
 {{- /* An upgrade founds the cluster only if the installation has not got that far. */}}
-{{- if and (not $pod) .Values.bootstrap.enabled (or .Release.IsInstall $hasJob (not .installed.statefulSet)) }}
+{{- if and (not $pod) (include "concordkv.bootstraps" .) (or .Release.IsInstall $hasJob (not .installed.statefulSet)) }}
 
 {{- /* `cluster init` sees only the volumes that have a pod. The others may hold a cluster. */}}
 {{- $used := 0 }}

@@ -17,7 +17,5 @@ spec:
     - ports: [{port: 2380}]
       from: [{{ toJson $own }}]
     - ports: [{port: 2381}]
-      {{- if not (include "concordkv.hasOpenMetrics" .) }}
       from: {{ .Values.networkPolicy.metricsFrom | default (list $own) | toJson }}
-      {{- end }}
 {{- end }}

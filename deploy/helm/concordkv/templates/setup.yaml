@@ -57,7 +57,7 @@ data:
 {{- end }}
 {{- end }}
 
-{{- if and $isFirst .Values.bootstrap.enabled }}
+{{- if and $isFirst (include "concordkv.bootstraps" .) }}
 {{- $pod := include "concordkv.setupPod" (list . $firstSteps) }}
 {{- $await := list "sh" "-c" (.Files.Get "files/await-setup.sh") "await" (.Values.backup.target | default "") }}
 {{- $steps = include "concordkv.fencedStep" (list . "await" $await) | prepend $steps }}

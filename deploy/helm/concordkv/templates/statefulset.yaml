@@ -24,31 +24,6 @@
 {{- if eq "auto" (get .Values.settings "quota-backend-bytes" | toString) }}
 {{- $_ := include "concordkv.quota" . | set $fixed "quota-backend-bytes" }}
 {{- end }}
-{{- if not (hasKey .Values.settings "tls-provider-fallback") }}
-{{- /* An installed cluster keeps its value, and its unusual clients. Without the variable, it had the fallback. */}}
-{{- $_ := set $fixed "tls-provider-fallback" (not (empty .installed.pod)) }}
-{{- range dig "spec" "containers" list .installed.pod }}
-{{- range .env }}
-{{- if eq .name "CONCORD_TLS_PROVIDER_FALLBACK" }}
-{{- $_ := set $fixed "tls-provider-fallback" .value }}
-{{- end }}
-{{- end }}
-{{- end }}
-{{- end }}
-{{- /* An installed cluster keeps its routes. Without the variable, the setting was off. */}}
-{{- $proxies := dict "name" "CONCORD_PROXY_FROM_ENV" "value" (toString (empty .installed.pod)) }}
-{{- range dig "spec" "containers" list .installed.pod }}
-{{- range .env }}
-{{- if eq .name $proxies.name }}
-{{- $proxies = . }}
-{{- end }}
-{{- end }}
-{{- end }}
-{{- range .Values.env }}
-{{- if eq .name "CONCORD_PROXY_FROM_ENV" }}
-{{- $proxies = dict }}
-{{- end }}
-{{- end }}
 {{- $annotations := dict "concordkv/storage" (toJson .Values.storage) "concordkv/replicas" (toString (int .Values.replicas)) }}
 {{- with .installed.checksum }}
 {{- $_ := set $annotations "concordkv/values" . }}
@@ -60,6 +35,9 @@ apiVersion: apps/v1
 kind: StatefulSet
 {{ include "concordkv.metadata" (list . $name (dict "labels" (include "concordkv.memberLabels" . | fromYaml) "annotations" $annotations)) }}
 spec:
+  {{- if not (or .installed.visible (include "concordkv.bootstraps" .)) }}
+  # The pods of a new cluster wait until you apply a rendering with bootstrap.enabled=true.
+  {{- end }}
   {{- if not (or .installed.visible .Values.scaleDownGuard) }}
   # WARNING: `kubectl apply` of a lower number can lose the quorum. Set scaleDownGuard=true to reject it.
   {{- end }}
@@ -120,9 +98,6 @@ spec:
             - {name: CONCORD_ADVERTISE_CLIENT_URLS, value: "https://$(CONCORD_NAME).{{ $domain }}:2379"}
             - {name: CONCORD_INITIAL_ADVERTISE_PEER_URLS, value: "https://$(CONCORD_NAME).{{ $domain }}:2380"}
             {{- include "concordkv.variables" (merge $fixed .Values.settings) | trim | nindent 12 }}
-            {{- with $proxies }}
-            - {{ toJson . }}
-            {{- end }}
             # For `kubectl exec`.
             - {name: CONCORD_ENDPOINTS, value: "https://localhost:2379"}
             {{- include "concordkv.rootVariables" . | nindent 12 }}
