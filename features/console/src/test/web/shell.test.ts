@@ -55,7 +55,12 @@ test("a login keeps a token in the tab, and nothing else", async ({ page, contex
   await expect(dialog).toContainText("Your login has expired.");
   await logIn(page, "root", "secret-of-root");
   await page.getByRole("button", { name: "User root", exact: true }).click();
+  const held: string = await page.evaluate(() => JSON.parse(sessionStorage["concordkv.logins"])[0][1].token);
+  await node.call("Auth/UserList", {}, { token: held });
+  const ended = page.waitForResponse(/endsession|end_session|end-session/i);
   await page.getByRole("button", { name: "Log out" }).click();
+  await ended;
+  await expect(node.call("Auth/UserList", {}, { token: held })).rejects.toThrow("invalid auth token");
   await expect(dialog).toBeVisible();
   expect(await page.evaluate(() => JSON.stringify(sessionStorage))).not.toContain("token");
 });
@@ -66,7 +71,7 @@ test("a keyspace with users has its own login, and the others admit the root of 
 }) => {
   const node = await startNode();
   await node.call("Keyspaces/Create", { name: "team" });
-  await node.call("Keyspaces/Create", { name: "closed", settings: { closed: true } });
+  await node.call("Keyspaces/Create", { name: "closed" });
   await node.call("Keyspaces/Create", { name: "sharded", shards: 2 });
   await node.enableAuth("of-team", "team");
   await node.enableAuth("of-default");

@@ -4,7 +4,9 @@ import { ApiError } from "./errors";
 import { isAboutCluster, pathOf } from "./paths";
 import {
   DEFAULT_KEYSPACE,
+  forgetLogins,
   loginFor,
+  logins,
   refreshAll,
   reportReachable,
   reportRefusedToken,
@@ -179,14 +181,35 @@ export async function probeMember(): Promise<void> {
 /** Logs in to a keyspace; if it has no users of its own, to `default`. The password is not kept. */
 export async function logIn(keyspace: string, user: string, password: string): Promise<void> {
   try {
-    const { token } = await call("Auth/Authenticate", { name: user, password }, { keyspace, anonymous: true });
+    const options = { keyspace, anonymous: true, metadata: { "concord-revocable-token": "true" } };
+    const { token } = await call("Auth/Authenticate", { name: user, password }, options);
     // A closed or sharded keyspace passes the login on to `default`.
     const session = await call("Inspection/DescribeSession", {}, { keyspace, anonymous: true, metadata: { token } });
-    setLogin(session.users_of === DEFAULT_KEYSPACE ? DEFAULT_KEYSPACE : keyspace, { user, token });
+    const usersOf = session.users_of === DEFAULT_KEYSPACE ? DEFAULT_KEYSPACE : keyspace;
+    const replaced = logins.get().get(usersOf)?.token;
+    setLogin(usersOf, { user, token });
     refreshAll();
+    await endToken(usersOf, replaced);
   } catch (error) {
     const withoutUsers = error instanceof ApiError && ["FAILED_PRECONDITION", "UNIMPLEMENTED"].includes(error.code);
     if (!withoutUsers || keyspace === DEFAULT_KEYSPACE) throw error;
     await logIn(DEFAULT_KEYSPACE, user, password);
   }
+}
+
+/** Ends a token at the server. Returns false if it may still be valid. */
+async function endToken(keyspace: string, token: string | undefined): Promise<boolean> {
+  try {
+    if (token) await call("Inspection/EndSession", {}, { keyspace, anonymous: true, metadata: { token } });
+    return true;
+  } catch (error) {
+    return error instanceof ApiError && (error.needsLogin || error.code === "NOT_FOUND");
+  }
+}
+
+/** Forgets the tokens of all keyspaces, and ends them at the server. Returns false if one may still be valid. */
+export async function logOut(): Promise<boolean> {
+  const ended = [...logins.get()].map(([keyspace, { token }]) => endToken(keyspace, token));
+  forgetLogins();
+  return (await Promise.all(ended)).every(Boolean);
 }

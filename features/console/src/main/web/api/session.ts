@@ -78,7 +78,7 @@ export function setLogin(keyspace: string, login: Login): void {
 }
 
 /** Forgets the tokens of all keyspaces. */
-export function logOut(): void {
+export function forgetLogins(): void {
   store(new Map());
   declinedLogins.clear();
   userChanges.set(userChanges.get() + 1);

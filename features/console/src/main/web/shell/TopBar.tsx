@@ -1,7 +1,7 @@
 import { Check, ChevronsUpDown, CircleUserRound, Database, LogIn, LogOut, Search } from "lucide-static";
 import { useRef, useState } from "react";
 import { DEFAULT_KEYSPACE, loginFor, loginPrompt, logins, logOut, useKeyspaces, useObserved, useSession } from "../api";
-import { Badge, Button, goTo, href, Icon, type PageEntry, TextInput, UserText, useKeyspace } from "../ui";
+import { Badge, Button, goTo, href, Icon, type PageEntry, TextInput, toast, UserText, useKeyspace } from "../ui";
 import { HealthBadge } from "./HealthBadge";
 
 const MAX_LISTED_KEYSPACES = 50;
@@ -101,10 +101,14 @@ function UserMenu() {
         <button type="button" className="menu-item" onClick={() => loginPrompt.set(keyspace)}>
           <Icon of={LogIn} /> Log in as another user
         </button>
-        <button type="button" className="menu-item" onClick={logOut}>
+        <button type="button" className="menu-item" onClick={endLogins}>
           <Icon of={LogOut} /> Log out
         </button>
       </div>
     </>
   );
+}
+
+async function endLogins(): Promise<void> {
+  if (!(await logOut())) toast("This browser is logged out, but the cluster could not end the token. It expires when unused.");
 }

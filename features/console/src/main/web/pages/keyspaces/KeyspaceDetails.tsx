@@ -75,11 +75,7 @@ export function KeyspaceDetails({ keyspace, onClose }: { keyspace: v1.Keyspace; 
           ["Transactions", settings?.transactions ? "On, also with other keyspaces" : "Only within one shard"],
           name !== DEFAULT_KEYSPACE && [
             "Access",
-            partitioning
-              ? "The cluster's root"
-              : settings?.closed
-                ? "Closed: its users, or else the cluster's root"
-                : "Open until it has authentication",
+            partitioning ? "The users of default" : "Its own users, or else the cluster's root",
           ],
         ]}
       />

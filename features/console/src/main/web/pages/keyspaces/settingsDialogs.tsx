@@ -13,7 +13,6 @@ interface Edits {
   replicas?: string;
   quota?: string;
   transactions?: boolean;
-  closed?: boolean;
 }
 
 function parseCount(text: string, least: number, most: number): number | undefined {
@@ -22,12 +21,11 @@ function parseCount(text: string, least: number, most: number): number | undefin
 }
 
 /** The request holds only the edited settings, so the others keep their value or their default. */
-function readEdits({ replicas, quota, transactions, closed }: Edits) {
+function readEdits({ replicas, quota, transactions }: Edits) {
   const settings = {
     replicas: replicas === undefined ? undefined : parseCount(replicas.trim() || "0", 0, MAX_REPLICAS),
     quota_bytes: quota === undefined ? undefined : parseSize(quota.trim() || "0"),
     transactions,
-    closed,
   };
   const errors = {
     replicas: replicas !== undefined && settings.replicas === undefined && `Give a number up to ${MAX_REPLICAS}.`,
@@ -49,13 +47,10 @@ interface SettingsFieldsProps {
   base: Partial<v1.KeyspaceSettings>;
   edits: Edits;
   onChange(edits: Edits): void;
-  /** Whether the keyspace has users of its own, and so can be closed. */
-  tenant: boolean;
 }
 
-function SettingsFields({ base, edits, onChange, tenant }: SettingsFieldsProps) {
+function SettingsFields({ base, edits, onChange }: SettingsFieldsProps) {
   const { errors } = readEdits(edits);
-  const closed = edits.closed ?? base.closed;
   return (
     <>
       <div className="keyspace-fields">
@@ -75,22 +70,6 @@ function SettingsFields({ base, edits, onChange, tenant }: SettingsFieldsProps) 
           />
         </Field>
       </div>
-      {tenant && (
-        <Field
-          label="Access until it has authentication"
-          hint="In an open keyspace, each client can make itself its root. It starts open unless the members have --close-new-keyspaces."
-        >
-          <Select
-            value={closed === undefined ? "unset" : closed ? "closed" : "open"}
-            onChange={(choice) => onChange({ ...edits, closed: choice === "unset" ? undefined : choice === "closed" })}
-            options={[
-              ...(base.closed === undefined ? [{ value: "unset", label: "Setting of the members" }] : []),
-              { value: "closed", label: "Closed: only the cluster's root" },
-              { value: "open", label: "Open: each client" },
-            ]}
-          />
-        </Field>
-      )}
       <Checkbox
         label="Permit transactions over several keyspaces or shards"
         checked={edits.transactions ?? base.transactions ?? false}
@@ -109,7 +88,7 @@ export function CreateDialog({ taken, onClose }: { taken: string[]; onClose(): v
   const [edits, setEdits] = useState<Edits>({});
   const sharded = kind === "sharded";
   const name = typedName.trim();
-  const { settings, flags, problem } = readEdits(sharded ? { ...edits, closed: undefined } : edits);
+  const { settings, flags, problem } = readEdits(edits);
   const shards = parseCount(typedShards, 1, MAX_SHARDS);
   const parts = input === "PATH" ? parseCount(typedParts, 1, MAX_PATH_PARTS) : 0;
   const nameError =
@@ -184,7 +163,7 @@ export function CreateDialog({ taken, onClose }: { taken: string[]; onClose(): v
           )}
         </div>
       )}
-      <SettingsFields base={{ transactions: sharded }} edits={edits} onChange={setEdits} tenant={!sharded} />
+      <SettingsFields base={{ transactions: sharded }} edits={edits} onChange={setEdits} />
     </ActionDialog>
   );
 }
@@ -205,12 +184,7 @@ export function AlterDialog({ keyspace, onClose }: { keyspace: v1.Keyspace; onCl
       done={`Altered the keyspace ${name}.`}
       onClose={onClose}
     >
-      <SettingsFields
-        base={{ closed: false, ...keyspace.settings }}
-        edits={edits}
-        onChange={setEdits}
-        tenant={name !== DEFAULT_KEYSPACE && !keyspace.partitioning}
-      />
+      <SettingsFields base={keyspace.settings ?? {}} edits={edits} onChange={setEdits} />
       {!!settings.quota_bytes && settings.quota_bytes <= keyspace.used_bytes && (
         <Notice tone="warning">It already has {formatSize(keyspace.used_bytes)}, so it will reject new data.</Notice>
       )}

@@ -88,7 +88,7 @@ function FollowDialog({ status, onClose }: PairProps) {
       </Field>
       <Checkbox label="Delete all data of this cluster" checked={discard} onChange={setDiscard} />
       <Checkbox label="Store encrypted data without encryption" checked={plain} onChange={setPlain} />
-      <Checkbox label="Let the copy end authentication, or open keyspaces" checked={open} onChange={setOpen} />
+      <Checkbox label="Let the copy end authentication" checked={open} onChange={setOpen} />
     </ActionDialog>
   );
 }

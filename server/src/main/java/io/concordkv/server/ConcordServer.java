@@ -10,6 +10,7 @@ import io.concordkv.server.arrival.ArrivalMemory;
 import io.concordkv.server.arrival.ConnectionGate;
 import io.concordkv.server.audit.AuditLog;
 import io.concordkv.server.auth.ExternalLogins;
+import io.concordkv.server.call.ClusterAuthentication;
 import io.concordkv.server.call.ProcessLimits;
 import io.concordkv.server.clients.OpenClients;
 import io.concordkv.server.feature.ServerContext;
@@ -22,6 +23,7 @@ import io.concordkv.server.health.StoreHealth;
 import io.concordkv.server.http.HealthChecks;
 import io.concordkv.server.http.HttpPaths;
 import io.concordkv.server.http.HttpService;
+import io.concordkv.server.http.MetricsPath;
 import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.keyspace.KeyspaceSelector;
@@ -82,15 +84,7 @@ public final class ConcordServer implements AutoCloseable {
 
   /// Binds all ports and starts to serve. Throws [UncheckedIOException] if a port cannot be bound.
   ///
-  /// @deprecated use the overload with an [AuditLog], which may be null
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public static ConcordServer open(Node node, ServerConfig config, IoLoop loop) {
-    return open(node, config, loop, null);
-  }
-
-  /// Like [#open(Node, ServerConfig, IoLoop)], with an audit log that the caller closes afterwards;
-  /// null for none.
+  /// @param audit an audit log that the caller closes afterwards, or null for none
   public static ConcordServer open(
       Node node, ServerConfig config, IoLoop loop, @Nullable AuditLog audit) {
     Check.that(!config.listen().isEmpty(), "a server needs a listen address");
@@ -114,10 +108,10 @@ public final class ConcordServer implements AutoCloseable {
             assembled.hotspots(),
             assembled.tracer(),
             clients);
+    var protection = new ClusterAuthentication(node);
     var services =
-        new EtcdServices(server, features, assembled.validators(), config.auth(), process);
-    services.closeNewKeyspaces(config.keyspaces().closeNew());
-    node.closeRestoredKeyspaces(config.keyspaces().closeNew());
+        new EtcdServices(
+            server, features, assembled.validators(), config.auth(), protection, process);
     var gateway =
         config.httpRules().gateway()
             ? new JsonGateway(
@@ -140,10 +134,26 @@ public final class ConcordServer implements AutoCloseable {
     var switches = new HttpPaths.Switches(rules.profiling(), rules.console());
     var paths =
         new HttpPaths(
-            "HTTP pages", node, checks, page, browsers, switches, gateway, arrivals, features);
+            "HTTP pages",
+            node,
+            checks,
+            new MetricsPath(node, page, () -> !protection.isEnabled()),
+            browsers,
+            switches,
+            gateway,
+            arrivals,
+            features);
     var probes =
         new HttpPaths(
-            "HTTP probes", node, checks, page, browsers, switches, null, arrivals, features);
+            "HTTP probes",
+            node,
+            checks,
+            new MetricsPath(node, page, () -> true),
+            browsers,
+            switches,
+            null,
+            arrivals,
+            features);
     var assembly = new HandlerAssembly(server, services, config, calls, paths, others, loop);
     page.register(calls, keyspaces, assembly.proxy(), new LogMetrics(audit));
     features.forEach(page::register);

@@ -62,7 +62,7 @@ record FeatureAssembly(
     return new FeatureAssembly(
         List.of(
             new ValidatorService(validators, node.keyspaces(), notices),
-            new SeriesService(server, config.keyspaces().closeNew()),
+            new SeriesService(server),
             new IndexService(
                 node,
                 new LocalIndexes(node),

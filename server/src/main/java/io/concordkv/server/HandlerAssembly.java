@@ -89,7 +89,7 @@ final class HandlerAssembly {
   KeyspaceRoutes routes() {
     return new KeyspaceRoutes(
         selector(),
-        config.keyspaces().exclusivePorts() ? this::refusePort : null,
+        this::refusePort,
         keyspaces,
         new HistoryHeader(node, keyspaces),
         new KeyspaceHandlers(services.methods(), paths.front(), null, services),
@@ -114,8 +114,8 @@ final class HandlerAssembly {
 
   private KeyspaceHandlers create(String name, KeyspaceLocation place) {
     return switch (place) {
-      case KeyspaceLocation.Here(var store, var closed) ->
-          hosted(name, store, services.ofKeyspace(name, store, closed, membersOf(name)));
+      case KeyspaceLocation.Here(var store) ->
+          hosted(name, store, services.ofKeyspace(name, store, membersOf(name)));
       case KeyspaceLocation.Part(var store, var range) ->
           hosted(name, store, services.ofShard(name, store, range, membersOf(name)));
       case KeyspaceLocation.Sharded(var router) -> {

@@ -8,7 +8,7 @@ import java.util.function.Supplier;
 
 /// Rules for HTTP requests.
 ///
-/// @param origins web pages of these origins may call the gateway and read responses; empty or `*`:
+/// @param origins web pages of these origins may call the gateway and read responses; `*` admits
 ///   all pages, at the paths of etcd only
 /// @param hosts accepted values of the header `Host` on connections without TLS; empty or `*`: all
 /// @param gateway whether the JSON gateway is served

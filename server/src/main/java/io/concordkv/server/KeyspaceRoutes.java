@@ -55,8 +55,8 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
 
   private final KeyspaceSelector selector;
 
-  /// Refuses calls at the listen address of a keyspace. Null: such addresses serve all keyspaces.
-  private final @Nullable Function<String, KeyspaceHandlers> refusePort;
+  /// Refuses the calls for other keyspaces at the listen address of a keyspace.
+  private final Function<String, KeyspaceHandlers> refusePort;
 
   private final Map<String, KeyspaceHandlers> portRefusals = new ConcurrentHashMap<>();
   private final RequestMessages messages;
@@ -84,14 +84,14 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
   }
 
   /// @param refusePort makes the handlers with which the listen address of a keyspace refuses all
-  ///   others; null: it serves them
+  ///   others
   /// @param defaults the handlers of the default keyspace
   /// @param unknownMethods answers calls of methods that no service has
   /// @param create makes the handlers of a keyspace
   /// @param refuse makes handlers that fail every call
   KeyspaceRoutes(
       KeyspaceSelector selector,
-      @Nullable Function<String, KeyspaceHandlers> refusePort,
+      Function<String, KeyspaceHandlers> refusePort,
       HostedKeyspaces keyspaces,
       HistoryHeader history,
       KeyspaceHandlers defaults,
@@ -154,11 +154,10 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
     return refused == null ? served : ExclusivePort.guard(served, refused, listen, messages);
   }
 
-  /// The handlers with which a listen address refuses other keyspaces; null: it serves all.
+  /// The handlers with which a listen address refuses other keyspaces, or null if it belongs to no
+  /// keyspace.
   private @Nullable KeyspaceHandlers portRefusal(String listen) {
-    return refusePort == null || listen.isEmpty()
-        ? null
-        : portRefusals.computeIfAbsent(listen, refusePort);
+    return listen.isEmpty() ? null : portRefusals.computeIfAbsent(listen, refusePort);
   }
 
   /// The method of a keyspace for a call that has begun with the messages of the default keyspace.
@@ -227,7 +226,7 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
       serve(exchange, listen, UnaryOperator.identity());
       return;
     }
-    // At an exclusive port, the gateway checks the keyspaces in requests, as gRPC does.
+    // At the port of a keyspace, the gateway checks the keyspaces in requests, as gRPC does.
     serveOnly(
         exchange,
         listen,

@@ -1,5 +1,6 @@
 package io.concordkv.server;
 
+import static io.concordkv.server.TenantCalls.KEY;
 import static io.concordkv.server.TenantCalls.channelTo;
 import static io.concordkv.server.TenantCalls.commit;
 import static io.concordkv.server.TenantCalls.enableUsers;
@@ -14,9 +15,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
+import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.StatusRequest;
-import io.concordkv.proto.v1.AlterKeyspaceRequest;
 import io.concordkv.proto.v1.CreateKeyspaceRequest;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.KeyspacesGrpc;
@@ -24,17 +26,17 @@ import io.concordkv.server.auth.AuthOptions;
 import io.grpc.ManagedChannel;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.assertj.core.api.SoftAssertions;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Closed keyspaces in a cluster that gets its users later, or never.
+/// Keyspaces in a cluster that gets its users later, or never.
 final class LateUsersIT {
-  private static final String REFUSED = ".*(is closed|user name is empty|stopped).*";
+  private static final String REFUSED = ".*(is closed|user name is empty|stopped|login of this stream).*";
 
   @Test
   void without_users_in_the_cluster_nobody_saves_or_resets_a_keyspace_with_users(
@@ -43,10 +45,7 @@ final class LateUsersIT {
       var to = channelTo(other.port()).build();
       try {
         var keyspaces = KeyspacesGrpc.newBlockingStub(to);
-        var closed = KeyspaceSettings.newBuilder().setClosed(true);
-        var _ =
-            keyspaces.create(
-                CreateKeyspaceRequest.newBuilder().setName("t").setSettings(closed).build());
+        var _ = keyspaces.create(CreateKeyspaceRequest.newBuilder().setName("t").build());
         var _ = keyspaces.resetRoot(reset("t", "first"));
 
         assertThatThrownBy(() -> keyspaces.resetRoot(reset("t", "second")))
@@ -67,9 +66,9 @@ final class LateUsersIT {
     try (var other = LiveServer.open(own, NodeConfig.DEFAULT, config -> config.auth(auth))) {
       var to = channelTo(other.port()).build();
       try {
-        var closed = KeyspaceSettings.newBuilder().setClosed(true).setTransactions(true);
+        var settings = KeyspaceSettings.newBuilder().setTransactions(true);
         var request = CreateKeyspaceRequest.newBuilder().setName("t").setShards(shards);
-        var _ = KeyspacesGrpc.newBlockingStub(to).create(request.setSettings(closed).build());
+        var _ = KeyspacesGrpc.newBlockingStub(to).create(request.setSettings(settings).build());
         var tenant = with("concord-keyspace", "t", to);
         var watch = watch(tenant, "t");
         commit(to, "t");
@@ -88,10 +87,9 @@ final class LateUsersIT {
     }
   }
 
-  @Test
-  @Tag("long")
-  void a_member_that_has_missed_the_first_users_admits_nobody_to_a_closed_keyspace(
-      @TempDir Path own) {
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void a_member_that_has_missed_the_first_users_admits_nobody(int shards, @TempDir Path own) {
     var lagging = new AtomicLong();
     var members =
         LiveServer.three(
@@ -102,32 +100,43 @@ final class LateUsersIT {
           MaintenanceGrpc.newBlockingStub(channels.getFirst())
               .status(StatusRequest.getDefaultInstance());
       int late = status.getLeader() == members.getFirst().node().id() ? 1 : 0;
-      var closed = KeyspaceSettings.newBuilder().setClosed(true);
-      var keyspaces = KeyspacesGrpc.newBlockingStub(channels.get(late));
-      var _ =
-          keyspaces.create(
-              CreateKeyspaceRequest.newBuilder().setName("t").setSettings(closed).build());
+      var create = CreateKeyspaceRequest.newBuilder().setName("t").setShards(shards).build();
+      var _ = KeyspacesGrpc.newBlockingStub(channels.get(late)).create(create);
       var tenant = with("concord-keyspace", "t", channels.get(late));
       put(tenant);
 
       lagging.set(members.get(late).node().id());
       enableUsers(channels.get(1 - late), "cluster");
 
-      var checks = new SoftAssertions();
-      checks.assertThatThrownBy(() -> put(tenant));
-      var open =
-          AlterKeyspaceRequest.newBuilder().setName("t").setSettings(closed.setClosed(false));
-      var opening = KeyspacesGrpc.newFutureStub(channels.get(late)).alter(open.build());
-      // This call follows on the same connection, so the member has taken the first one.
-      var _ =
-          MaintenanceGrpc.newBlockingStub(channels.get(late))
-              .status(StatusRequest.getDefaultInstance());
-      lagging.set(0);
-      checks.assertThatThrownBy(opening::get);
-      checks.assertAll();
+      var keys = KVGrpc.newBlockingStub(tenant).withDeadlineAfter(2, TimeUnit.SECONDS);
+      assertThatThrownBy(() -> keys.range(RangeRequest.newBuilder().setKey(KEY).build()))
+          .hasMessageContaining("DEADLINE_EXCEEDED");
     } finally {
       channels.forEach(ManagedChannel::shutdownNow);
       members.forEach(LiveServer::close);
+    }
+  }
+
+  @Test
+  void without_users_a_keyspace_needs_no_quorum_of_the_default_one(@TempDir Path own) {
+    var members = LiveServer.three(own, (_, _) -> false);
+    var to = channelTo(members.getFirst().port()).build();
+    try {
+      var keyspaces = KeyspacesGrpc.newBlockingStub(to);
+      var _ = keyspaces.create(CreateKeyspaceRequest.newBuilder().setName("t").build());
+      var tenant = with("concord-keyspace", "t", to);
+      put(tenant);
+      members.subList(1, 3).forEach(LiveServer::close);
+
+      // Spans several leases.
+      var local = RangeRequest.newBuilder().setKey(KEY).setSerializable(true).build();
+      long endNanos = System.nanoTime() + Duration.ofSeconds(3).toNanos();
+      while (System.nanoTime() - endNanos < 0) {
+        assertThat(KVGrpc.newBlockingStub(tenant).range(local).getCount()).isOne();
+      }
+    } finally {
+      to.shutdownNow();
+      members.getFirst().close();
     }
   }
 }

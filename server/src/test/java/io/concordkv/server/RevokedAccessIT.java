@@ -18,8 +18,9 @@ import io.concordkv.proto.etcdserverpb.AuthUserAddRequest;
 import io.concordkv.proto.etcdserverpb.AuthUserDeleteRequest;
 import io.concordkv.proto.etcdserverpb.AuthUserRevokeRoleRequest;
 import io.concordkv.proto.v1.CreateKeyspaceRequest;
+import io.concordkv.proto.v1.EndSessionRequest;
+import io.concordkv.proto.v1.InspectionGrpc;
 import io.concordkv.proto.v1.KeyRange;
-import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.KeyspacesGrpc;
 import io.concordkv.proto.v1.LockRequest;
 import io.concordkv.proto.v1.ReleaseRequest;
@@ -30,15 +31,15 @@ import io.grpc.ManagedChannel;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/// Streams and locks on a server that ends the streams of local users, too.
+/// Streams and locks of users that lose their access.
 final class RevokedAccessIT {
   @TempDir private static Path directory;
   private static LiveServer server;
@@ -47,18 +48,14 @@ final class RevokedAccessIT {
 
   @BeforeAll
   static void start() {
-    var auth = new AuthOptions(4, Duration.ofHours(1), null, Map.of(), true);
+    var auth = new AuthOptions(4, Duration.ofHours(1), null);
     server = LiveServer.open(directory, NodeConfig.DEFAULT, config -> config.auth(auth));
     channel = channelTo(server.port()).build();
     var keyspaces = KeyspacesGrpc.newBlockingStub(channel);
     var _ =
         keyspaces.create(CreateKeyspaceRequest.newBuilder().setName("wide").setShards(2).build());
-    var _ =
-        keyspaces.create(
-            CreateKeyspaceRequest.newBuilder()
-                .setName("closed")
-                .setSettings(KeyspaceSettings.newBuilder().setClosed(true))
-                .build());
+    var _ = keyspaces.create(CreateKeyspaceRequest.newBuilder().setName("closed").build());
+
     enableUsers(channel, "r");
     root = login(channel, "root", "r");
   }
@@ -112,6 +109,24 @@ final class RevokedAccessIT {
         former.userRevokeRole(
             AuthUserRevokeRoleRequest.newBuilder().setName("former").setRole("root").build());
     assertThatThrownBy(() -> former.roleGrantPermission(grant)).hasMessageContaining("denied");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"default", "wide", "closed"})
+  void a_logout_ends_its_token_and_its_watches_and_no_other_session(String keyspace) {
+    var name = "leaving-" + keyspace;
+    var leaving = in(keyspace, newRoot(name));
+    var staying = in(keyspace, login(channel, name, "p"));
+    var lost = watch(leaving, keyspace);
+    var kept = watch(staying, keyspace);
+
+    var _ =
+        InspectionGrpc.newBlockingStub(leaving).endSession(EndSessionRequest.getDefaultInstance());
+    put(staying);
+
+    assertThatThrownBy(() -> put(leaving)).hasMessageContaining("invalid auth token");
+    assertThatThrownBy(lost::next).hasMessageContaining("login of this stream");
+    assertThat(kept.next().getEventsList()).hasSize(1);
   }
 
   @Test

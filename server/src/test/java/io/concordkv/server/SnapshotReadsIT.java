@@ -24,6 +24,7 @@ import io.concordkv.proto.v1.SnapshotReadResponse;
 import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.proto.v1.WatchPosition;
 import io.concordkv.proto.v1.WatchRangeRequest;
+import io.concordkv.server.call.ClusterAuthentication;
 import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.local.LocalMethods;
@@ -237,6 +238,7 @@ final class SnapshotReadsIT {
                   server.node().transactions(),
                   new HostedKeyspaces(server.node()),
                   methods,
+                  new ClusterAuthentication(server.node()),
                   RequestLimits.DEFAULT),
               request.build(),
               128,

@@ -38,6 +38,7 @@ import io.concordkv.proto.v1.Keyspace;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.KeyspacesGrpc;
 import io.concordkv.proto.v1.ListConnectionsRequest;
+import io.concordkv.proto.v1.ListKeyspacesRequest;
 import io.concordkv.proto.v1.ListWatchersRequest;
 import io.concordkv.proto.v1.LockRequest;
 import io.concordkv.proto.v1.ReadRequest;
@@ -65,6 +66,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -74,9 +76,11 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/// Keyspaces of tenants on a server that has users, closes new keyspaces, and has a port for the
-/// keyspace `ported` only. Each test has keyspaces of its own.
+/// Keyspaces of tenants on a server that has users, and a port for the keyspace `ported`. Each test
+/// has keyspaces of its own.
 final class TenantAccessIT {
   @TempDir private static Path directory;
   private static LiveServer server;
@@ -85,6 +89,9 @@ final class TenantAccessIT {
 
   /// The token of the cluster's root.
   private static String root;
+
+  /// A watch without a login, from before the cluster had authentication.
+  private static Iterator<?> earlyWatch;
 
   @BeforeAll
   static void start() {
@@ -97,9 +104,24 @@ final class TenantAccessIT {
                 config
                     .listen(List.of(port, port.withKeyspace("ported")))
                     .auth(new AuthOptions(4, Duration.ofHours(1), null))
-                    .keyspaces(new KeyspaceRules("kv.example", null, true, true)));
+                    .keyspaces(new KeyspaceRules("kv.example", null)));
     channel = channelTo(server.port()).build();
     ported = channelTo(server.port("ported")).build();
+    for (var early : List.of("early", "taken")) {
+      var request = CreateKeyspaceRequest.newBuilder().setName(early);
+      request.getSettingsBuilder().setTransactions(true);
+      var _ = KeyspacesGrpc.newBlockingStub(channel).create(request.build());
+      commit(in(early), early);
+    }
+    addRoot(in("taken"), AuthUserAddRequest.newBuilder().setName("eve").setPassword("e"));
+    addRoot(
+        in("taken"),
+        AuthUserAddRequest.newBuilder()
+            .setName("root")
+            .setOptions(UserAddOptions.newBuilder().setNoPassword(true)));
+    var _ =
+        AuthGrpc.newBlockingStub(in("taken")).authEnable(AuthEnableRequest.getDefaultInstance());
+    earlyWatch = watch(in("early"), "early");
     enableUsers(channel, "cluster");
     root = login(channel, "root", "cluster");
   }
@@ -134,15 +156,22 @@ final class TenantAccessIT {
     return create(name, KeyspaceSettings.newBuilder());
   }
 
-  private static void createOpen(String name) {
-    create(name, KeyspaceSettings.newBuilder().setClosed(false));
+  /// Creates a keyspace with its own root, and returns the token of that user.
+  private static String createWithRoot(String name) {
+    create(name);
+    var _ = keyspaces().resetRoot(reset(name, "own"));
+    return login(in(name), "root", "own");
   }
 
-  private static void setClosed(String name, boolean closed) {
-    var settings = KeyspaceSettings.newBuilder().setClosed(closed);
-    var _ =
-        keyspaces()
-            .alter(AlterKeyspaceRequest.newBuilder().setName(name).setSettings(settings).build());
+  private static String metrics(String... headers) throws Exception {
+    var request =
+        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + server.port() + "/metrics"));
+    if (headers.length > 0) {
+      request.headers(headers);
+    }
+    try (var client = HttpClient.newHttpClient()) {
+      return client.send(request.build(), HttpResponse.BodyHandlers.ofString()).body();
+    }
   }
 
   /// All calls of `Store` that name `keyspace` in their message.
@@ -161,6 +190,9 @@ final class TenantAccessIT {
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/v3/kv/put"))
             .header("concord-keyspace", keyspace)
             .POST(HttpRequest.BodyPublishers.ofString("{\"key\":\"aw==\"}"));
+    if (port != server.port()) {
+      request.header("Authorization", root);
+    }
     try (var client = HttpClient.newHttpClient()) {
       return client.send(request.build(), HttpResponse.BodyHandlers.ofString());
     }
@@ -181,9 +213,16 @@ final class TenantAccessIT {
     return status.join();
   }
 
-  @Test
-  void a_new_keyspace_refuses_each_call_of_a_client_without_a_user() throws Exception {
-    var created = create("new");
+  @ParameterizedTest
+  @ValueSource(strings = {"new", "early"})
+  void a_keyspace_refuses_each_call_of_a_client_without_a_user_whenever_it_was_created(String name)
+      throws Exception {
+    var created =
+        name.equals("new")
+            ? create(name)
+            : keyspaces()
+                .list(ListKeyspacesRequest.newBuilder().setName(name).build())
+                .getKeyspaces(0);
     assertThat(created.getSettings().getClosed()).isTrue();
     var shard = Long.toString(created.getShards(0).getId());
     for (var service :
@@ -202,29 +241,66 @@ final class TenantAccessIT {
           // gRPC sends the headers of a unary call only with its request.
           var stream =
               method.toBuilder().setType(MethodDescriptor.MethodType.BIDI_STREAMING).build();
-          for (var door : List.of(in("new"), with("concord-shard", shard, in("new")))) {
+          for (var door : List.of(in(name), with("concord-shard", shard, in(name)))) {
             assertThat(statusAtStart(door, stream).getDescription())
                 .as(method.getFullMethodName())
-                .containsAnyOf("the keyspace is closed", "a closed keyspace keeps");
+                .containsAnyOf("the keyspace is closed", "keeps its authentication");
           }
         }
       }
     }
-    assertThat(jsonPut(server.port(), "new").statusCode()).isEqualTo(403);
+    assertThat(jsonPut(server.port(), name).statusCode()).isEqualTo(403);
+  }
+
+  @Test
+  void the_authentication_of_the_cluster_ends_the_watches_of_other_keyspaces() {
+    put(in("early", root));
+
+    assertThatThrownBy(earlyWatch::next).hasMessageContaining("UNAVAILABLE");
+  }
+
+  @Test
+  void no_request_opens_a_keyspace() {
+    var open = KeyspaceSettings.newBuilder().setClosed(false);
+    var alter = AlterKeyspaceRequest.newBuilder().setName("early").setSettings(open).build();
+
+    assertThatThrownBy(() -> create("open", open)).hasMessageContaining("protects all keyspaces");
+    assertThatThrownBy(() -> keyspaces().alter(alter))
+        .hasMessageContaining("protects all keyspaces");
+  }
+
+  @Test
+  void only_the_root_of_the_cluster_reads_the_metrics_of_keyspaces_at_a_client_port()
+      throws Exception {
+    var tenant = createWithRoot("confidential");
+    put(in("confidential", tenant));
+    var _ =
+        AuthGrpc.newBlockingStub(in("default", root))
+            .userAdd(AuthUserAddRequest.newBuilder().setName("cy").setPassword("c").build());
+
+    assertThat(metrics("Authorization", "Bearer " + root)).contains("keyspace=\"confidential\"");
+    assertThat(
+            List.of(
+                metrics(),
+                metrics("Authorization", "wrong"),
+                metrics("Authorization", login(channel, "cy", "c")),
+                metrics("Authorization", tenant, "concord-keyspace", "confidential")))
+        .allSatisfy(page ->
+            assertThat(page).contains("etcd_server_has_leader 1").doesNotContain("confidential"));
   }
 
   @Test
   void calls_over_several_keyspaces_do_not_reach_a_closed_one() {
-    create("inner");
-    createOpen("outer");
+    var outer = in("outer", createWithRoot("outer"));
     // The member must not conclude from this commit that the keyspace needs no user.
-    commit(in("inner", root), "inner");
-    for (var call : storeCalls(in("outer"), "inner")) {
-      assertThatThrownBy(call).hasMessageContaining("the keyspace is closed");
+    commit(in("early", root), "early");
+
+    for (var door : List.of(outer, in("outer"), in("default"))) {
+      for (var call : storeCalls(door, "early")) {
+        assertThatThrownBy(call).hasMessageMatching(".*(keyspace is closed|user name is empty).*");
+      }
     }
-    commit(in("outer"), "outer");
-    setClosed("outer", true);
-    assertThatThrownBy(() -> commit(in("default", root), "outer")).hasMessageContaining("closed");
+    commit(outer, "outer");
   }
 
   @Test
@@ -248,22 +324,10 @@ final class TenantAccessIT {
         () ->
             AuthGrpc.newBlockingStub(asTenant).authDisable(AuthDisableRequest.getDefaultInstance());
     assertThatThrownBy(disable).hasMessageContaining("keeps its authentication");
-    setClosed("handed", false);
-    assertThatCode(disable).doesNotThrowAnyException();
-    put(in("handed"));
   }
 
   @Test
   void the_root_of_the_cluster_takes_a_keyspace_back_from_its_first_client() {
-    createOpen("taken");
-    addRoot(in("taken"), AuthUserAddRequest.newBuilder().setName("eve").setPassword("e"));
-    addRoot(
-        in("taken"),
-        AuthUserAddRequest.newBuilder()
-            .setName("root")
-            .setOptions(UserAddOptions.newBuilder().setNoPassword(true)));
-    var _ =
-        AuthGrpc.newBlockingStub(in("taken")).authEnable(AuthEnableRequest.getDefaultInstance());
     var eve = login(in("taken"), "eve", "e");
     for (var door : List.of(in("taken"), in("taken", eve), in("default"), in("default", eve))) {
       assertThatThrownBy(() -> KeyspacesGrpc.newBlockingStub(door).resetRoot(reset("taken", "x")))
@@ -295,8 +359,8 @@ final class TenantAccessIT {
 
   @Test
   void the_root_of_the_cluster_saves_and_resets_a_keyspace_with_alarms() {
-    createOpen("alarmed");
-    enableUsers(in("alarmed"), "eve");
+    create("alarmed");
+    enableUsers(in("alarmed", root), "eve");
     var eve = MaintenanceGrpc.newBlockingStub(in("alarmed", login(in("alarmed"), "root", "eve")));
     for (var type : List.of(AlarmType.NOSPACE, AlarmType.CORRUPT)) {
       var raise = AlarmRequest.newBuilder().setAction(AlarmRequest.AlarmAction.ACTIVATE);
@@ -318,9 +382,9 @@ final class TenantAccessIT {
     assertThat(keyspaces().alter(alter.build()).getKeyspace().getSettings())
         .isEqualTo(larger.build());
 
-    var open = create("model", KeyspaceSettings.newBuilder().setClosed(false)).getSettings();
-    var _ = keyspaces().create(request.setName("divided-copy").setSettings(open).build());
-    assertThat(create("copy", open.toBuilder()).getSettings().getClosed()).isTrue();
+    var model = create("model").getSettings();
+    var _ = keyspaces().create(request.setName("divided-copy").setSettings(model).build());
+    assertThat(create("copy", model.toBuilder()).getSettings().getClosed()).isTrue();
   }
 
   @Test
@@ -358,8 +422,7 @@ final class TenantAccessIT {
   @Test
   void only_the_root_of_a_keyspace_sees_its_watches() {
     var all = ListWatchersRequest.getDefaultInstance();
-    createOpen("watching");
-    enableUsers(in("watching"), "own");
+    createWithRoot("watching");
     var tenant = with("token", login(in("watching"), "root", "own"), in("watching"));
     var cluster = with("token", root, channel);
     var sharded = CreateKeyspaceRequest.newBuilder().setName("spread").setShards(2).build();
@@ -386,8 +449,9 @@ final class TenantAccessIT {
 
   @Test
   void the_port_of_a_keyspace_refuses_all_other_names() throws Exception {
-    createOpen("ported");
-    createOpen("other");
+    create("ported");
+    create("other");
+    var ported = with("token", root, TenantAccessIT.ported);
     for (var call : storeCalls(with("concord-keyspace", "ported", ported), "ported")) {
       assertThatCode(call).doesNotThrowAnyException();
     }
@@ -409,6 +473,7 @@ final class TenantAccessIT {
             HttpRequest.newBuilder(
                     URI.create(
                         "http://127.0.0.1:" + server.port("ported") + "/v3/concordkv/store/read"))
+                .header("Authorization", root)
                 .POST(
                     HttpRequest.BodyPublishers.ofString(
                         "{\"ranges\":[{\"keyspace\":\"%s\",\"key\":\"aw==\"}]}"

@@ -42,7 +42,8 @@ final class AuthRows {
       case AuthChange.Enroll(var user, var roles, _) ->
           row.text("change", "enroll").text("user", user).text("roles", String.join(",", roles));
       case AuthChange.DeleteExternal(var user, _) -> print(row, new AuthChange.DeleteUser(user));
-      case AuthChange.Login(var user, _, _) -> row.text("change", "login").text("user", user);
+      case AuthChange.Login login ->
+          row.text("change", login.isLogout() ? "logout" : "login").text("user", login.user());
     }
   }
 

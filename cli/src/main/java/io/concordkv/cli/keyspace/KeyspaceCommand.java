@@ -115,7 +115,7 @@ public final class KeyspaceCommand {
       }
       sites.addTo(settings);
       rateLimit.addTo(settings);
-      return tenant.addTo(settings).build();
+      return settings.build();
     }
   }
 
@@ -160,11 +160,7 @@ public final class KeyspaceCommand {
     public void run() {
       var created =
           tenant.create(
-              session(),
-              this::ofDefault,
-              name(),
-              shards != null,
-              access -> create(settings().toBuilder().mergeFrom(access).build()));
+              session(), this::ofDefault, name(), shards != null, () -> create(settings()));
       RateLimitOptions.check(settings(), created);
       if (format() == OutputFormat.SIMPLE) {
         out().line("Keyspace " + created.getName() + " created");
@@ -245,7 +241,6 @@ public final class KeyspaceCommand {
           changes
               ? keyspaces().alter(name(), settings)
               : moves ? keyspaces().place(name(), ids) : keyspaces().describe(name());
-      TenantOptions.checkClosed(settings, altered);
       RateLimitOptions.check(settings, altered);
       if (format() == OutputFormat.SIMPLE) {
         out().line("Keyspace " + altered.getName() + " altered");

@@ -8,12 +8,10 @@ import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.KeyspaceClient;
 import io.concordkv.proto.v1.Keyspace;
-import io.concordkv.proto.v1.KeyspaceSettings;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Stack;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -27,14 +25,6 @@ public final class TenantOptions {
   private static final String ASK = "\0";
 
   private static final int MAX_PASSWORD_BYTES = 72;
-
-  @Option(
-      names = "--closed",
-      arity = "0..1",
-      fallbackValue = "true",
-      paramLabel = "true|false",
-      description = "admit only the cluster's root until the keyspace has authentication")
-  private @Nullable Boolean closed;
 
   @Option(
       names = "--root-password",
@@ -64,10 +54,6 @@ public final class TenantOptions {
     }
   }
 
-  KeyspaceSettings.Builder addTo(KeyspaceSettings.Builder settings) {
-    return closed == null ? settings : settings.setClosed(closed);
-  }
-
   boolean setsRoot() {
     return rootPassword != null;
   }
@@ -76,10 +62,6 @@ public final class TenantOptions {
   @Nullable String rootPassword(CommandSession session, String keyspace) {
     if (rootPassword == null) {
       return null;
-    }
-    if (closed != null && !closed) {
-      throw new CommandFailure(
-          ExitCode.BAD_ARGUMENTS, "--root-password closes the keyspace: omit --closed=false");
     }
     var password =
         switch (rootPassword) {
@@ -97,24 +79,19 @@ public final class TenantOptions {
   }
 
   /// Creates a keyspace with its root user. Without a root password, it explains the access rules.
-  ///
-  /// @param create gets the settings of these options
   public Keyspace create(
       CommandSession session,
       Supplier<ConcordClient> cluster,
       String name,
       boolean sharded,
-      Function<KeyspaceSettings, Keyspace> create) {
+      Supplier<Keyspace> create) {
     if (sharded && setsRoot()) {
       throw new CommandFailure(
           ExitCode.BAD_ARGUMENTS,
           "a sharded keyspace has no root of its own: omit --root-password");
     }
     var password = rootPassword(session, name);
-    var wanted = addTo(KeyspaceSettings.newBuilder());
-    var settings = (password == null ? wanted : wanted.setClosed(true)).build();
-    var created = create.apply(settings);
-    checkClosed(settings, created);
+    var created = create.get();
     if (password != null) {
       setFirstRoot(cluster.get().keyspaces(), name, password);
     } else {
@@ -123,26 +100,14 @@ public final class TenantOptions {
     return created;
   }
 
-  /// Fails if the member has ignored the setting `closed`.
-  static void checkClosed(KeyspaceSettings wanted, Keyspace result) {
-    if (wanted.hasClosed() && wanted.getClosed() != result.getSettings().getClosed()) {
-      throw new CommandFailure(
-          ExitCode.ERROR,
-          wanted.getClosed()
-              ? "keyspace %s exists, but is open: the member runs an older release. Upgrade all members, then run  concord keyspace alter %1$s --closed"
-                  .formatted(result.getName())
-              : "a sharded keyspace is always closed: it has no users of its own");
-    }
-  }
-
-  /// Gives a new closed keyspace its root.
+  /// Gives a new keyspace its root.
   private static void setFirstRoot(KeyspaceClient keyspaces, String name, String password) {
     try {
       var _ = keyspaces.resetRoot(name, password);
     } catch (ClientException e) {
       throw new CommandFailure(
           ExitCode.ERROR,
-          "keyspace %s is created and closed, but may lack its root (%s). Run  concord keyspace alter %1$s --root-password"
+          "keyspace %s is created, but may lack its root (%s). Run  concord keyspace alter %1$s --root-password"
               .formatted(name, e.getMessage()));
     }
   }
@@ -155,24 +120,12 @@ public final class TenantOptions {
     }
   }
 
-  /// Prints whether a new keyspace without a root is open or closed.
+  /// Explains why a new keyspace without a root rejects the applications.
   private static void explainAccess(ConcordClient cluster, Keyspace created, PrintStream err) {
-    if (created.hasPartitioning()) {
-      return;
-    }
-    boolean users = cluster.auth().status().getEnabled();
-    var next =
-        "Give it a root with  concord keyspace alter %s --root-password"
-            .formatted(created.getName());
-    if (created.getSettings().getClosed()) {
+    if (!created.hasPartitioning() && cluster.auth().status().getEnabled()) {
       err.println(
-          users
-              ? "The keyspace is closed: only the cluster's root can use it. " + next
-              : "warning: every client can use the keyspace until the default keyspace has authentication");
-    } else if (users) {
-      err.println(
-          "warning: the keyspace is open: every client can use it, and can make itself its root. "
-              + next);
+          "The keyspace is closed: only the cluster's root can use it. Give it a root with  concord keyspace alter %s --root-password"
+              .formatted(created.getName()));
     }
   }
 }

@@ -89,7 +89,7 @@ record TenantReadiness(CertificateBinding binding, List<String> endpoints, List<
     var user = ShownText.of(checked.getBinding().getUser());
     if (!checked.getAuthentication()) {
       return List.of(
-          "The keyspace has no authentication. Unless it is closed, any client can read and write it. Run  concord keyspace alter %s --root-password"
+          "The keyspace has no authentication, so the certificate names no user. Run  concord keyspace alter %s --root-password"
               .formatted(keyspace));
     } else if (!checked.getUserExists()) {
       return List.of(

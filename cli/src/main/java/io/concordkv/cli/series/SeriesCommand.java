@@ -96,10 +96,7 @@ public final class SeriesCommand {
               this::cluster,
               name,
               shards > 0,
-              access -> {
-                if (access.hasClosed()) {
-                  request.setClosed(access.getClosed());
-                }
+              () -> {
                 created.mergeFrom(ofDefault().create(request.build()));
                 return cluster().keyspaces().describe(name);
               });

@@ -34,7 +34,7 @@ final class SwitchShadowCommand extends ShadowCommands.Moving {
         && !status.getAuthEnabled()
         && UserListing.requiresLogin(keyspace.options())) {
       throw ShadowObstacle.unchanged(
-          "the keyspace is closed, so the clients of etcd could not use it. Give it users, or open it with `concord keyspace alter`");
+          "the keyspace admits only the cluster's root, so the clients of etcd could not use it. Give it users with `concord keyspace alter NAME --root-password`");
     }
     try (var probes = new EtcdProbes(keyspace.options().tls())) {
       request.switchOver(patience, probes::probe);

@@ -153,9 +153,7 @@ public final class StandbyCommand {
         description = "store the data of an encrypted primary without encryption")
     private boolean plain;
 
-    @Option(
-        names = "--allow-open",
-        description = "let the copy turn authentication off, or open closed keyspaces")
+    @Option(names = "--allow-open", description = "let the copy turn authentication off")
     private boolean allowOpen;
 
     @Override

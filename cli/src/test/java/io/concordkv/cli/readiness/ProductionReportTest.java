@@ -152,7 +152,7 @@ final class ProductionReportTest {
     cluster.getMembersBuilder(0).getReportBuilder().clearSettings();
     cluster.getMembersBuilder(1).setReport(report(List.of("--force-new-cluster")));
     cluster.getMembersBuilder(2).clearReport();
-    expect(ProductionCheck.SAFEGUARDS, FAILED, "on n2. Not checked: n3, n1.");
+    expect(ProductionCheck.SAFEGUARDS, FAILED, "other members. Not checked: n3, n1.");
   }
 
   @Test

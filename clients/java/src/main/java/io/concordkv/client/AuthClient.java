@@ -70,8 +70,8 @@ public final class AuthClient {
 
   /// Turns authentication off. Users and roles are kept.
   ///
-  /// @throws ClientException.Rejected with `KEYSPACE_KEEPS_USERS` in a closed keyspace, or with
-  ///   `TENANTS_NEED_AUTH` while tenants depend on it
+  /// @throws ClientException.Rejected with `KEYSPACE_KEEPS_USERS` in a keyspace that `default`
+  ///   protects, or with `TENANTS_NEED_AUTH` while tenants depend on it
   public AuthDisableResponse disable() {
     return calls.awaitWrite(
         AuthGrpc.getAuthDisableMethod(), AuthDisableRequest.getDefaultInstance());

@@ -166,7 +166,7 @@ public final class KeyspaceClient {
   }
 
   /// Sets the password of the user `root` of a keyspace, enables authentication there, and ends all
-  /// its tokens. The keyspace is closed from then on. It takes the root of the cluster.
+  /// its tokens. It takes the root of the cluster.
   ///
   /// @return the other users of the keyspace with the role `root`, who keep their passwords
   public List<String> resetRoot(String name, String password) {
@@ -174,8 +174,8 @@ public final class KeyspaceClient {
     return calls.awaitWrite(KeyspacesGrpc.getResetRootMethod(), request).getOtherRootsList();
   }
 
-  /// Creates a closed keyspace, and binds a certificate to its user `root`, which [#resetRoot]
-  /// creates. It changes nothing if the certificate is bound to that keyspace already.
+  /// Creates a keyspace, and binds a certificate to its user `root`, which [#resetRoot] creates. It
+  /// changes nothing if the certificate is bound to that keyspace already.
   public CertificateBinding createTenant(CreateTenantRequest request) {
     return calls.awaitWrite(TenantsGrpc.getCreateMethod(), request).getBinding();
   }

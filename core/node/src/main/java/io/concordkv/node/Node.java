@@ -421,11 +421,6 @@ public final class Node {
     return journals;
   }
 
-  /// Sets whether restored keyspaces are closed while `default` has authentication.
-  public void closeRestoredKeyspaces(boolean close) {
-    journals.closeNewKeyspaces(close);
-  }
-
   /// The cluster as a primary or as a standby.
   public Standby standby() {
     return pair;

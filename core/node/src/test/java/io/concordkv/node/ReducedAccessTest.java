@@ -324,9 +324,7 @@ final class ReducedAccessTest {
       if (login.is("SIGNED")) {
         users.access().verifyTokens(signed::get);
       }
-      if (!login.is("EXTERNAL")) {
-        users.access().streams().includeLocalUsers();
-      }
+      if (!login.is("EXTERNAL")) {}
       change(new AuthChange.ResetRoot(PasswordHash.NONE));
     }
 

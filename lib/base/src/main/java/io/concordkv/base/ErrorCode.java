@@ -285,8 +285,16 @@ public enum ErrorCode {
           + " --root-password`"),
   KEYSPACE_KEEPS_USERS(
       Kind.FAILED_PRECONDITION,
-      "concordkv: a closed keyspace keeps its authentication. The cluster's root can open it with"
-          + " `concord keyspace alter NAME --closed=false`"),
+      "concordkv: a keyspace keeps its authentication while the default keyspace has one. Grant"
+          + " its users the permissions that they need"),
+  NO_SESSION(
+      Kind.FAILED_PRECONDITION,
+      "concordkv: only the token of a session can log out. To end a signed token early, change the"
+          + " user's password"),
+  KEYSPACE_CANNOT_OPEN(
+      Kind.INVALID_ARGUMENT,
+      "concordkv: the authentication of the default keyspace protects all keyspaces. Omit `closed`,"
+          + " and give the keyspace users or a tenant certificate"),
   KEYSPACE_HAS_CLUSTER_USERS(
       Kind.FAILED_PRECONDITION,
       "concordkv: the default keyspace and sharded keyspaces have the users of the cluster: use"

@@ -32,7 +32,6 @@ final class AuthSettings {
         ttl(settings),
         jwt(settings.text(ServerSetting.AUTH_TOKEN), settings.origin(ServerSetting.AUTH_TOKEN)),
         PluginOptions.authenticators(settings, plugins),
-        true,
         required);
   }
 

@@ -15,10 +15,7 @@ import java.util.regex.Pattern;
 ///
 /// @param domain host names below it select a keyspace; empty: none do
 /// @param listen addresses that select a keyspace
-/// @param closeNew whether new keyspaces are closed while the default one has authentication
-/// @param exclusivePorts whether each address in `listen` refuses all other keyspaces
-public record KeyspaceOptions(
-    String domain, List<Address> listen, boolean closeNew, boolean exclusivePorts) {
+public record KeyspaceOptions(String domain, List<Address> listen) {
   private static final Pattern DOMAIN =
       Pattern.compile("[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*");
 
@@ -50,12 +47,12 @@ public record KeyspaceOptions(
       }
       listen.add(new Address(name, ListenUrl.parse(part.substring(equals + 1), origin)));
     }
-    return new KeyspaceOptions(domain, listen, true, true);
+    return new KeyspaceOptions(domain, listen);
   }
 
   /// @param dialing for connections to the client addresses of other members
   public KeyspaceRules rules(TlsSettings dialing) {
-    return new KeyspaceRules(domain, dialing, closeNew, exclusivePorts);
+    return new KeyspaceRules(domain, dialing);
   }
 
   List<ListenUrl> urls() {

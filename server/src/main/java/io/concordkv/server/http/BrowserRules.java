@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// 3. The page came from this server. Without TLS, the host must be a known one: the owner of any
 ///    other name can point it at this server after the page has loaded (DNS rebinding).
 ///
-/// @param origins the setting `--cors`; empty or `*`: all. `none` is the origin of no page
+/// @param origins the setting `--cors`, where `*` permits all. `none` is the origin of no page
 /// @param hosts accepted values of the header `Host` on connections without TLS; empty or `*`: all
 /// @param domain the domain of host names that select a keyspace; may be empty
 /// @param advertised whether a host, in lower case, is in the client URL of a member
@@ -34,7 +34,7 @@ public record BrowserRules(
   ///
   /// @param ofEtcd whether etcd has the path of the request, too
   String allowedOrigin(String origin, boolean ofEtcd) {
-    if (ofEtcd && isAll(origins)) {
+    if (ofEtcd && origins.contains(ANY)) {
       return ANY;
     }
     var wanted = canonical(origin);

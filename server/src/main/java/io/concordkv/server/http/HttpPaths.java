@@ -1,19 +1,12 @@
 package io.concordkv.server.http;
 
-import io.concordkv.base.ConcordException;
 import io.concordkv.base.budget.MemoryAccount;
 import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.node.Node;
-import io.concordkv.node.api.Answer;
-import io.concordkv.node.api.NodeStatus;
-import io.concordkv.node.api.Reply;
 import io.concordkv.server.arrival.ArrivalMemory;
 import io.concordkv.server.feature.ServerFeature;
 import io.concordkv.server.gateway.JsonGateway;
-import io.concordkv.server.health.SharedRuns;
-import io.concordkv.server.metrics.MetricsPage;
-import io.concordkv.server.prometheus.RemoteStorage;
 import io.concordkv.server.wire.ApiLevel;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,9 +16,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Routes HTTP paths to their handlers. A response may come from any thread.
 public final class HttpPaths {
-  private static final String METRICS_TYPE =
-      "text/plain; version=0.0.4; charset=utf-8; escaping=underscores";
-
   /// The optional paths of a port.
   ///
   /// @param profiling whether `/debug/pprof` explains how to profile this server
@@ -60,7 +50,7 @@ public final class HttpPaths {
       String owner,
       Node node,
       HealthChecks checks,
-      MetricsPage metrics,
+      MetricsPath metrics,
       BrowserRules rules,
       Switches switches,
       @Nullable JsonGateway gateway,
@@ -71,10 +61,7 @@ public final class HttpPaths {
     this.owner = owner;
     memory = node.memory();
     this.rules = rules;
-    var scrapes =
-        new SharedRuns<HttpAnswer>(
-            (_, then) -> metrics(node, metrics, then), HttpAnswer.tooManyRequests());
-    routes.add(new Route("/metrics", (_, path, then) -> scrapes.run(path, then)));
+    routes.add(new Route("/metrics", (request, _, then) -> metrics.answer(request, then)));
     add(
         "/version",
         (method, _) ->
@@ -87,36 +74,6 @@ public final class HttpPaths {
       add("/console", (method, _) -> HttpFront.redirect(method, "console/"));
     }
     this.front = front(gateway, ofKeyspace(checks));
-  }
-
-  /// @deprecated give the features of the server
-  @Deprecated
-  public HttpPaths(
-      String owner,
-      Node node,
-      HealthChecks checks,
-      MetricsPage metrics,
-      BrowserRules rules,
-      Switches switches,
-      @Nullable JsonGateway gateway,
-      ArrivalMemory arrivals) {
-    this(
-        owner,
-        node,
-        checks,
-        metrics,
-        rules,
-        switches,
-        gateway,
-        arrivals,
-        List.of(new OnlyPrometheus(new RemoteStorage())));
-  }
-
-  private record OnlyPrometheus(RemoteStorage remote) implements ServerFeature {
-    @Override
-    public List<HttpCalls> httpCalls() {
-      return List.of(remote.ofKeyspace());
-    }
   }
 
   /// Adds a route whose answer follows at once from the method and the path.
@@ -139,16 +96,6 @@ public final class HttpPaths {
         gateway,
         paths,
         features.stream().flatMap(each -> each.httpCalls().stream()).toList());
-  }
-
-  /// @deprecated the paths of Prometheus belong to the feature for time series
-  @Deprecated
-  public RemoteStorage remoteStorage() {
-    return features.stream()
-        .filter(OnlyPrometheus.class::isInstance)
-        .map(each -> ((OnlyPrometheus) each).remote)
-        .findFirst()
-        .orElseThrow();
   }
 
   /// The memory of requests that have not arrived completely.
@@ -177,32 +124,5 @@ public final class HttpPaths {
       }
       checks.answer(request.method().name(), path, query.parameters(), then);
     };
-  }
-
-  /// Reads the state of the node on its loop, and writes the text elsewhere.
-  private static void metrics(Node node, MetricsPage metrics, Consumer<HttpAnswer> then) {
-    node.defaultShard()
-        .status(
-            new Reply<>() {
-              @Override
-              public void done(Answer<NodeStatus> answer) {
-                var text = metrics.read(answer);
-                var _ =
-                    Thread.startVirtualThread(() -> {
-                      // Later scrapes wait for this answer.
-                      var page = HttpAnswer.error(500, "the metrics failed: see the log");
-                      try {
-                        page = HttpAnswer.text(text.get()).with("Content-Type", METRICS_TYPE);
-                      } finally {
-                        then.accept(page);
-                      }
-                    });
-              }
-
-              @Override
-              public void failed(ConcordException error) {
-                then.accept(HttpAnswer.error(503, error.code().message()));
-              }
-            });
   }
 }

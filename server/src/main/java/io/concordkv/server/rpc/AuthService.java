@@ -40,6 +40,7 @@ import io.concordkv.server.spec.EtcdMethods;
 import io.concordkv.server.wire.AnswerHeaders;
 import io.concordkv.server.wire.RoleMessages;
 import io.grpc.ServerServiceDefinition;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /// Users, roles and permissions. [LoginCalls] has the calls with passwords.
@@ -48,7 +49,11 @@ final class AuthService {
   private final UserAccounts accounts;
   private final LoginCalls logins;
 
-  AuthService(UserAccounts accounts, LoginCalls logins) {
+  /// Runs its task when `auth enable` has taken effect on all members.
+  private final Consumer<Runnable> whenEnforced;
+
+  AuthService(UserAccounts accounts, LoginCalls logins, Consumer<Runnable> whenEnforced) {
+    this.whenEnforced = whenEnforced;
     this.accounts = accounts;
     this.logins = logins;
   }
@@ -89,10 +94,12 @@ final class AuthService {
   }
 
   private void enable(AuthEnableRequest request, UnaryCall<AuthEnableResponse> call) {
-    change(
+    accounts.change(
         new AuthChange.Enable(),
-        call,
-        header -> AuthEnableResponse.newBuilder().setHeader(header).build());
+        call.handle(header -> {
+          var response = AuthEnableResponse.newBuilder().setHeader(AnswerHeaders.of(header));
+          whenEnforced.accept(() -> call.answer(response.build()));
+        }));
   }
 
   private void disable(AuthDisableRequest request, UnaryCall<AuthDisableResponse> call) {

@@ -6,7 +6,6 @@ import io.concordkv.node.Node;
 import io.concordkv.node.cluster.ShardRange;
 import io.concordkv.node.cluster.ShardRouter;
 import io.concordkv.node.command.WriteKey;
-import io.concordkv.plugin.host.PluginDirectory;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;
 import io.concordkv.proto.etcdserverpb.ClusterGrpc;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
@@ -26,9 +25,8 @@ import io.concordkv.proto.v3electionpb.ElectionGrpc;
 import io.concordkv.proto.v3lockpb.LockGrpc;
 import io.concordkv.server.audit.AuditLog;
 import io.concordkv.server.auth.AuthOptions;
-import io.concordkv.server.backup.BackupService;
 import io.concordkv.server.call.AuditedCalls;
-import io.concordkv.server.call.CallObserver;
+import io.concordkv.server.call.ClusterAuthentication;
 import io.concordkv.server.call.LeaderRule;
 import io.concordkv.server.call.MemberTypeRule;
 import io.concordkv.server.call.OpenStreams;
@@ -36,24 +34,18 @@ import io.concordkv.server.call.PermissionRule;
 import io.concordkv.server.call.ProcessLimits;
 import io.concordkv.server.call.ReceivedMessage;
 import io.concordkv.server.call.RefusedCalls;
-import io.concordkv.server.call.RequestParser;
 import io.concordkv.server.call.ScopedServices;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.SlowCalls;
 import io.concordkv.server.call.TenantAccess;
 import io.concordkv.server.call.UnknownMethods;
 import io.concordkv.server.call.WaitingCalls;
-import io.concordkv.server.clients.OpenClients;
-import io.concordkv.server.copy.JournalService;
-import io.concordkv.server.copy.ProtectedTenants;
 import io.concordkv.server.feature.ServerContext;
 import io.concordkv.server.feature.ServerFeature;
 import io.concordkv.server.feature.ServiceScope;
 import io.concordkv.server.health.StoreHealth;
-import io.concordkv.server.inspection.InspectionCalls;
 import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.KeyspaceLocation;
-import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.keyspace.KeyspaceSelector;
 import io.concordkv.server.keyspace.MemberHeader;
 import io.concordkv.server.keyspace.ShardName;
@@ -66,13 +58,10 @@ import io.concordkv.server.sharded.ShardAccess;
 import io.concordkv.server.sharded.ShardedCalls;
 import io.concordkv.server.sharded.ShardedRoles;
 import io.concordkv.server.sharded.ShardedRules;
-import io.concordkv.server.site.StandbyService;
 import io.concordkv.server.spec.EtcdMethods;
 import io.concordkv.server.store.KeyspaceCalls;
 import io.concordkv.server.store.StoreGateway;
-import io.concordkv.server.trace.CallTracer;
 import io.concordkv.server.wire.RequestLimits;
-import io.concordkv.server.wire.SlowCallRules;
 import io.grpc.HandlerRegistry;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptors;
@@ -107,7 +96,6 @@ public final class EtcdServices implements KeyspaceStreams {
   private final Shared shared;
   private final Node node;
   private final List<ServerServiceDefinition> definitions;
-  private volatile boolean closeNew;
 
   /// Adds checks that all calls of a keyspace need.
   private interface Guard {
@@ -120,62 +108,9 @@ public final class EtcdServices implements KeyspaceStreams {
       List<ServerFeature> features,
       KnownValidators validators,
       ProcessLimits process,
+      ClusterAuthentication protection,
       StoreGateway gateway,
       BlockReruns reruns) {}
-
-  /// @deprecated give the features of the server
-  @Deprecated
-  public EtcdServices(
-      Node node,
-      HostedKeyspaces keyspaces,
-      KeyspaceMethods methods,
-      RequestLimits limits,
-      AuthOptions auth,
-      SlowCallRules slowCalls,
-      CallObserver observer,
-      @Nullable AuditLog audit,
-      InspectionCalls inspection,
-      OpenClients clients) {
-    this(
-        node,
-        keyspaces,
-        methods,
-        DeclaredServices.none(new KnownValidators(node, PluginDirectory.of(""))),
-        limits,
-        auth,
-        slowCalls,
-        observer,
-        audit,
-        inspection,
-        clients);
-  }
-
-  /// @deprecated give the features of the server
-  @Deprecated
-  public EtcdServices(
-      Node node,
-      HostedKeyspaces keyspaces,
-      KeyspaceMethods methods,
-      DeclaredServices declared,
-      RequestLimits limits,
-      AuthOptions auth,
-      SlowCallRules slowCalls,
-      CallObserver observer,
-      @Nullable AuditLog audit,
-      InspectionCalls inspection,
-      OpenClients clients) {
-    this(
-        new ServerContext(node, keyspaces, methods, clients, limits, audit),
-        List.of(
-            declared,
-            inspection,
-            new JournalService(node),
-            new StandbyService(node.standby(), new ProtectedTenants(node)::admit),
-            new BackupService(node)),
-        declared.validators(),
-        auth,
-        ProcessLimits.of(node.memory(), auth, slowCalls, observer, CallTracer.OFF, clients));
-  }
 
   /// The services of the default keyspace.
   ///
@@ -185,6 +120,7 @@ public final class EtcdServices implements KeyspaceStreams {
       List<ServerFeature> features,
       KnownValidators validators,
       AuthOptions auth,
+      ClusterAuthentication protection,
       ProcessLimits process) {
     this(
         new Shared(
@@ -192,10 +128,12 @@ public final class EtcdServices implements KeyspaceStreams {
             features,
             validators,
             process,
+            protection,
             new StoreGateway(
                 server.node().transactions(),
                 server.keyspaces(),
                 server.methods(),
+                protection,
                 server.limits()),
             new BlockReruns(System::nanoTime)),
         server.node().defaultShard(),
@@ -249,9 +187,6 @@ public final class EtcdServices implements KeyspaceStreams {
     memberTypeRule = new MemberTypeRule(keyspace.isEmpty() ? store::observeMemberType : _ -> {});
     streams = new OpenStreams(leaderRule);
     store.access().expireSessionsAfter(auth.sessionTtl());
-    if (auth.endRevokedStreams()) {
-      store.access().streams().includeLocalUsers();
-    }
     if (auth.jwt() != null) {
       store.access().verifyTokens(auth.jwt());
     }
@@ -283,7 +218,11 @@ public final class EtcdServices implements KeyspaceStreams {
         List.of(
             new LockService(waits).bind(service(LockGrpc.SERVICE_NAME)),
             new ElectionService(waits).bind(service(ElectionGrpc.SERVICE_NAME)),
-            new AuthService(store.accounts(), logins).bind(service(AuthGrpc.SERVICE_NAME)),
+            new AuthService(
+                    store.accounts(),
+                    logins,
+                    tenant == null ? shared.protection::afterLeases : Runnable::run)
+                .bind(service(AuthGrpc.SERVICE_NAME)),
             new MaintenanceService(store, limits, streams)
                 .bind(scope.operatorService(MaintenanceGrpc.SERVICE_NAME)),
             new StoreService(
@@ -335,7 +274,6 @@ public final class EtcdServices implements KeyspaceStreams {
                 node.placement(),
                 keyspaces,
                 gateway.methods(),
-                () -> closeNew,
                 node.defaultShard().access())
             .bind(service(KeyspacesGrpc.SERVICE_NAME)),
         new PlacementService(node.placement(), node.splits())
@@ -344,28 +282,13 @@ public final class EtcdServices implements KeyspaceStreams {
             .bind(service(SnapshotsGrpc.SERVICE_NAME)));
   }
 
-  /// Sets whether new keyspaces are closed while the default keyspace has authentication. Call it
-  /// before the first call arrives.
-  public void closeNewKeyspaces(boolean close) {
-    closeNew = close;
-  }
-
-  /// @deprecated use the overload with `closed` set to false
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public EtcdServices ofKeyspace(String name, HostedShard store, KeyspaceMembers members) {
-    return ofKeyspace(name, store, false, members);
-  }
-
   /// Returns the services of another keyspace. They share the limits of this process. Services for
   /// the whole cluster refuse all calls.
-  ///
-  /// @param closed whether only the cluster's root may use the keyspace until it has authentication
-  public EtcdServices ofKeyspace(
-      String name, HostedShard store, boolean closed, KeyspaceMembers members) {
+  public EtcdServices ofKeyspace(String name, HostedShard store, KeyspaceMembers members) {
     var lifetime = new Lifetime(node.env().loop());
     var access =
-        new TenantAccess(lifetime, store.access(), node.defaultShard().access(), methods(), closed);
+        new TenantAccess(
+            lifetime, store.access(), node.defaultShard().access(), methods(), shared.protection);
     var reset =
         new RootReset(name, node.keyspaces(), store.accounts(), process.passwords())
             .bind(service(KeyspacesGrpc.SERVICE_NAME));
@@ -453,6 +376,7 @@ public final class EtcdServices implements KeyspaceStreams {
         permissionRule,
         named(AuthGrpc.SERVICE_NAME, definitions),
         node.defaultShard().access(),
+        shared.protection,
         keyspace);
   }
 
@@ -504,20 +428,6 @@ public final class EtcdServices implements KeyspaceStreams {
         definitions.stream()
             .map(definition -> definition.getServiceDescriptor().getName())
             .collect(Collectors.toSet()));
-  }
-
-  /// @deprecated the ports refuse each message above [RequestLimits#receiveBytes()]
-  @Deprecated
-  public int hardLimitBytes() {
-    return RequestParser.hardLimitBytes(limits.receiveBytes());
-  }
-
-  /// Whether a leader is known. The value may be slightly out of date.
-  ///
-  /// @deprecated the server does not use it
-  @Deprecated
-  public boolean hasLeader() {
-    return leaderRule.hasLeader();
   }
 
   /// Call it once per election timeout, always on the same thread. Ends streams that require a

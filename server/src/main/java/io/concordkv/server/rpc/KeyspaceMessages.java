@@ -43,8 +43,7 @@ final class KeyspaceMessages {
     if (settings.rateLimit().reportOnly()) {
       message.getSettingsBuilder().setRateLimitReportOnly(true);
     }
-    // Programs send settings back, or copy them. The value false would then open a keyspace.
-    if (settings.closed() || keyspace.isSharded()) {
+    if (keyspace.isTenant() || keyspace.isSharded()) {
       message.getSettingsBuilder().setClosed(true);
     }
     if (keyspace.isSharded()) {
@@ -127,6 +126,8 @@ final class KeyspaceMessages {
             && wanted.getRateLimit() <= RateLimit.MAX_CALLS_PER_SECOND;
     if (!valid) {
       throw new ConcordException(ErrorCode.BAD_SETTING);
+    } else if (wanted.hasClosed() && !wanted.getClosed()) {
+      throw new ConcordException(ErrorCode.KEYSPACE_CANNOT_OPEN);
     }
   }
 
@@ -146,9 +147,6 @@ final class KeyspaceMessages {
                     : limit.reportOnly()));
     if (wanted.hasTransactions()) {
       changed = changed.withTransactions(wanted.getTransactions());
-    }
-    if (wanted.hasClosed()) {
-      changed = changed.withClosed(wanted.getClosed());
     }
     return wanted.hasReplicas() ? changed.withReplicas(wanted.getReplicas()) : changed;
   }

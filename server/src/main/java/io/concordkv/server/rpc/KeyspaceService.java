@@ -47,7 +47,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -105,20 +104,16 @@ final class KeyspaceService {
   private final HostedKeyspaces hosted;
   private final ClusterPlacement placement;
   private final KeyspaceMethods methods;
-  private final BooleanSupplier closeNew;
   private final AccessControl users;
 
-  /// @param closeNew whether new keyspaces are closed while the default one has authentication
   KeyspaceService(
       KeyspaceChanges keyspaces,
       ClusterPlacement placement,
       HostedKeyspaces hosted,
       KeyspaceMethods methods,
-      BooleanSupplier closeNew,
       AccessControl users) {
     this.users = users;
     this.methods = methods;
-    this.closeNew = closeNew;
     this.keyspaces = keyspaces;
     this.placement = placement;
     this.hosted = hosted;
@@ -148,25 +143,20 @@ final class KeyspaceService {
             ? SiteMessages.changed(SitePolicy.NONE, wanted)
             : SitePolicy.NONE;
     if (shards == 0 && !request.hasPartitioning()) {
-      // The caller has a name exactly if the default keyspace has authentication.
-      boolean closed = closeNew.getAsBoolean() && !call.principal().name().isEmpty();
-
       keyspaces.create(
           name,
-          KeyspaceMessages.changed(defaults.withClosed(closed), wanted),
+          KeyspaceMessages.changed(defaults.withClosed(!call.principal().name().isEmpty()), wanted),
           KeyspaceDescriptor.Partitioning.WHOLE,
           0,
           policy,
           reply);
     } else if (shards < 1 || shards > SplitPlans.MAX_SHARDS) {
       call.fail(ErrorCode.BAD_SHARD_COUNT);
-    } else if (wanted.hasClosed() && !wanted.getClosed()) {
-      call.fail(ErrorCode.KEYSPACE_HAS_CLUSTER_USERS);
     } else {
       // Without transactions, clients could change several keys together only within one shard.
       keyspaces.create(
           name,
-          KeyspaceMessages.changed(defaults.withTransactions(true), wanted).withClosed(false),
+          KeyspaceMessages.changed(defaults.withTransactions(true), wanted),
           KeyspaceMessages.partitioning(request.getPartitioning()),
           shards,
           policy,

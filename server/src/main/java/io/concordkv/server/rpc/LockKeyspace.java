@@ -87,7 +87,7 @@ final class LockKeyspace implements CoordinatedKeyspace {
   /// The replica that serves `name` on this member now; null: none.
   private @Nullable HostedShard replica() {
     return switch (server.keyspaces().find(name)) {
-      case KeyspaceLocation.Here(var store, _) -> store;
+      case KeyspaceLocation.Here(var store) -> store;
       case KeyspaceLocation.Part(var store, _) -> store;
       case null, default -> isDefault() ? server.node().defaultShard() : null;
     };

@@ -26,6 +26,7 @@ import io.concordkv.server.plugin.ExternalLoginCall;
 import io.concordkv.server.spec.EtcdMethods;
 import io.concordkv.server.wire.AnswerHeaders;
 import io.concordkv.server.wire.ErrorStatuses;
+import io.grpc.Metadata;
 import io.grpc.Status;
 import java.security.SecureRandom;
 import java.util.Arrays;
@@ -42,6 +43,10 @@ final class LoginCalls {
 
   private static final int SECRET_LETTERS = 16;
   private static final String LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
+
+  /// Asks for the token of a session, which a logout can end, also if the member signs tokens.
+  private static final Metadata.Key<String> REVOCABLE =
+      Metadata.Key.of("concord-revocable-token", Metadata.ASCII_STRING_MARSHALLER);
 
   private static final Status VERIFY_ONLY =
       Status.UNKNOWN.withDescription("auth: token signing attempted with verify-only key");
@@ -136,11 +141,12 @@ final class LoginCalls {
         var token = jwt.issue(login);
         if (token == null) {
           fail(VERIFY_ONLY);
-        } else {
+          return;
+        } else if (!call.headers().containsKey(REVOCABLE)) {
           Arrays.fill(password, (byte) 0);
           call.answer(answer(login.header(), token));
+          return;
         }
-        return;
       }
       accounts.login(
           login,

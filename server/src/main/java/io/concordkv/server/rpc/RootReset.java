@@ -17,7 +17,7 @@ import io.grpc.Status;
 /// Sets the password of the root of a keyspace, at a member with a replica. [KeyspaceService] sends
 /// the call there.
 ///
-/// The keyspace becomes closed first. This proves that all members know the command of the reset.
+/// It first stores the flag `closed`, which proves that all members know the command of the reset.
 final class RootReset {
   private static final Status BAD_PASSWORD =
       Status.INVALID_ARGUMENT.withDescription(
@@ -61,10 +61,8 @@ final class RootReset {
           var known = map.keyspace(keyspace);
           if (known != null && known.settings().closed()) {
             apply(hash, call);
-          } else if (isClusterRoot(call)) {
-            keyspaces.markClosed(keyspace, call.handle(_ -> apply(hash, call)));
           } else {
-            call.fail(ErrorCode.NO_CLUSTER_ROOT);
+            keyspaces.markClosed(keyspace, call.handle(_ -> apply(hash, call)));
           }
         }));
   }

@@ -98,7 +98,7 @@ public final class ShadowService implements ServerFeature {
     var keyspace = keyspaces.map().keyspace(name);
     var pair = node.defaultShard().stateMachine().copies().pair();
     return ShadowMessages.status(state).toBuilder()
-        .setClosed(keyspace != null && keyspace.settings().closed())
+        .setClosed(keyspace != null && keyspace.isTenant())
         .setHasStandby(pair.role() != PairRole.ALONE)
         .build();
   }

@@ -149,8 +149,7 @@ final class CheckOrderIT {
   }
 
   private static LiveServer open(Path directory, boolean requireAuth) {
-    var auth =
-        new AuthOptions(4, AuthOptions.DEFAULT.sessionTtl(), null, Map.of(), false, requireAuth);
+    var auth = new AuthOptions(4, AuthOptions.DEFAULT.sessionTtl(), null, Map.of(), requireAuth);
     var quota = BackgroundLimits.builder().quotaBytes(QUOTA_BYTES).build();
     var node = NodeConfig.DEFAULT.toBuilder().background(quota).build();
     return LiveServer.open(directory, node, config -> config.auth(auth));

@@ -11,59 +11,24 @@ import org.jspecify.annotations.Nullable;
 /// @param sessionTtl time after which an unused session ends
 /// @param jwt signed tokens in place of sessions; null: sessions
 /// @param external the systems that check the logins of users with a slash, by the part before it
-/// @param endRevokedStreams whether the watches of local users end with their access
 /// @param required whether only the certificate of root is served until authentication is enabled
 public record AuthOptions(
     int bcryptCost,
     Duration sessionTtl,
     @Nullable JwtTokens jwt,
     Map<String, ExternalLogins> external,
-    boolean endRevokedStreams,
     boolean required) {
   public static final AuthOptions DEFAULT =
       new AuthOptions(PasswordHasher.DEFAULT_COST, UserSessions.DEFAULT_TTL, null);
 
-  /// Options with which a cluster without authentication serves all clients.
-  public AuthOptions(
-      int bcryptCost,
-      Duration sessionTtl,
-      @Nullable JwtTokens jwt,
-      Map<String, ExternalLogins> external,
-      boolean endRevokedStreams) {
-    this(bcryptCost, sessionTtl, jwt, external, endRevokedStreams, false);
-  }
-
-  /// Options with which the watches of local users continue, as in etcd.
-  public AuthOptions(
-      int bcryptCost,
-      Duration sessionTtl,
-      @Nullable JwtTokens jwt,
-      Map<String, ExternalLogins> external) {
-    this(bcryptCost, sessionTtl, jwt, external, false);
-  }
-
   /// Options for local users only.
   public AuthOptions(int bcryptCost, Duration sessionTtl, @Nullable JwtTokens jwt) {
-    this(bcryptCost, sessionTtl, jwt, Map.of());
+    this(bcryptCost, sessionTtl, jwt, Map.of(), false);
   }
 
   /// The options for the users of a keyspace beside the default one.
   public AuthOptions ofKeyspace(TokenKeyspace keyspace) {
     return new AuthOptions(
-        bcryptCost,
-        sessionTtl,
-        jwt == null ? null : jwt.ofKeyspace(keyspace),
-        external,
-        endRevokedStreams,
-        required);
-  }
-
-  /// As [#ofKeyspace(TokenKeyspace)], for tokens that have the name alone.
-  ///
-  /// @deprecated use [#ofKeyspace(TokenKeyspace)]
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public AuthOptions ofKeyspace(String name) {
-    return ofKeyspace(TokenKeyspace.named(name));
+        bcryptCost, sessionTtl, jwt == null ? null : jwt.ofKeyspace(keyspace), external, required);
   }
 }

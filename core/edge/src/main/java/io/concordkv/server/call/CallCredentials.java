@@ -107,8 +107,7 @@ public final class CallCredentials {
       token = first(headers, AUTHORIZATION);
     }
     if (token != null) {
-      return new CallerCredentials.Token(
-          token.startsWith(BEARER) ? token.substring(BEARER.length()) : token);
+      return token(token);
     }
     var bound = ClientCertificate.binding(call);
     if (bound != null) {
@@ -116,6 +115,12 @@ public final class CallCredentials {
     }
     var user = headers.containsKey(PROXY) ? null : ClientCertificate.commonName(call);
     return user == null ? NONE : new CallerCredentials.Certificate(user);
+  }
+
+  /// Returns the token in the value of the header `authorization`.
+  public static CallerCredentials token(String header) {
+    return new CallerCredentials.Token(
+        header.startsWith(BEARER) ? header.substring(BEARER.length()) : header);
   }
 
   /// If the header has several values, the first one counts, as in etcd.

@@ -32,12 +32,13 @@ import java.util.function.Consumer;
 ///
 /// - It may save the keyspace, sum its folders, read the report of its shadow, and list and disarm
 ///   its alarms.
-/// - A closed keyspace without authentication admits nobody else. Its logins are those of the
-///   default keyspace.
-/// - A closed keyspace cannot disable authentication. So a replica that has seen it enabled needs
+/// - While `default` has authentication, a keyspace without its own admits nobody else. Its logins
+///   are then those of `default`.
+/// - Such a keyspace cannot disable its authentication. So a replica that has seen it enabled needs
 ///   no further check, however far it is behind.
 public final class TenantAccess {
   private static final String LOGIN = AuthGrpc.getAuthenticateMethod().getFullMethodName();
+  private static final String ENABLE = AuthGrpc.getAuthEnableMethod().getFullMethodName();
   private static final String DISABLE = AuthGrpc.getAuthDisableMethod().getFullMethodName();
   private static final String SAVE = MaintenanceGrpc.getSnapshotMethod().getFullMethodName();
 
@@ -50,17 +51,10 @@ public final class TenantAccess {
   private final AccessControl own;
   private final AccessControl cluster;
   private final LocalMethods defaults;
-  private final boolean closed;
+  private final ClusterAuthentication protection;
 
   /// Written by the node's loop, read by any thread.
   private volatile boolean enforced;
-
-  /// @deprecated use the constructor with a [Lifetime]; this one observes `own` for ever
-  @Deprecated
-  public TenantAccess(
-      AccessControl own, AccessControl cluster, LocalMethods defaults, boolean closed) {
-    this(own::observe, own, cluster, defaults, closed);
-  }
 
   /// @param lifetime that of the guarded services
   /// @param own checks the users of the keyspace
@@ -71,21 +65,12 @@ public final class TenantAccess {
       AccessControl own,
       AccessControl cluster,
       LocalMethods defaults,
-      boolean closed) {
-    this(observer -> own.observe(lifetime, observer), own, cluster, defaults, closed);
-  }
-
-  private TenantAccess(
-      Consumer<Consumer<Boolean>> observe,
-      AccessControl own,
-      AccessControl cluster,
-      LocalMethods defaults,
-      boolean closed) {
+      ClusterAuthentication protection) {
     this.own = own;
     this.cluster = cluster;
     this.defaults = defaults;
-    this.closed = closed;
-    observe.accept(now -> enforced = now);
+    this.protection = protection;
+    own.observe(lifetime, now -> enforced = now);
   }
 
   /// Returns a service of the keyspace with these rules. Only a certificate that is bound to the
@@ -108,8 +93,7 @@ public final class TenantAccess {
   private <Q, A> ServerMethodDefinition<Q, A> guard(
       ServerMethodDefinition<Q, A> method, ServerCallHandler<?, ?> save) {
     var name = method.getMethodDescriptor().getFullMethodName();
-    var handler =
-        closed ? closed(name, method.getServerCallHandler()) : method.getServerCallHandler();
+    var handler = protect(method);
     if (OF_OPERATORS.contains(name)) {
       var either = orClusterRoot(handler, asOwnRoot(handler));
       return method.withServerCallHandler(
@@ -131,31 +115,57 @@ public final class TenantAccess {
     return (ServerCallHandler<Q, A>) handler;
   }
 
-  private <Q, A> ServerCallHandler<Q, A> closed(String method, ServerCallHandler<Q, A> usual) {
+  private <Q, A> ServerCallHandler<Q, A> protect(ServerMethodDefinition<Q, A> method) {
+    var name = method.getMethodDescriptor().getFullMethodName();
+    var usual = method.getServerCallHandler();
+    if (name.equals(DISABLE)) {
+      return byLatestState(
+          usual,
+          (call, headers) -> {
+            call.close(ErrorStatuses.of(ErrorCode.KEYSPACE_KEEPS_USERS), new Metadata());
+            return new ServerCall.Listener<>() {};
+          });
+    }
+    var closed = onlyClusterRoot(name, usual);
+    var withoutUsers =
+        protection.<Q, A>whenKnown(
+            (call, headers) -> (protection.isEnabled() ? closed : usual).startCall(call, headers));
+    // A member without a majority must not let a client become the root of the keyspace.
+    var guarded = name.equals(ENABLE) ? byLatestState(usual, closed) : withoutUsers;
+    return (call, headers) -> (enforced ? usual : guarded).startCall(call, headers);
+  }
+
+  /// Asks the quorum of `default` whether it has authentication, and starts one of the handlers.
+  private <Q, A> ServerCallHandler<Q, A> byLatestState(
+      ServerCallHandler<Q, A> without, ServerCallHandler<Q, A> with) {
     return (call, headers) -> {
       var late = new LateStart<>(call, headers);
-      if (method.equals(DISABLE)) {
-        late.refuse(new ConcordException(ErrorCode.KEYSPACE_KEEPS_USERS));
-      } else if (enforced) {
-        return usual.startCall(call, headers);
-      } else {
-        own.whetherEnforced(
-            late.check(headers, late::refuse),
-            hasUsers -> {
-              if (hasUsers) {
-                late.start(usual);
-              } else if (ClientCertificate.binding(call) != null) {
-                late.refuse(new ConcordException(ErrorCode.KEYSPACE_CLOSED));
-              } else if (method.equals(LOGIN)) {
-                late.start(
-                    same(Objects.requireNonNull(defaults.find(LOGIN)).getServerCallHandler()));
-              } else {
-                var check = late.check(headers, why -> late.refuse(explained(why)));
-                cluster.requireLatestRoot(
-                    check, () -> late.startAsCluster(whileRoot(check.caller(), usual)));
-              }
-            });
-      }
+      cluster.whetherEnforced(
+          late.check(headers, late::refuse), enabled -> late.start(enabled ? with : without));
+      return late.listener;
+    };
+  }
+
+  /// Admits the cluster's root, unless the keyspace has just enabled its own authentication.
+  private <Q, A> ServerCallHandler<Q, A> onlyClusterRoot(
+      String method, ServerCallHandler<Q, A> usual) {
+    return (call, headers) -> {
+      var late = new LateStart<>(call, headers);
+      own.whetherEnforced(
+          late.check(headers, late::refuse),
+          hasUsers -> {
+            if (hasUsers) {
+              late.start(usual);
+            } else if (ClientCertificate.binding(call) != null) {
+              late.refuse(new ConcordException(ErrorCode.KEYSPACE_CLOSED));
+            } else if (method.equals(LOGIN)) {
+              late.start(same(Objects.requireNonNull(defaults.find(LOGIN)).getServerCallHandler()));
+            } else {
+              var check = late.check(headers, why -> late.refuse(explained(why)));
+              cluster.requireLatestRoot(
+                  check, () -> late.startAsCluster(whileRoot(check.caller(), usual)));
+            }
+          });
       return late.listener;
     };
   }

@@ -56,7 +56,8 @@ public final class HostedKeyspaces implements MetricSource {
   // Only the loop uses these fields.
   private final List<Waiting> waiting = new ArrayList<>();
   private long version;
-  private boolean clusterHasUsers;
+
+  private volatile boolean clusterHasUsers;
 
   /// The shard map that `places` follows.
   private volatile ShardMap map = ShardMap.EMPTY;
@@ -152,9 +153,7 @@ public final class HostedKeyspaces implements MetricSource {
 
   private void followUsers(boolean enforced) {
     if (enforced && !clusterHasUsers) {
-      places.keySet().stream()
-          .filter(name -> mayBeClosed(ShardName.parse(name).keyspace()))
-          .forEach(revoked);
+      places.keySet().forEach(revoked);
     }
     clusterHasUsers = enforced;
   }
@@ -225,10 +224,7 @@ public final class HostedKeyspaces implements MetricSource {
               hosted -> new KeyspaceLocation.Part(hosted, range));
         }
       } else {
-        add(
-            name,
-            shards.getFirst(),
-            hosted -> new KeyspaceLocation.Here(hosted, keyspace.settings().closed()));
+        add(name, shards.getFirst(), KeyspaceLocation.Here::new);
       }
     }
 
@@ -307,7 +303,7 @@ public final class HostedKeyspaces implements MetricSource {
       return;
     }
     switch (places.get(name)) {
-      case KeyspaceLocation.Here(HostedShard shard, _) -> shard.whenReady(task);
+      case KeyspaceLocation.Here(HostedShard shard) -> shard.whenReady(task);
       case KeyspaceLocation.Part(HostedShard shard, _) -> shard.whenReady(task);
       case KeyspaceLocation.Sharded(var router) ->
           whenAllOpen(
@@ -449,12 +445,6 @@ public final class HostedKeyspaces implements MetricSource {
         : first;
   }
 
-  /// Whether a keyspace admits the cluster's root only, or is unknown.
-  public boolean mayBeClosed(String name) {
-    var keyspace = map.keyspace(name);
-    return keyspace == null || keyspace.settings().closed() || keyspace.isSharded();
-  }
-
   /// Returns the keyspace of the tokens that a replica issues and accepts.
   public TokenKeyspace tokensOf(String name, EtcdStore store) {
     var replica = replicas.get(name);
@@ -509,8 +499,13 @@ public final class HostedKeyspaces implements MetricSource {
     return replicas.values().stream().allMatch(replica -> replica.follows);
   }
 
-  /// Names the keyspaces whose replicas here know no leader; empty if all know one.
+  /// Names the keyspaces whose replicas here know no leader, or is empty if all know one. Clients
+  /// read it without a login, so it only counts the replicas if the cluster has authentication.
   public String remark() {
+    if (clusterHasUsers) {
+      int count = leaderless();
+      return count == 0 ? "" : "replicas without a leader: " + count;
+    }
     var names =
         replicas.entrySet().stream()
             .filter(each -> each.getValue().leader.get() == 0)

@@ -8,16 +8,7 @@ import java.util.List;
 /// Where the calls to a keyspace or to one of its shards are served, as a node knows it.
 public sealed interface KeyspaceLocation {
   /// This node has a replica.
-  ///
-  /// @param closed whether only the cluster's root may use the keyspace until it has authentication
-  record Here(HostedShard store, boolean closed) implements KeyspaceLocation {
-    /// @deprecated use the canonical constructor
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester")
-    public Here(HostedShard store) {
-      this(store, false);
-    }
-  }
+  record Here(HostedShard store) implements KeyspaceLocation {}
 
   /// Other nodes have the replicas.
   ///

@@ -8,14 +8,6 @@ import org.jspecify.annotations.Nullable;
 /// @param domain the domain of host names that select a keyspace; empty: host names select none
 /// @param tls for connections to the client addresses of other nodes with `https://`; null: the
 ///   authorities that this machine trusts
-/// @param closeNew whether new keyspaces are closed while the default keyspace has authentication
-/// @param exclusivePorts whether the listen address of a keyspace refuses all other keyspaces
-public record KeyspaceRules(
-    String domain, @Nullable TlsSettings tls, boolean closeNew, boolean exclusivePorts) {
+public record KeyspaceRules(String domain, @Nullable TlsSettings tls) {
   public static final KeyspaceRules DEFAULT = new KeyspaceRules("", null);
-
-  /// New keyspaces are open, and each listen address serves all keyspaces.
-  public KeyspaceRules(String domain, @Nullable TlsSettings tls) {
-    this(domain, tls, false, false);
-  }
 }

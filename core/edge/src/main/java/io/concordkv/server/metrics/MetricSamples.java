@@ -71,6 +71,16 @@ public final class MetricSamples {
     return all.computeIfAbsent(name, _ -> new Family<>(help, new HashMap<>())).points();
   }
 
+  /// Removes all samples that have this label.
+  void removeLabelled(String label) {
+    for (var families : List.of(gauges, counters, untyped, histograms)) {
+      families
+          .values()
+          .forEach(each -> each.points().keySet().removeIf(key -> key.contains(label)));
+      families.values().removeIf(each -> each.points().isEmpty());
+    }
+  }
+
   MetricSnapshots snapshots() {
     var all = new ArrayList<MetricSnapshot>();
     add(all, gauges, GaugeSnapshot::new);

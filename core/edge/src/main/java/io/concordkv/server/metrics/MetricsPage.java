@@ -83,7 +83,9 @@ public final class MetricsPage {
 
   /// Reads the state of the node. Call it on the loop of the node, with its status. The result
   /// writes the whole text, on any thread.
-  public Supplier<String> read(Answer<NodeStatus> answer) {
+  ///
+  /// @param withKeyspaces whether the text has the series with the label `keyspace`
+  public Supplier<String> read(Answer<NodeStatus> answer, boolean withKeyspaces) {
     var out = new MetricSamples();
     var status = answer.value();
     countLeader(status.leader() != 0);
@@ -124,6 +126,9 @@ public final class MetricsPage {
       member.collect(out, node.id(), members);
       ProcessMetrics.collect(out);
       sources.forEach(source -> source.collect(out));
+      if (!withKeyspaces) {
+        out.removeLabelled("keyspace");
+      }
       return EtcdNotation.write(out);
     };
   }

@@ -12,6 +12,7 @@ import io.concordkv.proto.health.HealthGrpc;
 import io.concordkv.proto.v3electionpb.ElectionGrpc;
 import io.concordkv.proto.v3lockpb.LockGrpc;
 import io.concordkv.server.auth.CallPermission;
+import io.concordkv.server.call.ClusterAuthentication;
 import io.concordkv.server.call.PermissionRule;
 import io.concordkv.server.call.ReceivedMessage;
 import io.concordkv.server.call.RefusedCalls;
@@ -33,7 +34,6 @@ import io.grpc.ServerServiceDefinition;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /// The rules for calls to a sharded keyspace and to its shards.
 ///
@@ -57,17 +57,9 @@ public final class ShardAccess {
 
   private final PermissionRule permissions;
   private final ServerServiceDefinition logins;
-  private final @Nullable AccessControl users;
+  private final AccessControl users;
+  private final ClusterAuthentication protection;
   private final String keyspace;
-
-  /// Admits only the role `root`.
-  ///
-  /// @deprecated use the constructor with users and a keyspace
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public ShardAccess(PermissionRule permissions, ServerServiceDefinition logins) {
-    this(permissions, logins, null, "");
-  }
 
   /// @param permissions those of the default keyspace
   /// @param logins the service `Auth` of the default keyspace
@@ -76,8 +68,10 @@ public final class ShardAccess {
   public ShardAccess(
       PermissionRule permissions,
       ServerServiceDefinition logins,
-      @Nullable AccessControl users,
+      AccessControl users,
+      ClusterAuthentication protection,
       String keyspace) {
+    this.protection = protection;
     this.permissions = permissions;
     this.logins = logins;
     this.users = users;
@@ -126,11 +120,17 @@ public final class ShardAccess {
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
         ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+      return protection
+          .<Q, A>whenKnown((_, _) -> admit(call, headers, next))
+          .startCall(call, headers);
+    }
+
+    private <Q, A> ServerCall.Listener<Q> admit(
+        ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
       var spec = MethodSpec.of(call.getMethodDescriptor());
       Function<Caller, ServerCallHandler<Q, A>> handler =
           caller -> spec.has(MethodTrait.WAITS) ? named(caller, next) : next;
-      var known = users;
-      if (known == null || !isForUsers(spec)) {
+      if (!isForUsers(spec)) {
         return permissions.guardFor(CallPermission.ROOT, handler).startCall(call, headers);
       }
       boolean writes =
@@ -139,7 +139,7 @@ public final class ShardAccess {
               && !spec.equals(EtcdMethods.OBSERVE);
       return permissions
           .guardWith(
-              (reply, start) -> known.requirePermissionIn(keyspace, writes, reply, start), handler)
+              (reply, start) -> users.requirePermissionIn(keyspace, writes, reply, start), handler)
           .startCall(call, headers);
     }
 

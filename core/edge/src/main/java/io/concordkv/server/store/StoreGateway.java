@@ -21,6 +21,7 @@ import io.concordkv.proto.v1.LockRequest;
 import io.concordkv.proto.v1.OpenTransaction;
 import io.concordkv.proto.v1.ReleaseRequest;
 import io.concordkv.proto.v1.StoreGrpc;
+import io.concordkv.server.call.ClusterAuthentication;
 import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.keyspace.KeyspaceShards;
@@ -59,6 +60,7 @@ public final class StoreGateway {
   private final Transactions transactions;
   private final HostedKeyspaces keyspaces;
   private final KeyspaceMethods methods;
+  private final ClusterAuthentication protection;
   private final RequestLimits limits;
 
   /// @param limits those of the part of one keyspace
@@ -66,7 +68,9 @@ public final class StoreGateway {
       Transactions transactions,
       HostedKeyspaces keyspaces,
       KeyspaceMethods methods,
+      ClusterAuthentication protection,
       RequestLimits limits) {
+    this.protection = protection;
     this.transactions = transactions;
     this.keyspaces = keyspaces;
     this.methods = methods;
@@ -106,20 +110,9 @@ public final class StoreGateway {
 
   /// Commits a request. `calls` ends with the user's call.
   ///
+  /// @param header the idempotency key in the call's header
   /// @param timeoutMillis the time until the client needs the answer
   /// @throws ConcordException if the request is invalid or exceeds a limit
-  /// @deprecated use the method with the key of the header
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public void commit(
-      CommitRequest request,
-      KeyspaceCalls calls,
-      long timeoutMillis,
-      Replies<CommitResponse> replies) {
-    commit(request, null, calls, timeoutMillis, replies);
-  }
-
-  /// As the other method, with the idempotency key of the call's header.
   public void commit(
       CommitRequest received,
       @Nullable IdempotencyKey header,
@@ -368,9 +361,7 @@ public final class StoreGateway {
     var ids = new HashMap<String, Integer>();
     var unknown = new ArrayList<String>();
     for (var name : names) {
-      if (open.contains(name, System.nanoTime())
-          && calls.isAnonymous(name)
-          && !keyspaces.mayBeClosed(name)) {
+      if (open.contains(name, System.nanoTime()) && calls.isAnonymous(name) && protection.isOff()) {
         users.put(name, Principal.NOBODY);
       } else {
         unknown.add(name);

@@ -39,7 +39,7 @@ public final class AccessControl {
   private final AuthStore auth;
   private final LinearizableReads reads;
 
-  /// Null: tokens belong to sessions.
+  /// Checks signed tokens. It is null if all tokens belong to sessions.
   private @Nullable TokenVerifier verifier;
 
   private final StreamReview streams;
@@ -111,7 +111,7 @@ public final class AccessControl {
     return cluster.revocationMillis.getAsLong();
   }
 
-  /// Verifies tokens by their signature instead of sessions. Call it before the first request.
+  /// Accepts signed tokens beside those of sessions. Call it before the first request.
   public void verifyTokens(TokenVerifier verifier) {
     requests.run(() -> this.verifier = verifier);
   }
@@ -274,6 +274,7 @@ public final class AccessControl {
             && caller.credentials() instanceof CallerCredentials.Token
             && principal.revision() < auth.revision()
             && (user == null || user.logins().isEmpty())
+            && SessionToken.of(caller.credentials()) == null
         ? ErrorCode.AUTH_REVISION_OLD
         : null;
   }
@@ -301,11 +302,11 @@ public final class AccessControl {
   private boolean isAhead(CallerCredentials credentials) {
     if (!(credentials instanceof CallerCredentials.Token(var text))) {
       return false;
-    } else if (verifier != null) {
-      return verifier.verify(text) != null;
     }
     var token = SessionToken.parse(text);
-    return token != null && Long.compareUnsigned(token.index(), shard.applied().last().index()) > 0;
+    return token == null
+        ? verifier != null && verifier.verify(text) != null
+        : Long.compareUnsigned(token.index(), shard.applied().last().index()) > 0;
   }
 
   /// Returns false if the caller has an invalid token.
@@ -341,11 +342,11 @@ public final class AccessControl {
   }
 
   private @Nullable Principal user(String text, boolean uses) {
-    if (verifier != null) {
+    var token = SessionToken.parse(text);
+    if (token == null && verifier != null) {
       var principal = verifier.verify(text, scope());
       return principal == null || principal.name().isEmpty() ? null : principal;
     }
-    var token = SessionToken.parse(text);
     var login = token == null ? null : auth.sessions().find(token.secret(), token.index(), uses);
     return login == null || isExternal(login)
         ? login

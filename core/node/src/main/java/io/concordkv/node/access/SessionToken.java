@@ -2,6 +2,7 @@ package io.concordkv.node.access;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.Sha256;
+import io.concordkv.node.api.CallerCredentials;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +23,11 @@ public record SessionToken(Bytes secret, long index) {
     } catch (NumberFormatException noPosition) {
       return null;
     }
+  }
+
+  /// Returns null unless the credentials are the token of a session.
+  static @Nullable SessionToken of(CallerCredentials credentials) {
+    return credentials instanceof CallerCredentials.Token(var text) ? parse(text) : null;
   }
 
   static String format(String secret, long index) {

@@ -1,19 +1,19 @@
 package io.concordkv.node.access;
 
+import io.concordkv.base.Bytes;
 import io.concordkv.base.env.Scheduler;
 import io.concordkv.node.api.Caller;
 import io.concordkv.node.auth.AuthStore;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Checks the callers of open streams again: while a change of users is applied, and each second
 /// for the end of external sessions. On the loop.
-///
-/// The streams of local users are checked only on demand, since those of etcd continue.
 public final class StreamReview {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
@@ -21,7 +21,6 @@ public final class StreamReview {
   private final AuthStore auth;
   private final Scheduler loop;
   private final Set<Followed> streams = new LinkedHashSet<>();
-  private boolean ofLocalUsers;
   private boolean scheduled;
 
   private record Followed(Caller caller, boolean external, Runnable ended, Runnable narrowed) {}
@@ -31,12 +30,7 @@ public final class StreamReview {
     this.auth = auth;
     this.loop = loop;
     auth.whenNarrowed(() -> review(true));
-  }
-
-  /// Also checks local users and callers without a user. Call it before the first request, on any
-  /// thread.
-  public void includeLocalUsers() {
-    loop.post(() -> ofLocalUsers = true);
+    auth.whenLoggedOut(this::endSession);
   }
 
   /// Runs `ended` when an admitted caller no longer has the role `root`. Returns the task that
@@ -59,7 +53,7 @@ public final class StreamReview {
   /// @param narrowed runs if it may have lost a permission
   @Nullable Runnable follow(Caller caller, Runnable ended, Runnable narrowed) {
     boolean external = access.isExternal(caller.principal());
-    if (caller.equals(Caller.CLUSTER) || !(external || ofLocalUsers)) {
+    if (caller.equals(Caller.CLUSTER)) {
       return null;
     }
     var stream = new Followed(caller, external, ended, narrowed);
@@ -79,6 +73,15 @@ public final class StreamReview {
                 review(false);
                 streams.forEach(this::schedule);
               });
+    }
+  }
+
+  private void endSession(Bytes secret) {
+    for (var stream : List.copyOf(streams)) {
+      var token = SessionToken.of(stream.caller.credentials());
+      if (token != null && token.secret().equals(secret) && streams.remove(stream)) {
+        stream.ended.run();
+      }
     }
   }
 

@@ -397,4 +397,23 @@ public final class UserAccounts {
                   sent.done(new Answer<>(header.get(), SessionToken.format(secret, index)));
                 }));
   }
+
+  /// Ends the session of the caller's token on all members, and the streams that it has opened.
+  public void logOut(Reply<Header> reply) {
+    requests.start(reply, caller -> access.prove(caller, () -> endSession(caller)));
+  }
+
+  private void endSession(Reply<Header> caller) {
+    var token = SessionToken.of(caller.caller().credentials());
+    if (!auth.enabled()) {
+      caller.failed(new ConcordException(ErrorCode.AUTH_NOT_ENABLED));
+    } else if (token == null) {
+      caller.failed(new ConcordException(ErrorCode.NO_SESSION));
+    } else if (!access.isUpgraded()) {
+      caller.failed(new ConcordException(ErrorCode.UPGRADE_NOT_FINALIZED));
+    } else {
+      var logout = AuthChange.Login.ending(caller.caller().principal().name(), token.secret());
+      writes.submit(new Command.Auth(logout), caller, () -> caller.done(header.get()));
+    }
+  }
 }

@@ -53,6 +53,17 @@ public sealed interface AuthChange {
     public Login(String user, Bytes secret) {
       this(user, secret, 0);
     }
+
+    /// Returns the change that ends a session. It has the form of a login, so that members of 1.2
+    /// can apply it: they replace the session, which ends its token, too.
+    public static Login ending(String user, Bytes secret) {
+      return new Login(user, secret, Long.MAX_VALUE);
+    }
+
+    /// Whether this change ends the session instead of opening it.
+    public boolean isLogout() {
+      return idleMillis == Long.MAX_VALUE;
+    }
   }
 
   /// A change of a user whom another system authenticates.

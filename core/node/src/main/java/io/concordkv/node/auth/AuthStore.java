@@ -41,6 +41,7 @@ public final class AuthStore {
   private final List<Consumer<Boolean>> observers = new ArrayList<>();
   private final List<Runnable> resetObservers = new ArrayList<>();
   private Runnable narrowed = () -> {};
+  private Consumer<Bytes> loggedOut = _ -> {};
 
   public AuthStore(UserSessions sessions) {
     this.sessions = sessions;
@@ -53,7 +54,6 @@ public final class AuthStore {
     rights.clear();
     bytes = 0;
     enrolled = 0;
-    long before = revision;
     deleted.load(engine);
     var stored = engine.get(StoredAuth.SWITCH);
     var state =
@@ -74,14 +74,8 @@ public final class AuthStore {
         bytes += AuthSizes.of(role) - AuthSizes.of(roles.put(role.name(), role));
       }
     }
-    // Any other change than a new user or password may have disabled authentication for a time.
-    long passwords =
-        users.values().stream()
-            .mapToLong(AuthUser::since)
-            .filter(since -> since > before)
-            .distinct()
-            .count();
-    sessions.closeUnless((name, login) -> revision == before + passwords && keeps(name, login));
+    // The skipped entries may have ended any session.
+    sessions.closeAll();
     narrowed.run();
   }
 
@@ -101,10 +95,9 @@ public final class AuthStore {
     narrowed = task;
   }
 
-  /// Whether a session that was opened at `login` is valid with the loaded users.
-  private boolean keeps(String name, long login) {
-    var user = users.get(name);
-    return enabled && user != null && login >= user.since();
+  /// Sets the task that gets the hashed secret of each session that a logout ends.
+  public void whenLoggedOut(Consumer<Bytes> task) {
+    loggedOut = task;
   }
 
   /// Whether permissions are enforced.
@@ -295,6 +288,11 @@ public final class AuthStore {
   /// Applies a login. Its time decides about the session on this member, and about no row.
   public @Nullable ErrorCode login(
       AuthChange.Login login, Principal by, long index, long proposedAtMillis) {
+    if (login.isLogout()) {
+      sessions.end(login.secret());
+      loggedOut.accept(login.secret());
+      return null;
+    }
     var refused = loginRefusal(login.user(), by.revision());
     var user = users.get(login.user());
     if (refused == null && user != null) {

@@ -4,7 +4,6 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.env.Clock;
 import java.time.Duration;
 import java.util.LinkedHashMap;
-import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /// The sessions of users that logged in with a password, by the hash of their token's secret.
@@ -124,9 +123,8 @@ public final class UserSessions {
     sessions.values().removeIf(session -> session.user.equals(user));
   }
 
-  /// Ends the sessions that `valid` refuses, by user and revision of the login.
-  void closeUnless(BiPredicate<String, Long> valid) {
-    sessions.values().removeIf(session -> !valid.test(session.user, session.revision));
+  void end(Bytes secret) {
+    sessions.remove(secret);
   }
 
   public void closeAll() {

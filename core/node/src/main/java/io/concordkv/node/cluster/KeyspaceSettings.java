@@ -10,8 +10,8 @@ import io.concordkv.base.Check;
 ///   MiB, the default, stands for the setting of the nodes
 /// @param transactions whether transactions over several keyspaces may use this one
 /// @param pinned whether a user chose the nodes with the replicas, so that they are not balanced
-/// @param closed whether only the cluster's root may use the keyspace while it has no
-///   authentication of its own
+/// @param closed set if the keyspace was created or restored while `default` had authentication. It
+///   decides nothing here, but members of 1.2 protect only such keyspaces during an upgrade
 public record KeyspaceSettings(
     int replicas,
     long quotaBytes,

@@ -171,10 +171,7 @@ public final class KeyspaceChanges {
     change(
         map -> {
           var keyspace = find(map, name);
-          var wanted = settings.apply(keyspace.settings());
-          // A sharded keyspace is closed without this setting.
-          var altered = keyspace.with(keyspace.isSharded() ? wanted.withClosed(false) : wanted);
-          checkClosed(altered);
+          var altered = keyspace.with(settings.apply(keyspace.settings()));
           int replicas = altered.settings().replicas();
           if (keyspace.id() == KeyspaceDescriptor.DEFAULT.id() && replicas == 0) {
             return map.put(altered);
@@ -189,22 +186,14 @@ public final class KeyspaceChanges {
         reply);
   }
 
-  /// Makes a keyspace [closed][KeyspaceSettings#closed]. Its replicas stay where they are.
+  /// Stores the flag [KeyspaceSettings#closed] of a tenant. Its replicas stay where they are.
   public void markClosed(String name, Reply<ShardMap> reply) {
     change(
         map -> {
           var keyspace = find(map, name);
-          var closed = keyspace.with(keyspace.settings().withClosed(true));
-          checkClosed(closed);
-          return map.put(closed);
+          return map.put(keyspace.with(keyspace.settings().withClosed(true)));
         },
         reply);
-  }
-
-  private static void checkClosed(KeyspaceDescriptor keyspace) {
-    if (keyspace.settings().closed() && !keyspace.isTenant()) {
-      throw new ConcordException(ErrorCode.KEYSPACE_HAS_CLUSTER_USERS);
-    }
   }
 
   /// The placement on the present members. The leader corrects it if one of them is silent.

@@ -87,12 +87,6 @@ public final class ClusterJournals implements ClusterLink {
     return driver;
   }
 
-  /// Sets whether restored keyspaces are closed while `default` has authentication. Any thread may
-  /// call it.
-  public void closeNewKeyspaces(boolean close) {
-    context.env().loop().post(() -> protection.closeNewKeyspaces(close));
-  }
-
   /// Adds a call between primary and standby.
   public void register(ClusterCall call, Handler handler) {
     handlers.put(call, handler);

@@ -346,12 +346,16 @@ final class CopiedKeyspaces {
       var successor = local(map, source);
       if (namesake != null && successor != null) {
         draft.locate(successor.id(), map.sites().policy(namesake.id()));
-        // An open keyspace without authentication has no users to keep.
-        boolean keepsUsers = !savedUsers && namesake.settings().closed();
+        // Without authentication in `default`, there are no users to keep.
+        boolean keepsUsers = !savedUsers && hasAuthentication();
         var saved = settings(source).declarations();
         draft.add(map.bindings().rowsToInherit(namesake.id(), successor.id(), saved, keepsUsers));
       }
     }
+  }
+
+  private boolean hasAuthentication() {
+    return context.shards().cluster().auth().enabled();
   }
 
   /// A keyspace that the source has replaced keeps its name here until its successor is in the cut.
@@ -398,10 +402,7 @@ final class CopiedKeyspaces {
       var settings = like.settings().withReplicas(0).withClosed(false);
       draft.put(Objects.requireNonNull(draft.map().keyspace(id)).with(settings));
     } else {
-      // A restore may have closed the hidden keyspace.
-      boolean closed =
-          copies.sink().plan() != null
-              && Objects.requireNonNull(draft.map().keyspace(id)).settings().closed();
+      boolean closed = copies.sink().plan() != null && !like.isSharded() && hasAuthentication();
       draft.put(
           PortableKeyspace.named(
               closed ? like.with(like.settings().withClosed(true)) : like, id, name));

@@ -118,8 +118,7 @@ record ProtectionRules(
         keyspace.id() == KeyspaceDescriptor.DEFAULT.id()
             ? cluster
             : tenants.getOrDefault(keyspace, AuthCopy.NONE);
-    boolean byCluster = cluster.enabled() && (keyspace.isSharded() || keyspace.settings().closed());
-    return users.enabled() || byCluster ? new Guard(keyspace.name(), users) : null;
+    return users.enabled() || cluster.enabled() ? new Guard(keyspace.name(), users) : null;
   }
 
   private ConcordException conflict(Guard inherited) {
@@ -134,13 +133,8 @@ record ProtectionRules(
   ///
   /// @param namesake the present keyspace with the saved name, whose id is not the saved one
   /// @param guard the result of [#choose]
-  /// @param like the saved settings
-  void requireOwner(
-      KeyspaceDescriptor namesake, @Nullable Guard guard, KeyspaceDescriptor like, AuthCopy saved) {
-    if (guard == null
-        || !guard.users.enabled()
-        || !(saved.enabled() || like.settings().closed())
-        || guard.users.users().equals(saved.users())) {
+  void requireOwner(KeyspaceDescriptor namesake, @Nullable Guard guard, AuthCopy saved) {
+    if (guard == null || !guard.users.enabled() || guard.users.users().equals(saved.users())) {
       return;
     }
     var hashes = guard.users.users().stream().map(AuthUser::password).collect(Collectors.toSet());
@@ -248,9 +242,7 @@ record ProtectionRules(
     } else if (saved.enabled()) {
       return "the saved users: " + names(saved.users());
     }
-    return closed
-        ? "only the cluster's root, while default has authentication"
-        : "everyone, without authentication";
+    return closed ? "only the cluster's root" : "everyone, without authentication";
   }
 
   /// Names the users of a sharded keyspace that is restored alone.

@@ -13,7 +13,6 @@ import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.PortableKeyspace;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
-import io.concordkv.node.cluster.ShardMapDraft;
 import io.concordkv.node.command.JournalCommand;
 import io.concordkv.node.journal.CopyErrors;
 import io.concordkv.node.journal.RestorePreview;
@@ -23,7 +22,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Applies the [ProtectionRules] to the hidden keyspaces of a restore. On the loop.
@@ -33,7 +31,6 @@ import org.jspecify.annotations.Nullable;
 /// 1. [#check] refuses an impossible restore before its data is sent.
 /// 2. [#protect] sets the users before the commit point. Those of `default` can no longer change.
 /// 3. [#refresh] sets them again when those of a replaced tenant can no longer change.
-/// 4. [#close] is part of the change of the map that frees the names.
 ///
 /// Each step may be repeated.
 final class RestoreProtection {
@@ -42,17 +39,11 @@ final class RestoreProtection {
   private final CopyContext context;
   private final ShardCalls shards;
   private final CopiedKeyspaces keyspaces;
-  private boolean closesNew;
 
   RestoreProtection(CopyContext context, ShardCalls shards, CopiedKeyspaces keyspaces) {
     this.context = context;
     this.shards = shards;
     this.keyspaces = keyspaces;
-  }
-
-  /// Sets whether restored keyspaces are closed while `default` has authentication.
-  void closeNewKeyspaces(boolean close) {
-    closesNew = close;
   }
 
   private RestoreRequest.Users choice() {
@@ -113,29 +104,10 @@ final class RestoreProtection {
     return keyspace.id() == KeyspaceDescriptor.DEFAULT.id();
   }
 
-  /// Closes the hidden keyspaces that the setting or a closed model asks for.
-  void close(ShardMapDraft draft) {
-    rules(draft.map()).stream().filter(this::needsClosing).forEach(each -> close(draft, each));
-  }
-
-  private boolean needsClosing(ProtectionRules rules) {
-    return rules.target().isTenant()
-        && !rules.target().settings().closed()
-        && ((closesNew && cluster().enabled())
-            || rules.models().anyMatch(each -> each.settings().closed() || each.isSharded()));
-  }
-
-  private static void close(ShardMapDraft draft, ProtectionRules rules) {
-    var keyspace = draft.map().keyspace(rules.target().id());
-    if (keyspace != null && keyspace.isHidden()) {
-      draft.put(keyspace.with(keyspace.settings().withClosed(true)));
-    }
-  }
-
   /// Fails with `RESTORE_REFUSED` if the present protection is unknown, or cannot be kept.
   void check(Completion<Boolean> reply) {
     FanOut.<ProtectionRules, Optional<ProtectionRules.Guard>>all(
-        rules(context.map()), this::choose, refusing(reply).after(_ -> closeAll(reply)));
+        rules(context.map()), this::choose, refusing(reply).after(_ -> reply.done(true)));
   }
 
   private static <T> Completion<T> refusing(Completion<T> reply) {
@@ -192,11 +164,12 @@ final class RestoreProtection {
         guard -> {
           if (!rules.target().isSharded()) {
             if (stranger != null) {
-              rules.requireOwner(
-                  stranger, guard.orElse(null), saved.descriptor(), question.saved());
+              rules.requireOwner(stranger, guard.orElse(null), question.saved());
             }
-            boolean closed = rules.target().settings().closed() || needsClosing(rules);
-            return ProtectionRules.access(guard.orElse(null), question.saved(), closed);
+            return ProtectionRules.access(
+                guard.orElse(null),
+                question.saved(),
+                rules.target().isTenant() && cluster().enabled());
           } else if (question.original().isEmpty()) {
             return "as default, by the permissions of its roles";
           }
@@ -251,17 +224,9 @@ final class RestoreProtection {
         var saved = CopiedKeyspaces.settings(source);
         var stranger = stranger(rules, request.original(), request.users(), saved, true);
         if (stranger != null) {
-          rules.requireOwner(stranger, guard, saved.descriptor(), users);
+          rules.requireOwner(stranger, guard, users);
         }
       }
-    }
-  }
-
-  private void closeAll(Completion<Boolean> reply) {
-    if (rules(context.map()).stream().anyMatch(this::needsClosing)) {
-      context.changeMap(this::close, reply.after(_ -> reply.done(true)));
-    } else {
-      reply.done(true);
     }
   }
 
@@ -271,32 +236,11 @@ final class RestoreProtection {
         rules(context.map()),
         (rules, each) -> protect(rules, stamp, true, each),
         reply.after(notes ->
-            closeAll(
-                reply.after(_ ->
-                    reply.done(
-                        Stream.concat(notes.values().stream(), closedNote())
-                            .filter(note -> !note.isEmpty())
-                            .limit(MAX_NOTES)
-                            .toList())))));
-  }
-
-  private Stream<String> closedNote() {
-    var names =
-        context.copies().keyspaces().values().stream()
-            .filter(source -> {
-              var target = keyspaces.local(context.map(), source);
-              return target != null
-                  && target.settings().closed()
-                  && !CopiedKeyspaces.settings(source).descriptor().settings().closed();
-            })
-            .map(ClusterCatalog.Keyspace::name)
-            .toList();
-    return names.isEmpty()
-        ? Stream.empty()
-        : Stream.of(
-            "Closed, unlike in the backup: "
-                + String.join(", ", names)
-                + ". `concord keyspace alter NAME --closed=false` opens a keyspace");
+            reply.done(
+                notes.values().stream()
+                    .filter(note -> !note.isEmpty())
+                    .limit(MAX_NOTES)
+                    .toList())));
   }
 
   /// Takes over the last changes of users in replaced tenants.
@@ -340,9 +284,7 @@ final class RestoreProtection {
         rules,
         choice(),
         reply.after(guard -> {
-          if (choice() != RestoreRequest.Users.SAVED
-              && (guard.isPresent() || needsClosing(rules))
-              && !canSetUsers(rules)) {
+          if (choice() != RestoreRequest.Users.SAVED && guard.isPresent() && !canSetUsers(rules)) {
             reply.failed(
                 SinkCalls.refusal(
                     rules.name()
@@ -407,17 +349,9 @@ final class RestoreProtection {
       reply.done(saved.used() || choice() == RestoreRequest.Users.SAVED ? note : "");
       return;
     }
-    Runnable set =
-        () ->
-            shards.submit(
-                shardOf(rules.target()),
-                new JournalCommand.SetUsers(stamp, guard.users()),
-                reply.after(_ -> reply.done(note)));
-    if (rules.target().isTenant() && !(saved.enabled() && guard.users().enabled())) {
-      // A lagging replica lacks the new users. In a closed keyspace, it first catches up.
-      context.changeMap(draft -> close(draft, rules), reply.after(_ -> set.run()));
-    } else {
-      set.run();
-    }
+    shards.submit(
+        shardOf(rules.target()),
+        new JournalCommand.SetUsers(stamp, guard.users()),
+        reply.after(_ -> reply.done(note)));
   }
 }

@@ -164,7 +164,7 @@ public final class SinkDriver {
             .toList();
     private final List<Long> ids = live.stream().map(SinkShard::local).toList();
 
-    /// The users of the default shard also protect closed and sharded keyspaces.
+    /// The users of the default shard also protect all other keyspaces.
     private final boolean hasUsers =
         copies.pair().complete()
             || live.stream()
@@ -204,10 +204,7 @@ public final class SinkDriver {
 
     private void publish(Runnable then) {
       changeMap(
-          draft -> {
-            protection.close(draft);
-            keyspaces.retire(draft);
-          },
+          keyspaces::retire,
           () -> changeMap(draft -> keyspaces.publish(draft, this::isLoaded), then));
     }
 

@@ -254,8 +254,7 @@ final class PairCommands {
     return copies.peer().authenticates()
         && !context.shards().cluster().auth().enabled()
         && live.stream().noneMatch(each -> each.local() == ShardMap.DEFAULT_SHARD)
-        && context.map().keyspaces().stream()
-            .anyMatch(each -> each.isHidden() && (each.isSharded() || each.settings().closed()));
+        && context.map().keyspaces().stream().anyMatch(each -> each.isHidden());
   }
 
   void detach(boolean standbyIsStopped, boolean allowOpen, Completion<Boolean> reply) {

@@ -2,22 +2,18 @@ package io.concordkv.node.standby;
 
 import static io.concordkv.node.standby.PairCommands.require;
 
-import io.concordkv.backup.journal.ClusterCatalog;
 import io.concordkv.backup.journal.Completion;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.Bytes;
 import io.concordkv.node.api.FanOut;
-import io.concordkv.node.cluster.PortableKeyspace;
 import io.concordkv.node.cluster.ShardMapUpdate.Row;
 import io.concordkv.node.command.HistoryChange;
 import io.concordkv.node.copy.CallPayloads;
 import io.concordkv.node.copy.ClusterCall;
 import io.concordkv.node.copy.ClusterJournals;
-import io.concordkv.node.copy.ClusterSource;
 import io.concordkv.node.copy.CopyContext;
 import io.concordkv.node.copy.CopyFacts;
 import io.concordkv.node.journal.ClusterCopies;
-import io.concordkv.node.journal.CopyErrors;
 import io.concordkv.node.journal.PairRole;
 import io.concordkv.node.journal.PairState;
 import io.concordkv.node.journal.SinkState;
@@ -117,8 +113,7 @@ final class PairSetup {
                 reply,
                 () -> {
                   checkPrimary(peer, primary, consents);
-                  checkKeyspaces(
-                      peer, consents, reply.after(_ -> join(peer, primary, fence, discard, reply)));
+                  join(peer, primary, fence, discard, reply);
                 })));
   }
 
@@ -147,40 +142,6 @@ final class PairSetup {
             .formatted(
                 peer,
                 primary.ids().isKnown() ? "" : ", or runs a release that does not report it"));
-  }
-
-  /// Refuses keyspaces that are open in the primary, but are or would be closed here.
-  private void checkKeyspaces(String peer, Set<Consent> consents, Completion<Boolean> reply) {
-    if (consents.contains(Consent.OPEN) || !context.shards().cluster().auth().enabled()) {
-      reply.done(true);
-      return;
-    }
-    new ClusterSource(watch.link(peer), "", Duration.ZERO)
-        .catalog(
-            reply.after(catalog ->
-                CallPayloads.attempt(
-                    reply,
-                    () -> {
-                      var opened =
-                          catalog.keyspaces().stream()
-                              .filter(this::opens)
-                              .map(ClusterCatalog.Keyspace::name)
-                              .limit(MAX_NAMED)
-                              .toList();
-                      require(
-                          opened.isEmpty(),
-                          "this cluster closes keyspaces that are not closed in %s: %s. Without users of their own, they admit everybody. Accept that with --allow-open"
-                              .formatted(peer, String.join(", ", opened)));
-                      reply.done(true);
-                    })));
-  }
-
-  private boolean opens(ClusterCatalog.Keyspace source) {
-    var copied = CopyErrors.decode(source.settings(), PortableKeyspace::read).descriptor();
-    var own = context.map().keyspace(source.name());
-    return !copied.isSharded()
-        && !copied.settings().closed()
-        && (own == null || own.isSharded() || own.settings().closed());
   }
 
   private void join(

@@ -40,7 +40,7 @@ public interface Standby {
     DISCARD,
     /// The data of an encrypted primary is stored without encryption.
     PLAIN,
-    /// Authentication ends, or closed keyspaces become open.
+    /// Authentication ends.
     OPEN
   }
 

@@ -43,7 +43,6 @@ final class SignedTokensTest {
 
   SignedTokensTest() {
     access.verifyTokens(issued::get);
-    access.streams().includeLocalUsers();
     change(new AuthChange.ResetRoot(PasswordHash.NONE));
     addRoot();
   }

@@ -188,7 +188,6 @@ final class ExternalUsersTest {
     change(new AuthChange.AddUser("ann", PasswordHash.NONE, true));
     change(new AuthChange.GrantRole("ann", "dev"));
     var asInEtcd = watch(AsUser.certificate("ann"));
-    leader().access().streams().includeLocalUsers();
     var reviewed = watch(AsUser.certificate("ann"));
     change(new AuthChange.DeleteUser("ann"));
     assertThat(asInEtcd).isEmpty();

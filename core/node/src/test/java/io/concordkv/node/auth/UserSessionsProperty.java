@@ -57,8 +57,8 @@ final class UserSessionsProperty implements Clock {
         case 1 -> minutes += gen.oneIn(10) ? TTL_MINUTES : 1;
         case 2 -> find(secret, index, !gen.oneIn(4));
         default -> {
-          sessions.closeUnless((name, revision) -> !name.equals(user.name()) || revision > index);
-          model.values().removeIf(each -> each.user.equals(user) && each.index <= index);
+          sessions.close(user.name());
+          model.values().removeIf(each -> each.user.equals(user));
         }
       }
     }

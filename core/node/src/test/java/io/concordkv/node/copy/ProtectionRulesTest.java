@@ -25,28 +25,25 @@ final class ProtectionRulesTest {
   private final Map<KeyspaceDescriptor, AuthCopy> tenants = new HashMap<>();
 
   /// `ann` and `bob` are tenants with this one user. `default` has `admin`, whose role may read
-  /// `wide`.
+  /// `wide`. `bare` has no users.
   @ParameterizedTest
   @CsvSource({
     // target, replaced, original, by an older command, result
-    "open, , , false, saved",
-    "open, open, , false, saved",
-    "open, ann, , false, [ann]",
-    "open, closed, , false, []",
-    "open, wide, , false, []",
-    "open, , ann, false, [ann]",
-    "open, , closed, false, []",
-    "open, , wide, false, []",
-    "open, , default, false, [admin]",
-    "open, open, ann, false, [ann]",
-    "open, closed, ann, false, []",
-    "open, bob, open, false, [bob]",
-    "open, bob, ann, false, --users=target",
-    "open, bob, closed, false, --users=target",
-    "open, , ann, true, []",
-    "open, bob, ann, true, [bob]",
+    "bare, , , false, saved",
+    "bare, bare, , false, []",
+    "bare, ann, , false, [ann]",
+    "bare, wide, , false, []",
+    "bare, , ann, false, [ann]",
+    "bare, , bare, false, []",
+    "bare, , wide, false, []",
+    "bare, , default, false, [admin]",
+    "bare, bare, ann, false, []",
+    "bare, bob, ann, false, --users=target",
+    "bare, bob, bare, false, --users=target",
+    "bare, , ann, true, []",
+    "bare, bob, ann, true, [bob]",
     "default, default, , false, [admin]",
-    "default, default, open, false, [admin]",
+    "default, default, bare, false, --users=target",
     "default, default, ann, false, --users=target",
     "wide, wide, , false, saved",
     "wide-2, , wide, false, saved",
@@ -86,10 +83,10 @@ final class ProtectionRulesTest {
   /// Without users in `default`, a closed keyspace would admit everybody.
   @Test
   void without_authentication_of_the_cluster_a_copy_of_a_tenant_keeps_its_users_or_is_refused() {
-    var named = new ProtectionRules("open", keyspace("open"), null, keyspace("ann"), false);
+    var named = new ProtectionRules("bare", keyspace("bare"), null, keyspace("ann"), false);
     assertThat(named.choose(AuthCopy.NONE, tenants))
         .isEqualTo(new ProtectionRules.Guard("ann", users("ann").withoutSharded()));
-    var guessed = new ProtectionRules("open", keyspace("open"), null, keyspace("ann"), true);
+    var guessed = new ProtectionRules("bare", keyspace("bare"), null, keyspace("ann"), true);
     assertThatThrownBy(() -> guessed.choose(AuthCopy.NONE, tenants))
         .hasMessageContaining("may be a copy of the protected keyspace ann");
   }
@@ -103,7 +100,7 @@ final class ProtectionRulesTest {
                 ? KeyspaceDescriptor.Kind.SHARDED
                 : KeyspaceDescriptor.Kind.ETCD,
             KeyspaceDescriptor.Partitioning.WHOLE,
-            KeyspaceSettings.DEFAULT.withClosed(name.equals("closed")),
+            KeyspaceSettings.DEFAULT,
             false);
     if (name.matches("ann|bob")) {
       tenants.put(keyspace, users(name));
@@ -131,20 +128,17 @@ final class ProtectionRulesTest {
     "ann=none, ann=none bob=1, users, false",
     "ann=none bob=none, ann=none, users, true",
     "ann=external bob=external, ann=external, users, true",
-    "ann=none, ann=none bob=1, closed, true",
-    "ann=2, ann=1, open, false",
+    "ann=none, ann=none bob=1, none, true",
+    "ann=2, ann=1, none, true",
   })
   void a_namesake_gets_protected_data_only_if_it_has_the_same_owner(
       String present, String saved, String protection, boolean refused) {
-    var rules = new ProtectionRules("ann", keyspace("open"), keyspace("ann"), null, false);
+    var rules = new ProtectionRules("ann", keyspace("bare"), keyspace("ann"), null, false);
     var guard = new ProtectionRules.Guard("ann", withPasswords(true, present));
     Runnable check =
         () ->
             rules.requireOwner(
-                keyspace("ann"),
-                guard,
-                keyspace(protection),
-                withPasswords(protection.equals("users"), saved));
+                keyspace("ann"), guard, withPasswords(protection.equals("users"), saved));
     if (refused) {
       assertThatThrownBy(check::run).hasMessageContaining("may have another owner");
     } else {
@@ -170,7 +164,7 @@ final class ProtectionRulesTest {
   @Test
   void a_tenant_may_take_a_copy_of_default_that_has_its_users() {
     var rules =
-        new ProtectionRules("ann", keyspace("open"), keyspace("ann"), keyspace("default"), false);
+        new ProtectionRules("ann", keyspace("bare"), keyspace("ann"), keyspace("default"), false);
     assertThat(rules.choose(users("ann"), tenants))
         .isEqualTo(new ProtectionRules.Guard("ann", users("ann")));
   }

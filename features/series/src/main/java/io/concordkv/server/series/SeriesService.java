@@ -94,7 +94,6 @@ public final class SeriesService implements ServerFeature {
   private final KeyspaceMethods methods;
   private final SeriesUpkeep upkeep;
   private final RequestLimits limits;
-  private final boolean closeNew;
   private final DroppedData dropped = new DroppedData();
   private final RemoteStorage remote = new RemoteStorage(dropped);
 
@@ -106,30 +105,26 @@ public final class SeriesService implements ServerFeature {
     A run(SeriesReader reader, AssembledAnswer memory) throws StatusException;
   }
 
-  /// @param closeNew whether new keyspaces are closed while the default one has authentication
   public SeriesService(
       Node node,
       HostedKeyspaces keyspaces,
       KeyspaceMethods methods,
       SeriesUpkeep upkeep,
-      RequestLimits limits,
-      boolean closeNew) {
+      RequestLimits limits) {
     this.node = node;
     this.keyspaces = keyspaces;
     this.methods = methods;
     this.upkeep = upkeep;
     this.limits = limits;
-    this.closeNew = closeNew;
   }
 
-  public SeriesService(ServerContext server, boolean closeNew) {
+  public SeriesService(ServerContext server) {
     this(
         server.node(),
         server.keyspaces(),
         server.methods(),
         new SeriesUpkeep(server.node()),
-        server.limits(),
-        closeNew);
+        server.limits());
   }
 
   @Override
@@ -190,17 +185,13 @@ public final class SeriesService implements ServerFeature {
     int shards = request.getShards();
     if (shards < 0 || shards > SplitPlans.MAX_SHARDS) {
       throw new ConcordException(ErrorCode.BAD_SHARD_COUNT);
-    } else if (shards > 0 && request.hasClosed() && !request.getClosed()) {
-      throw new ConcordException(ErrorCode.KEYSPACE_HAS_CLUSTER_USERS);
+    } else if (request.hasClosed() && !request.getClosed()) {
+      throw new ConcordException(ErrorCode.KEYSPACE_CANNOT_OPEN);
     }
     var wanted = request.getSettings();
     var declaration = SeriesDeclarations.of(0, SeriesDeclarations.initial(wanted, shards), wanted);
     // The caller has a name exactly if the default keyspace has authentication.
-    boolean closed =
-        shards == 0
-            && (request.hasClosed()
-                ? request.getClosed()
-                : closeNew && !call.principal().name().isEmpty());
+    boolean closed = shards == 0 && !call.principal().name().isEmpty();
     var reply = describe(name, call);
     Consumer<Boolean> create =
         known ->

@@ -17,6 +17,8 @@ import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.proto.authpb.Permission;
 import io.concordkv.proto.v1.DescribeSessionRequest;
 import io.concordkv.proto.v1.DescribeSessionResponse;
+import io.concordkv.proto.v1.EndSessionRequest;
+import io.concordkv.proto.v1.EndSessionResponse;
 import io.concordkv.proto.v1.InspectionGrpc;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
@@ -29,13 +31,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
-/// Serves `DescribeSession`: the facts that a console needs before its first page.
+/// Serves the session of a console: the facts that it needs before its first page, and its logout.
 public final class SessionCalls implements InspectionCalls {
   private static final MethodSpec<DescribeSessionRequest, DescribeSessionResponse>
       DESCRIBE_SESSION =
           MethodSpec.reads(InspectionGrpc.getDescribeSessionMethod(), CONTENT)
               .servedBy(WITH_DATA)
               .that(CHECKS_KEYS);
+
+  private static final MethodSpec<EndSessionRequest, EndSessionResponse> END_SESSION =
+      MethodSpec.writes(InspectionGrpc.getEndSessionMethod(), CONTENT)
+          .servedBy(WITH_DATA)
+          .that(CHECKS_KEYS);
 
   private static final int MAX_PERMISSIONS = 1000;
 
@@ -56,6 +63,15 @@ public final class SessionCalls implements InspectionCalls {
     service.unary(
         DESCRIBE_SESSION,
         (_, call) -> call.attemptOnLoop(node, () -> prove(keyspace, usersOf(keyspace), call)));
+    service.unary(
+        END_SESSION,
+        (_, call) ->
+            call.attemptOnLoop(
+                node,
+                () ->
+                    usersOf(keyspace)
+                        .accounts()
+                        .logOut(call.reply(_ -> EndSessionResponse.getDefaultInstance()))));
   }
 
   private KeyspaceDescriptor descriptor(InspectedKeyspace keyspace) {
@@ -75,7 +91,8 @@ public final class SessionCalls implements InspectionCalls {
     } else if (keyspace.replicas(node).isEmpty()) {
       throw new ConcordException(ErrorCode.NO_REPLICA_HERE);
     }
-    return known.settings().closed() && !own.stateMachine().auth().enabled()
+    return node.defaultShard().stateMachine().auth().enabled()
+            && !own.stateMachine().auth().enabled()
         ? node.defaultShard()
         : own;
   }
