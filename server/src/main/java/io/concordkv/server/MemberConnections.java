@@ -29,7 +29,6 @@ final class MemberConnections implements AutoCloseable {
 
   private final IoLoop loop;
   private final MemberCalls frames;
-  private final boolean providerFallback;
   private final KnownMembers members;
   private final NodeChannels channels;
   private final MemberTrust trust;
@@ -41,7 +40,6 @@ final class MemberConnections implements AutoCloseable {
   MemberConnections(Node node, ServerConfig config, IoLoop loop) {
     this.loop = loop;
     frames = node.calls();
-    providerFallback = config.memberTls().providerFallback();
     members = new KnownMembers(node.defaultShard().membership());
     node.observeMembers(members::refresh);
     channels = new NodeChannels(members, this::dial);
@@ -81,7 +79,7 @@ final class MemberConnections implements AutoCloseable {
             .keepAliveTimeout(PING_TIMEOUT_SECONDS, TimeUnit.SECONDS)
             .idleTimeout(IDLE_MINUTES, TimeUnit.MINUTES);
     if (url.scheme().equals("https")) {
-      builder.sslContext(trust.dialing(url.host(), providerFallback));
+      builder.sslContext(trust.dialing(url.host()));
     } else {
       builder.usePlaintext();
     }

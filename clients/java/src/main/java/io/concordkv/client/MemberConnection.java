@@ -4,11 +4,9 @@ import io.concordkv.client.connect.CallTrace;
 import io.concordkv.client.connect.ProxyRule;
 import io.concordkv.client.connect.StreamSlots;
 import io.concordkv.client.failure.CallFailure;
-import io.concordkv.client.failure.RetryBackoff;
 import io.concordkv.client.failure.TransportRefusals;
 import io.concordkv.client.site.NearestSite;
 import io.concordkv.client.site.PrimaryGenerations;
-import io.concordkv.client.thread.ClientTimer;
 import io.concordkv.client.watch.SharedWatches;
 import io.concordkv.proto.health.HealthCheckRequest;
 import io.concordkv.proto.health.HealthCheckResponse;
@@ -26,7 +24,6 @@ import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
-import java.net.ConnectException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -41,10 +38,6 @@ final class MemberConnection {
 
   /// Time for which all quiet watches rely on one check.
   private static final long CHECKED_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-  /// A member changes its TLS provider when it reads the end of a failed handshake. The next
-  /// connection can arrive before that, so retries continue for about a second.
-  private static final int HANDSHAKE_RETRIES = 5;
 
   /// Limit of the repetitions of a check that the other side has refused unprocessed.
   private static final int MAX_REFUSED_CHECKS = 3;
@@ -228,22 +221,22 @@ final class MemberConnection {
     if (current == null || current.isDone()) {
       current = new CompletableFuture<>();
       check = current;
-      start(current, 0, 0);
+      start(current, 0);
     }
     return current;
   }
 
-  private void start(CompletableFuture<Health> result, int retries, int refusals) {
+  private void start(CompletableFuture<Health> result, int refusals) {
     try {
-      ask(result, retries, refusals);
+      ask(result, refusals);
     } catch (RuntimeException notStarted) {
       // An open check would be shared by all later callers.
       result.complete(new Health.Unreachable(Status.UNAVAILABLE.withCause(notStarted)));
     }
   }
 
-  private void ask(CompletableFuture<Health> result, int retries, int refusals) {
-    if (retries > 0 || channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
+  private void ask(CompletableFuture<Health> result, int refusals) {
+    if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
       // Otherwise gRPC would repeat the last failure until its own backoff ends.
       channel.enterIdle();
     }
@@ -291,28 +284,12 @@ final class MemberConnection {
                 && TransportRefusals.isRefused(Status.fromThrowable(failure))) {
               // A proxy that reloads refuses the last requests of a connection, and accepts a new
               // one.
-              start(result, retries, refusals + 1);
-            } else if (retries < HANDSHAKE_RETRIES
-                && health instanceof Health.Unreachable
-                && maySucceedNextTime(failure)) {
-              var unused =
-                  ClientTimer.CALLS.after(
-                      RetryBackoff.millis(retries),
-                      TimeUnit.MILLISECONDS,
-                      () -> start(result, retries + 1, refusals));
+              start(result, refusals + 1);
             } else {
               result.complete(health);
             }
           }
         });
-  }
-
-  /// A reset can hide the server's TLS alert, so each failure of an open connection counts.
-  private boolean maySucceedNextTime(Throwable failure) {
-    return tls != null
-        && Status.fromThrowable(failure).getCode() != Status.Code.DEADLINE_EXCEEDED
-        && !(failure.getCause() instanceof ConnectException)
-        && tls.mayNeedSecondAttempt();
   }
 
   private Health health(Throwable failure, CallTrace trace, boolean connected) {

@@ -84,8 +84,8 @@ record BoringSsl(
     return String.valueOf(first.getCause() == null ? first : first.getCause());
   }
 
-  /// Returns the obstacle of a certificate that either side presents, or null.
-  static @Nullable String obstacle(X509Certificate leaf) {
+  /// Returns the obstacle of this side's certificate, or null.
+  private static @Nullable String obstacle(X509Certificate leaf) {
     var usage = leaf.getKeyUsage();
     return usage == null || usage[0]
         ? keyObstacle(leaf)

@@ -1,5 +1,9 @@
 package io.concordkv.tls;
 
+import java.security.spec.PSSParameterSpec;
+import java.security.AlgorithmParameters;
+import java.io.IOException;
+import java.util.regex.Pattern;
 import static io.concordkv.tls.CertificateNames.describe;
 
 import java.security.GeneralSecurityException;
@@ -24,6 +28,8 @@ import java.util.Set;
 /// authorities set it too narrowly.
 final class CertificateRules {
   private static final int MIN_KEY_BITS = 1024;
+  private static final Pattern WEAK_HASH = Pattern.compile("^MD|SHA-?1", Pattern.CASE_INSENSITIVE);
+  private static final String RSASSA_PSS = "1.2.840.113549.1.1.10";
   private static final String NAME_CONSTRAINTS = "2.5.29.30";
   private static final String POLICY_CONSTRAINTS = "2.5.29.36";
 
@@ -108,10 +114,10 @@ final class CertificateRules {
       throw refused(issuer, "has more CAs below it than its path length, " + length);
     }
     var child = path.get(path.size() - 1);
-    if (child.getSigAlgName().startsWith("MD") || hasWeakKey(child) || hasWeakKey(issuer)) {
+    if (WEAK_HASH.matcher(signatureHash(child)).find() || hasWeakKey(child) || hasWeakKey(issuer)) {
       throw refused(
           child,
-          "is too weak: keys need at least %d bits, and signatures a better hash than MD5"
+          "is too weak: keys need at least %d bits, and signatures a better hash than MD5 or SHA-1. Reissue it"
               .formatted(MIN_KEY_BITS));
     }
     if (issuer.getExtensionValue(NAME_CONSTRAINTS) != null) {
@@ -119,6 +125,21 @@ final class CertificateRules {
     }
     if (trusted) {
       checkPolicies(issuer, path);
+    }
+  }
+
+  /// A name that contains the hash algorithm of the signature. RSASSA-PSS has it in its parameters.
+  private static String signatureHash(X509Certificate certificate) throws CertificateException {
+    var encoded = certificate.getSigAlgParams();
+    if (!certificate.getSigAlgOID().equals(RSASSA_PSS) || encoded == null) {
+      return certificate.getSigAlgName();
+    }
+    try {
+      var parameters = AlgorithmParameters.getInstance("RSASSA-PSS");
+      parameters.init(encoded);
+      return parameters.getParameterSpec(PSSParameterSpec.class).getDigestAlgorithm();
+    } catch (GeneralSecurityException | IOException e) {
+      throw refused(certificate, "has an unreadable signature algorithm: " + e.getMessage());
     }
   }
 

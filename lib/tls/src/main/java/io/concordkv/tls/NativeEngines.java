@@ -6,8 +6,6 @@ import io.netty.handler.ssl.ReferenceCountedOpenSslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
 import java.security.cert.X509Certificate;
-import java.time.Duration;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,20 +13,14 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
-import java.util.function.LongSupplier;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/// Creates the BoringSSL engines of a [TlsContext], and decides which connections use the JDK.
+/// Creates the BoringSSL engines of a [TlsContext].
 ///
-/// | event | connections that use the JDK |
-/// |---|---|
-/// | the library, the files or the settings have an obstacle | all, until the files change |
-/// | a handshake fails that the JDK might complete | those of that address, for [#AFTER_FAILURE] |
-/// | a completed handshake proves the key of a certificate with an obstacle | all, for [#AFTER_PROOF] |
-///
-/// The last two rows apply only with `fallback`.
+/// If the library, the files or the settings have an obstacle, all connections use the JDK until
+/// the files change. A handshake never affects that choice, because anybody can let one fail.
 ///
 /// An engine retains its context, and its `SslHandler` releases it. A server keeps its contexts
 /// until the files change or it closes. A client dials rarely and builds a context for each
@@ -36,22 +28,13 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 final class NativeEngines {
-  /// Longer than the longest pause between two attempts of a gRPC client, 144 s.
-  static final Duration AFTER_FAILURE = Duration.ofMinutes(5);
-
-  static final Duration AFTER_PROOF = Duration.ofDays(1);
-  private static final int MAX_ADDRESSES = 1024;
-  private static final String ALL = "all";
-
   private static final String UNSUPPORTED =
       "a handshake with BoringSSL failed. If the other side has a certificate, it needs the key"
           + " usage digitalSignature and a key of type P-256, P-384, P-521, Ed25519 or RSA. Reissue"
-          + " it, or force the JDK with CONCORD_JAVA_OPTS=-Dio.netty.handler.ssl.noOpenSsl=true";
+          + " it, or force the JDK with CONCORD_SERVER_JAVA_OPTS=-Dio.netty.handler.ssl.noOpenSsl=true";
 
   private final Side side;
   private final LongConsumer signatures;
-  private final boolean fallback;
-  private final LongSupplier nanos;
   private final Consumer<String> log;
   private final RefusalLog failures;
 
@@ -63,9 +46,6 @@ final class NativeEngines {
   /// A server's contexts by their application protocols.
   private final Map<List<String>, ReferenceCountedOpenSslContext> contexts = new HashMap<>();
 
-  /// The end of each fallback, by its address or [#ALL].
-  private final Map<String, Long> endNanos = new HashMap<>();
-
   /// Null while all connections use the JDK.
   private @Nullable BoringSsl provider;
 
@@ -74,14 +54,7 @@ final class NativeEngines {
 
   private String logged = "";
 
-  NativeEngines(
-      Side side,
-      LongConsumer signatures,
-      boolean fallback,
-      LongSupplier nanos,
-      Consumer<String> log) {
-    this.fallback = fallback;
-    this.nanos = nanos;
+  NativeEngines(Side side, LongConsumer signatures, Consumer<String> log) {
     this.signatures = signatures;
     this.side = side;
     this.log = log;
@@ -123,9 +96,6 @@ final class NativeEngines {
   /// Returns the handler of a connection, or null if it must use the JDK.
   @Nullable SslHandler handler(
       ByteBufAllocator memory, @Nullable String peer, int port, List<String> alpn) {
-    if (needsJdk(peer)) {
-      return null;
-    }
     var handler =
         create(
             alpn,
@@ -151,10 +121,7 @@ final class NativeEngines {
     if (previous != null && BoringSsl.hasFailed(previous)) {
       failed(previous.getPeerHost());
     }
-    var engine =
-        needsJdk(peer)
-            ? null
-            : create(alpn, each -> each.newEngine(memory, peer, port), each -> each);
+    var engine = create(alpn, each -> each.newEngine(memory, peer, port), each -> each);
     unobserved = side == Side.CLIENT ? engine : null;
     return engine;
   }
@@ -192,44 +159,7 @@ final class NativeEngines {
   }
 
   private void failed(@Nullable String peer) {
-    if (fallback) {
-      useJdk(String.valueOf(peer), AFTER_FAILURE, "a handshake with BoringSSL failed");
-    } else {
-      failures.report("address=" + peer + " " + UNSUPPORTED);
-    }
-  }
-
-  /// Observes a JDK handshake. Anybody can present a certificate; only success proves its key.
-  void awaitProof(SslHandler handler) {
-    handler
-        .handshakeFuture()
-        .addListener(done -> {
-          if (done.isSuccess() && fallback && isActive()) {
-            var leaf = handler.engine().getSession().getPeerCertificates()[0];
-            var obstacle = BoringSsl.obstacle((X509Certificate) leaf);
-            if (obstacle != null) {
-              useJdk(ALL, AFTER_PROOF, obstacle.replace('"', '\''));
-            }
-          }
-        });
-  }
-
-  private synchronized void useJdk(String address, Duration time, String reason) {
-    if (!needsJdk(address)) {
-      failures.report(
-          "provider=JDK address=%s minutes=%d reason=\"%s\""
-              .formatted(address, time.toMinutes(), reason));
-    }
-    endNanos.put(address, nanos.getAsLong() + time.toNanos());
-    if (endNanos.size() > MAX_ADDRESSES) {
-      endNanos.values().remove(Collections.min(endNanos.values()));
-    }
-  }
-
-  private synchronized boolean needsJdk(@Nullable String peer) {
-    long now = nanos.getAsLong();
-    return endNanos.getOrDefault(ALL, now) - now > 0
-        || endNanos.getOrDefault(String.valueOf(peer), now) - now > 0;
+    failures.report("address=" + peer + " " + UNSUPPORTED);
   }
 
   synchronized boolean isActive() {

@@ -22,7 +22,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
-import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
@@ -196,20 +195,9 @@ public final class TlsContext extends SslContext {
   ///
   /// @param signatures sets the signature algorithms of an `SSL*`, which Java 17 cannot do. Its
   ///   [IllegalStateException] selects the JDK
-  /// @param fallback whether handshakes can select the JDK. Otherwise only the files do
   /// @param log receives the provider whenever it changes, with the reason for a fallback
-  public TlsContext preferNative(LongConsumer signatures, boolean fallback, Consumer<String> log) {
-    return preferNative(signatures, fallback, System::nanoTime, log);
-  }
-
-  /// As [#preferNative(LongConsumer, boolean, Consumer)], with the fallback.
-  public TlsContext preferNative(LongConsumer signatures, Consumer<String> log) {
-    return preferNative(signatures, true, log);
-  }
-
-  synchronized TlsContext preferNative(
-      LongConsumer signatures, boolean fallback, LongSupplier nanos, Consumer<String> log) {
-    nativeEngines = new NativeEngines(side, signatures, fallback, nanos, log);
+  public synchronized TlsContext preferNative(LongConsumer signatures, Consumer<String> log) {
+    nativeEngines = new NativeEngines(side, signatures, log);
     loadNative(current);
     if (!isNative()) {
       // Spares the connection thread the loading of the classes.
@@ -282,13 +270,6 @@ public final class TlsContext extends SslContext {
 
   boolean checksAddress() {
     return settings.addressChecked();
-  }
-
-  /// Whether a member may reject this client's certificate once, before it falls back from
-  /// BoringSSL to the JDK. Internal.
-  public boolean mayNeedSecondAttempt() {
-    var identity = current.identity;
-    return identity != null && BoringSsl.obstacle(identity.certificate()) != null;
   }
 
   /// Whether the other side needs a valid certificate.
@@ -454,9 +435,6 @@ public final class TlsContext extends SslContext {
       handler = new JdkHandler(engine);
       if (!http2) {
         withoutHttp2(handler);
-      }
-      if (engines != null && side != Side.OPEN_SERVER) {
-        engines.awaitProof(handler);
       }
     }
     handler.setHandshakeTimeoutMillis(HANDSHAKE_MILLIS);

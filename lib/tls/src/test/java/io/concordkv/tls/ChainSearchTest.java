@@ -219,6 +219,22 @@ final class ChainSearchTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({"EC, 256, SHA1withECDSA", "RSA, 1024, SHA1withRSA", "RSA, 1024, SHA1withRSAandMGF1"})
+  void only_a_trusted_certificate_may_have_a_sha_1_signature(
+      String kind, int bits, String algorithm) throws IOException {
+    var keys = DraftCertificate.newKeys(kind, bits);
+    var old = authority("CN=old").keys(keys).algorithm(algorithm).selfSigned();
+    var strong = algorithm.replace("SHA1", "SHA256");
+    var middle = authority("CN=middle").algorithm(algorithm).signedBy(old);
+
+    assertThat(verdict(List.of(old), leaf("CN=a").algorithm(strong).signedBy(old)))
+        .isEqualTo(ACCEPTED);
+    assertThat(verdict(List.of(old), leaf("CN=a").algorithm(algorithm).signedBy(old)))
+        .contains("CN=a", "SHA-1");
+    assertThat(verdict(List.of(old), user(middle), middle)).contains("CN=middle", "SHA-1");
+  }
+
   @Test
   void a_certificate_that_a_server_made_itself_can_be_trusted(@TempDir Path directory) {
     var own = SelfSigned.in(directory, List.of("localhost"), 1);

@@ -1,5 +1,6 @@
 package io.concordkv.tls;
 
+import org.bouncycastle.jce.provider.BouncyCastleProvider;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.math.BigInteger;
@@ -125,7 +126,11 @@ final class DraftCertificate {
 
   Signed signedBy(Signed issuer) {
     try {
-      var signer = new JcaContentSignerBuilder(algorithm).build(issuer.keys.getPrivate());
+      var builder = new JcaContentSignerBuilder(algorithm);
+      if (algorithm.endsWith("MGF1")) {
+        builder.setProvider(new BouncyCastleProvider());
+      }
+      var signer = builder.build(issuer.keys.getPrivate());
       var fields = new ASN1EncodableVector();
       if (!extensions.isEmpty()) {
         fields.add(new DERTaggedObject(0, new ASN1Integer(BigInteger.TWO)));

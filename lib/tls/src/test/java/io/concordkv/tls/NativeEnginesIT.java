@@ -26,7 +26,6 @@ import java.security.spec.RSAKeyGenParameterSpec;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 import javax.net.ssl.SSLEngine;
@@ -40,7 +39,6 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -57,7 +55,6 @@ final class NativeEnginesIT {
 
   @AutoClose private final PipelineHandshake connections = new PipelineHandshake();
   private final List<String> log = new CopyOnWriteArrayList<>();
-  private final AtomicLong nanos = new AtomicLong(-1);
   private final MemoryHandshake files;
 
   NativeEnginesIT(@TempDir Path directory) {
@@ -69,12 +66,7 @@ final class NativeEnginesIT {
   }
 
   private TlsContext server(TlsSettings settings) {
-    return server(settings, true);
-  }
-
-  private TlsContext server(TlsSettings settings, boolean fallback) {
-    return TlsContext.server(settings, true, _ -> {})
-        .preferNative(DEFAULT_SIGNATURES, fallback, nanos::get, log::add);
+    return TlsContext.server(settings, true, _ -> {}).preferNative(DEFAULT_SIGNATURES, log::add);
   }
 
   private static TlsContext client(TlsSettings settings) {
@@ -161,18 +153,13 @@ final class NativeEnginesIT {
   }
 
   @Test
-  void a_client_without_a_certificate_affects_only_its_address_for_a_while() throws IOException {
+  void a_client_without_a_certificate_does_not_change_the_provider() throws IOException {
     var server = server(of(USUAL));
     var anonymous =
         client(TlsSettings.DEFAULT.withoutVerification()).preferNative(DEFAULT_SIGNATURES, _ -> {});
     var outcome = connections.run(anonymous, server);
     assertThat(outcome.server().verdict()).isEqualTo("the other side has no certificate");
     assertThat(outcome.client().verdict()).endsWith("(certificate required)");
-    assertThat(servesNatively(server, "127.0.0.2")).isTrue();
-    nanos.addAndGet(NativeEngines.AFTER_FAILURE.toNanos() - 1);
-    assertThat(connections.run(anonymous, server).server().isNative()).isFalse();
-    assertConnects(client(of(USUAL)), server);
-    nanos.incrementAndGet();
     assertThat(servesNatively(server, "127.0.0.1")).isTrue();
   }
 
@@ -197,53 +184,9 @@ final class NativeEnginesIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"EdDSA, true", "digitalSignature, true", "exponent, false"})
-  void an_unusual_client_connects_from_its_second_attempt_on(String kind, boolean wholePort)
-      throws IOException {
-    var settings = of(USUAL);
-    var server = server(settings);
-    var client = client(of(unusual(kind)));
-    assertThat(connections.run(client, server).server().isNative()).isTrue();
-    assertConnects(client, server);
-    Files.writeString(Path.of(settings.certFile()), USUAL.pem() + ROOT.pem());
-    assertThat(servesNatively(server, "127.0.0.1")).isFalse();
-    assertThat(servesNatively(server, "127.0.0.2")).isNotEqualTo(wholePort);
-    nanos.addAndGet(NativeEngines.AFTER_PROOF.toNanos());
-    assertThat(servesNatively(server, "127.0.0.1")).isTrue();
-    assertThat(servesNatively(server, "127.0.0.2")).isTrue();
-  }
-
-  @Test
-  void an_unusual_client_keeps_the_jdk_by_connecting() throws IOException {
-    var server = server(of(USUAL));
-    var client = client(of(unusual("EdDSA")));
-    connections.run(client, server);
-    for (int i = 0; i < 3; i++) {
-      assertConnects(client, server);
-      nanos.addAndGet(NativeEngines.AFTER_PROOF.toNanos() - 1);
-    }
-    assertThat(log).filteredOn(line -> line.contains("Ed448")).hasSize(1);
-  }
-
-  @Test
-  void a_copied_certificate_without_its_key_affects_no_other_address() throws Exception {
-    var server = server(of(USUAL));
-    var copy = unusual("digitalSignature");
-    var certificate = IssuedCertificate.parse("", copy.pem(), USUAL.keyPem());
-    var client = TlsContext.client(of(USUAL), "", certificate, _ -> {});
-    for (boolean isNative : List.of(true, false)) {
-      var end = connections.run(client, server).server();
-      assertThat(end.isNative()).isEqualTo(isNative);
-      assertThat(end.verdict()).isNotEqualTo(ACCEPTED);
-    }
-    assertThat(servesNatively(server, "127.0.0.2")).isTrue();
-  }
-
-  @ParameterizedTest
   @ValueSource(strings = {"EdDSA", "digitalSignature", "exponent"})
-  void without_the_fallback_a_failed_handshake_changes_nothing_and_is_explained(String kind)
-      throws IOException {
-    var server = server(of(USUAL), false);
+  void a_failed_handshake_changes_nothing_and_is_explained(String kind) throws IOException {
+    var server = server(of(USUAL));
     var client = client(of(unusual(kind)));
     for (int i = 0; i < 2; i++) {
       assertThat(connections.run(client, server).server().verdict()).isNotEqualTo(ACCEPTED);
@@ -254,28 +197,16 @@ final class NativeEnginesIT {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void without_the_fallback_only_the_own_files_select_the_provider(boolean likeGrpc)
-      throws IOException {
-    var server = server(of(unusual("EdDSA")), false);
+  void only_the_own_files_select_the_provider(boolean likeGrpc) throws IOException {
+    var server = server(of(unusual("EdDSA")));
     assertConnects(client(of(USUAL)), server);
-    var client = client(of(USUAL)).preferNative(DEFAULT_SIGNATURES, false, log::add);
+    var client = client(of(USUAL)).preferNative(DEFAULT_SIGNATURES, log::add);
     Function<Channel, SslHandler> dial =
         likeGrpc ? _ -> new SslHandler(client.newEngine(MEMORY, "server", 1)) : client::handler;
     for (int i = 0; i < 2; i++) {
       assertThat(connections.run(dial, server::handler).client().isNative()).isTrue();
     }
     assertThat(log.getLast()).contains("noOpenSsl=true");
-  }
-
-  @ParameterizedTest
-  @CsvSource({"EdDSA, true", "EdDSA, false", "digitalSignature, false", "exponent, false"})
-  void the_second_dial_reaches_an_unusual_server(String kind, boolean likeGrpc) throws IOException {
-    var server = server(of(unusual(kind)));
-    var client = client(of(USUAL)).preferNative(DEFAULT_SIGNATURES, _ -> {});
-    Function<Channel, SslHandler> dial =
-        likeGrpc ? _ -> new SslHandler(client.newEngine(MEMORY, "server", 1)) : client::handler;
-    assertThat(connections.run(dial, server::handler).client().isNative()).isTrue();
-    assertThat(connections.run(dial, server::handler).client().verdict()).isEqualTo(ACCEPTED);
   }
 
   @Test

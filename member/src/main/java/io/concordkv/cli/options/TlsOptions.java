@@ -17,31 +17,14 @@ import java.util.List;
 /// @param logins whether the name in the certificate of a client is the name of its user
 /// @param automatic whether this node makes its own certificate if it has none
 /// @param validityYears validity of that certificate
-/// @param providerFallback whether handshakes can select the JDK in place of BoringSSL
 public record TlsOptions(
     TlsSettings files,
     TlsSettings dialing,
     boolean authenticated,
     boolean logins,
     boolean automatic,
-    int validityYears,
-    boolean providerFallback) {
+    int validityYears) {
   private static final int MAX_YEARS = 1000;
-
-  /// With the fallback to the JDK.
-  ///
-  /// @deprecated use the canonical constructor
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public TlsOptions(
-      TlsSettings files,
-      TlsSettings dialing,
-      boolean authenticated,
-      boolean logins,
-      boolean automatic,
-      int validityYears) {
-    this(files, dialing, authenticated, logins, automatic, validityYears, true);
-  }
 
   /// Whether `https://` addresses have a certificate.
   public boolean usable() {
@@ -52,13 +35,7 @@ public record TlsOptions(
   public TlsOptions withOwn(String certFile, String keyFile) {
     var own = files.withCertificate(certFile, keyFile);
     return new TlsOptions(
-        own,
-        own.withoutVerification(),
-        authenticated,
-        logins,
-        false,
-        validityYears,
-        providerFallback);
+        own, own.withoutVerification(), authenticated, logins, false, validityYears);
   }
 
   static TlsOptions ofClients(ServerSettings settings) {
@@ -123,8 +100,7 @@ public record TlsOptions(
         logins || !files.authoritiesFile().isEmpty(),
         logins,
         settings.flag(automatic) && files.certFile().isEmpty() && files.keyFile().isEmpty(),
-        Math.toIntExact(settings.number(ServerSetting.SELF_SIGNED_CERT_VALIDITY, 1, MAX_YEARS)),
-        false);
+        Math.toIntExact(settings.number(ServerSetting.SELF_SIGNED_CERT_VALIDITY, 1, MAX_YEARS)));
   }
 
   private static TlsProtocols protocols(ServerSettings settings) {

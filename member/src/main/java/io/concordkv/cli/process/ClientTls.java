@@ -49,9 +49,7 @@ final class ClientTls {
         TlsContext.server(
                 complete.files(), complete.authenticated(), problem -> LOG.warn("tls {}", problem))
             .preferNative(
-                NativeSignatures::configure,
-                tls.providerFallback(),
-                provider -> LOG.info("clients tls {}", provider)),
+                NativeSignatures::configure, provider -> LOG.info("clients tls {}", provider)),
         complete.logins());
   }
 }

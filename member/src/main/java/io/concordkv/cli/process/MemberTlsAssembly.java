@@ -32,8 +32,7 @@ final class MemberTlsAssembly {
       // Only endpoints with https:// need the files for a start.
       report(String.valueOf(e.getMessage()));
     }
-    return new MemberTls(
-        options.clientTls().providerFallback(), files, peers.rules(options.advertisePeer()));
+    return new MemberTls(files, peers.rules(options.advertisePeer()));
   }
 
   private static void report(String problem) {

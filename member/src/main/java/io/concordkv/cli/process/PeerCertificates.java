@@ -58,9 +58,7 @@ final class PeerCertificates implements PeerTls {
             ? null
             : TlsContext.server(options.files(), options.authenticated(), PeerCertificates::report)
                 .preferNative(
-                    NativeSignatures::configure,
-                    options.providerFallback(),
-                    provider -> LOG.info("peers tls {}", provider));
+                    NativeSignatures::configure, provider -> LOG.info("peers tls {}", provider));
   }
 
   /// @throws io.concordkv.tls.TlsException if they are unusable
@@ -159,7 +157,6 @@ final class PeerCertificates implements PeerTls {
             TlsContext.client(options.dialing(), host, true, PeerCertificates::report)
                 .preferNative(
                     NativeSignatures::configure,
-                    options.providerFallback(),
                     provider -> LOG.info("peers tls to={} {}", host, provider)));
   }
 }

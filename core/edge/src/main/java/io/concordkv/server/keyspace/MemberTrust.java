@@ -125,23 +125,13 @@ public final class MemberTrust {
   }
 
   /// Returns the context of connections to the member at `host`.
-  ///
-  /// @param providerFallback whether a failed handshake can select the JDK
-  public TlsContext dialing(String host, boolean providerFallback) {
+  public TlsContext dialing(String host) {
     var context =
         TlsContext.client(dialing, host, substitute, problem -> LOG.warn("tls {}", problem));
     context.alsoTrust(certificate -> isKnown(certificate, Card::certificate));
     return context.preferNative(
         NativeSignatures::configure,
-        providerFallback,
         provider -> LOG.info("forwarding tls to={} {}", host, provider));
-  }
-
-  /// @deprecated use [#dialing(String, boolean)]
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public TlsContext dialing(String host) {
-    return dialing(host, true);
   }
 
   /// Returns the signature of this member for `text`.

@@ -7,12 +7,10 @@ import org.jspecify.annotations.Nullable;
 
 /// The TLS of a member beyond its ports for clients. This class is internal.
 ///
-/// @param providerFallback whether handshakes with other members can select the JDK
 /// @param files the certificates for other members and clusters
 /// @param peerRules null if the peer ports have no TLS
-public record MemberTls(
-    boolean providerFallback, List<NamedFiles> files, @Nullable OwnPeerRules peerRules) {
-  public static final MemberTls DEFAULT = new MemberTls(true, List.of(), null);
+public record MemberTls(List<NamedFiles> files, @Nullable OwnPeerRules peerRules) {
+  public static final MemberTls DEFAULT = new MemberTls(List.of(), null);
 
   /// The kind of the reported condition that other members would reject the peer certificate.
   public static final String REJECTED = "certificate_rejected";

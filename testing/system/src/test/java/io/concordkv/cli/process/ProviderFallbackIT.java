@@ -1,5 +1,6 @@
 package io.concordkv.cli.process;
 
+import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
@@ -14,29 +15,25 @@ import java.util.Map;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 @EnabledOnOs(OS.LINUX)
 final class ProviderFallbackIT {
-  @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void the_setting_applies_to_client_and_peer_ports(boolean fallback, @TempDir Path directory)
+  @Test
+  void a_failed_handshake_changes_the_provider_of_no_port(@TempDir Path directory)
       throws IOException {
     var anonymous =
         TlsContext.client(TlsSettings.DEFAULT.withoutVerification(), "", false, _ -> {});
-    try (var cluster =
-        TestCluster.in(directory, 1, "--tls-provider-fallback=" + fallback).withTls().found()) {
+    try (var cluster = TestCluster.in(directory, 1).withTls().found()) {
       var ports = Map.of("clients", cluster.clientPort(0), "peers", cluster.peerPort(0));
       for (var port : ports.entrySet()) {
         var sockets = anonymous.java().getSocketFactory();
         try (var socket = sockets.createSocket(InetAddress.getLoopbackAddress(), port.getValue())) {
           assertThatIOException().isThrownBy(() -> socket.getInputStream().read());
         }
-        var line = port.getKey() + (fallback ? " tls provider=JDK address=" : " tls address=");
+        var line = port.getKey() + " tls address=";
         Eventually.until(cluster.member(0)::output, log -> log.contains(line));
       }
-      assertThat(cluster.member(0).output().contains("provider=JDK")).isEqualTo(fallback);
+      assertThat(cluster.member(0).output()).doesNotContain("provider=JDK");
     }
   }
 }

@@ -10,8 +10,6 @@ import io.concordkv.cli.programs.Etcdctl;
 import io.concordkv.cli.programs.Ran;
 import io.concordkv.cli.shadow.RunningCommand;
 import io.concordkv.client.ClientException;
-import io.concordkv.client.Endpoint;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.security.KeyPairGenerator;
 import java.security.NoSuchAlgorithmException;
@@ -59,28 +57,16 @@ final class SecureClusterIT {
   }
 
   @Test
-  void the_first_call_succeeds_with_a_key_that_boringssl_lacks()
-      throws IOException, NoSuchAlgorithmException {
+  void a_key_that_boringssl_lacks_is_rejected_and_the_log_has_the_remedy()
+      throws NoSuchAlgorithmException {
     try (var cluster = new SecureCluster(directory, 1)) {
       cluster.found();
       cluster.certificates().rekeyClient(KeyPairGenerator.getInstance("Ed448").generateKeyPair());
-      try (var proxy = new LateAlertProxy(cluster.endpoint(0).port());
-          var client = cluster.clientAt(Endpoint.parse("https://127.0.0.1:" + proxy.port()))) {
-        assertThat(client.kv().get("a")).isEmpty();
-      }
-    }
-  }
-
-  @Test
-  void handshake_retries_end_with_the_cause() throws NoSuchAlgorithmException {
-    try (var cluster = new SecureCluster(directory, 1, "--listen-client-urls=http://{address}")) {
-      cluster.startInProcess(0).awaitReady(TestCluster.READY);
-      cluster.certificates().rekeyClient(KeyPairGenerator.getInstance("Ed448").generateKeyPair());
       try (var client = cluster.clientAt(0)) {
         assertThatThrownBy(() -> client.kv().get("a"))
-            .isInstanceOf(ClientException.Unreachable.class)
-            .hasMessageNotContaining("no response");
+            .isInstanceOf(ClientException.Unreachable.class);
       }
+      Eventually.until(cluster.member(0)::output, log -> log.contains("noOpenSsl=true"));
     }
   }
 
