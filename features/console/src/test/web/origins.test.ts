@@ -58,7 +58,7 @@ test("a page of another origin or of an unknown host cannot write", async ({
 
   startNode,
 }) => {
-  const [node, open] = await Promise.all([startNode("--cors=none"), startNode("--cors=*")]);
+  const [node, open] = await Promise.all([startNode(), startNode("--cors=*")]);
   const port = await freePort();
   const other = createServer((_, response) =>
     response.setHeader("Content-Type", "text/html").end("<!doctype html><title>Other</title>"),
@@ -81,7 +81,7 @@ test("a page of another origin or of an unknown host cannot write", async ({
     await page.goto(`${node.url}/version`);
     expect(await tryToWrite(page, node.url)).toEqual({ socket: true, fetched: 200, form: 200 });
 
-    // The default --cors=* opens the paths of etcd, and no others.
+    // --cors=* opens the paths of etcd, and no others.
     await page.goto(`http://127.0.0.1:${port}/`);
     for (const [path, status] of [
       ["/v3/maintenance/status", 200],

@@ -183,7 +183,6 @@ export class Cluster {
     const common = [
       `--initial-cluster=${plans.map(({ name, peer }) => `${name}=${peer}`)}`,
       "--bcrypt-cost=4",
-      ...(flags.some((flag) => flag.startsWith("--cors")) ? [] : ["--cors=none"]),
       ...flags,
     ];
     return new Cluster(

@@ -97,7 +97,7 @@ final class InspectionAssembly {
     var rules = config.httpRules();
     boolean certificates = config.tls() != null && config.tls().logins();
     return rules.gateway()
-        && (rules.origins().isEmpty() || rules.origins().contains("*"))
+        && rules.origins().contains("*")
         && Stream.concat(config.listen().stream(), rules.listen().stream())
             .filter(listen -> listen.address() instanceof InetSocketAddress)
             .anyMatch(listen -> listen.plain() || !certificates);

@@ -10,25 +10,29 @@ import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.v1.InspectionGrpc;
 import io.concordkv.proto.v1.SlowRequestsRequest;
 import io.concordkv.server.memory.KeyspaceMemory;
+import io.concordkv.server.metrics.MemberMetrics;
 import io.concordkv.server.recorded.HttpConversation;
 import io.concordkv.server.wire.SlowCallRules;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The limits for operators and for foreign pages, on a server with the default `--cors=*`.
+/// The limits for operators and for foreign pages, on a server with `--cors=*`.
 final class InspectionLimitsIT {
   private static LiveServer server;
 
   @BeforeAll
   static void open(@TempDir Path directory) {
     var allSlow = new SlowCallRules(Duration.ofNanos(1), Duration.ofSeconds(1));
-    server = LiveServer.open(directory, NodeConfig.DEFAULT, config -> config.slowCalls(allSlow));
+    var anyPage =
+        new HttpRules(List.of("*"), List.of(), true, false, false, new MemberMetrics(), List.of());
+    server = LiveServer.open(directory, NodeConfig.DEFAULT, config -> config.slowCalls(allSlow).httpRules(anyPage));
   }
 
   @AfterAll

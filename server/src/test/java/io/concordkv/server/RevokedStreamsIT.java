@@ -102,7 +102,6 @@ final class RevokedStreamsIT {
               .create(
                   request
                       .setName(name)
-                      .setSettings(KeyspaceSettings.newBuilder().setClosed(!name.equals("tenant")))
                       .build());
     }
     enableUsers(with("concord-keyspace", "tenant", channel), "p");

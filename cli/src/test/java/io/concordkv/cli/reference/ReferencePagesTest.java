@@ -40,13 +40,13 @@ final class ReferencePagesTest {
           new Topic(
               "TLS for clients", "cert-|key-file|trusted|client-|auto-tls|self-signed|cipher|tls-"),
           new Topic("TLS between members", "peer-"),
-          new Topic("Users", "auth|require-auth|end-revoked|bcrypt"),
+          new Topic("Users", "auth|require-auth|bcrypt"),
           new Topic("Encryption and audit log", "encryption|audit"),
           new Topic("Tracing", "(enable-)?distributed-tracing"),
           new Topic("Backups", "backup|journal"),
           new Topic(
               "Keyspaces and placement",
-              "keyspace|close-new|node-labels|replace-after|balancing|shard|deadlocks"),
+              "keyspace|node-labels|replace-after|balancing|shard|deadlocks"),
           new Topic(
               "Elections and changes of members",
               "heartbeat|election|max-round|leader-|.*learner|strict-reconfig|force-new|enable-lease"),

@@ -38,13 +38,7 @@ record SettingVariables(Map<String, ServerSettings.Value> values, List<String> w
       Pattern.compile("[A-Z]+_(.*_)?(SERVICE_HOST|SERVICE_PORT.*|PORT|PORT_[0-9]+_(TCP|UDP).*)");
 
   /// @param prefixes prefixes in order of precedence
-  /// @throws ConfigException if the setting for proxies is invalid
   static SettingVariables read(Map<String, String> environment, List<String> prefixes) {
-    try {
-      var _ = HttpRoutes.of(environment);
-    } catch (IllegalArgumentException invalid) {
-      throw new ConfigException(String.valueOf(invalid.getMessage()));
-    }
     var variables = new SettingVariables(new LinkedHashMap<>(), new ArrayList<>());
     for (var prefix : prefixes.reversed()) {
       new TreeMap<>(environment).forEach((name, text) -> variables.add(prefix, name, text));
@@ -68,7 +62,8 @@ record SettingVariables(Map<String, ServerSettings.Value> values, List<String> w
       return;
     }
     if (value.length() > 1 && value.matches("(?s)([\"']).*\\1")) {
-      warnings.add("the quotes in " + name + "=" + value + " are part of the value");
+      // The value may contain a password, so the warning does not show it.
+      warnings.add("the quotes in " + name + " are part of the value");
     }
     values.put(key, new ServerSettings.Value(value, name));
   }

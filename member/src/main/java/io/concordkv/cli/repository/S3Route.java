@@ -37,7 +37,7 @@ final class S3Route {
     this.routes = routes;
   }
 
-  /// @throws BackupException if the setting for proxies is invalid
+  /// @throws BackupException if the SDK's proxy is invalid
   static S3Route of(Map<String, String> environment) {
     try {
       // The SDK keeps its choice for the whole process, so only the process's variables count.

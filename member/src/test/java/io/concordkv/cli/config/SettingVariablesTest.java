@@ -64,14 +64,14 @@ final class SettingVariablesTest {
         .containsExactly(
             Map.entry("data-dir", new ServerSettings.Value("\"/data\"", "ETCD_DATA_DIR")));
     assertThat(quoted.warnings())
-        .containsExactly("the quotes in ETCD_DATA_DIR=\"/data\" are part of the value");
+        .containsExactly("the quotes in ETCD_DATA_DIR are part of the value");
   }
 
   @Test
-  void the_setting_for_proxies_is_known_and_checked() {
-    assertThat(read("CONCORD_PROXY_FROM_ENV", "true").warnings()).isEmpty();
-    assertThatThrownBy(() -> read("CONCORD_PROXY_FROM_ENV", "ture"))
-        .isInstanceOf(ConfigException.class)
-        .hasMessageContaining("CONCORD_PROXY_FROM_ENV must be true or false");
+  void the_warning_about_quotes_shows_no_secret() {
+    assertThat(read("CONCORD_PEER_CLUSTER_USER", "'root:secret'").warnings())
+        .singleElement()
+        .asString()
+        .doesNotContain("secret");
   }
 }

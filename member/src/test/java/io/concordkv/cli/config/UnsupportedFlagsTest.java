@@ -32,6 +32,14 @@ final class UnsupportedFlagsTest {
     "--enable-v2, v3 API",
     "--experimental-enable-v2v3=/v2, v3 API",
     "--feature-gates=Nonsense=true, there is no feature gate",
+    "--close-new-keyspaces=false, users or a tenant certificate",
+    "--keyspace-listen-exclusive=0, --listen-client-urls",
+    "--end-revoked-streams=false, grant the permissions",
+    "--strict-detach=false, --standby-is-stopped",
+    "--strict-peer-cluster=off, standby detach",
+    "--tls-provider-fallback, reissue",
+    "--proxy-from-env=false, NO_PROXY",
+    "--strict-detach=ture, neither true nor false",
   })
   void a_missing_feature_is_refused_with_an_alternative(String flag, String advice) {
     assertThatThrownBy(() -> notes(flag))
@@ -70,6 +78,23 @@ final class UnsupportedFlagsTest {
         .containsExactly(
             "--backend-batch-limit is accepted and has no effect here",
             "--unsafe-no-fsync is accepted and has no effect here: every write is synced");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "--close-new-keyspaces",
+        "--keyspace-listen-exclusive=true",
+        "--end-revoked-streams=1",
+        "--strict-detach",
+        "--strict-peer-cluster=true",
+        "--tls-provider-fallback=false",
+        "--proxy-from-env=yes",
+        "--experimental-enable-lease-checkpoint=false",
+        "--enable-lease-checkpoint-persist"
+      })
+  void the_safety_switches_of_an_earlier_configuration_are_accepted_with_a_note(String flag) {
+    assertThat(notes(flag)).singleElement().asString().contains("has no effect here: ");
   }
 
   /// The flags in the output of `etcd --help` 3.7.

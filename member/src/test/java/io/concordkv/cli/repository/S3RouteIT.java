@@ -26,7 +26,6 @@ import software.amazon.awssdk.http.SdkHttpRequest;
 /// Routes of the SDK. Each case has its own process, because the SDK reads that environment. All
 /// host names resolve to loopback.
 final class S3RouteIT {
-  private static final String ON = "CONCORD_PROXY_FROM_ENV=true";
   private static final String ROLE =
       """
       <AssumeRoleWithWebIdentityResponse><AssumeRoleWithWebIdentityResult><Credentials>
@@ -134,37 +133,20 @@ final class S3RouteIT {
   }
 
   @Test
-  void without_the_setting_the_sdk_chooses_and_the_note_names_proxy_and_setting() throws Exception {
-    proxy.refuseWith(403);
-    var output =
-        run(
-            "http_proxy=http://%s no_proxy=.corp.test,sts.test".formatted(proxy.address()),
-            store,
-            "https://s3.corp.test/",
-            "http://sts.test:" + port);
-    assertThat(proxy.requests()).containsExactly("GET " + store, "CONNECT s3.corp.test:443");
-    assertThat(output)
-        .contains("403\nThe request went to the proxy " + proxy.address())
-        .contains("To connect directly", ON)
-        .endsWith("200\n\n");
-  }
-
-  @Test
   void the_properties_of_the_jvm_keep_working() throws Exception {
     proxy.refuseWith(403);
     assertThat(
             run(
                 "-Dhttps.proxyHost=127.0.0.1 -Dhttps.proxyPort=" + proxy.port(),
                 "https://s3.corp.test/"))
-        .contains("403", "the proxy " + proxy.address())
-        .doesNotContain(ON);
+        .contains("403", "the proxy " + proxy.address());
   }
 
   @Test
-  void with_the_setting_sts_uses_the_proxy_and_exempt_hosts_and_metadata_do_not() throws Exception {
+  void sts_uses_the_proxy_and_exempt_hosts_and_metadata_do_not() throws Exception {
     proxy.requireLogin("ann:se@cret");
-    var variables = " HTTP_PROXY=ann:se%40cret@squid_1:" + proxy.port() + " no_proxy=.corp.test";
-    assertThat(run(ON + variables, store, "sts", "instance"))
+    var variables = "HTTP_PROXY=ann:se%40cret@squid_1:" + proxy.port() + " no_proxy=.corp.test";
+    assertThat(run(variables, store, "sts", "instance"))
         .containsSubsequence("200\n", "of-sts", "of-instance");
     assertThat(proxy.requests()).singleElement().asString().startsWith("POST http://sts.test:");
   }
@@ -174,11 +156,11 @@ final class S3RouteIT {
     proxy.requireLogin("ann:secret");
     proxy.refuseWith(502);
     assertThat(
-            run(ON + " HTTPS_PROXY=http://ann:secret@" + proxy.address(), "https://s3.corp.test/"))
+            run("HTTPS_PROXY=http://ann:secret@" + proxy.address(), "https://s3.corp.test/"))
         .contains("502", "the proxy " + proxy.address() + " (from HTTPS_PROXY)")
         .doesNotContain("secret");
     assertThat(
-            run(ON + " HTTPS_PROXY=http://ann:wrong@" + proxy.address(), "https://s3.corp.test/"))
+            run("HTTPS_PROXY=http://ann:wrong@" + proxy.address(), "https://s3.corp.test/"))
         .contains("407");
     assertThat(proxy.requests()).hasSize(4);
   }
@@ -188,7 +170,7 @@ final class S3RouteIT {
     proxy.refuseWith(403);
     assertThat(
             run(
-                ON + " AWS_ENDPOINT_URL_STS=https://sts.test https_proxy=" + proxy.address(),
+                "AWS_ENDPOINT_URL_STS=https://sts.test https_proxy=" + proxy.address(),
                 "sts"))
         .contains("sts.test", "403", "the proxy " + proxy.address() + " (from https_proxy)");
   }

@@ -23,13 +23,11 @@ public final class HttpRoute {
   /// True if the JDK's clients find this route by themselves. They also know SOCKS proxies.
   private final boolean defaultOfJvm;
 
-  private final String advice;
 
-  HttpRoute(URI target, @Nullable ProxyServer server, boolean defaultOfJvm, String advice) {
+  HttpRoute(URI target, @Nullable ProxyServer server, boolean defaultOfJvm) {
     this.target = target;
     this.server = server;
     this.defaultOfJvm = defaultOfJvm;
-    this.advice = advice;
   }
 
   /// The unresolved address of the proxy, or empty for a direct connection.
@@ -82,13 +80,9 @@ public final class HttpRoute {
   }
 
   /// Returns a note for the error message of a failed request, without a final period. It names the
-  /// proxy, and [HttpRoutes#SETTING] if that would change the route. It is empty if neither
-  /// applies, and never contains the login.
+  /// proxy without its login, and is empty for a direct connection.
   public String note() {
-    if (server == null) {
-      return advice.isEmpty() ? "" : "The connection was direct. " + advice;
-    }
-    return "The request went to the proxy " + server + (advice.isEmpty() ? "" : ". " + advice);
+    return server == null ? "" : "The request went to the proxy " + server;
   }
 
   /// Appends the [#note()] to an error message.

@@ -12,14 +12,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Chooses the proxy of each outgoing HTTP connection. It is immutable. Since version 3 of the API.
 ///
-/// With `CONCORD_PROXY_FROM_ENV=true`, the variables `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY`
-/// decide, with the meaning that they have in Go. Without that setting, or without both proxy
-/// variables, a connection takes the default route of its library.
+/// The variables `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY` decide, with the meaning that they have
+/// in Go. Without both proxy variables, a connection takes the default route of its library.
 public final class HttpRoutes {
-  /// The name of the environment variable that turns the proxy variables on.
-  public static final String SETTING = "CONCORD_PROXY_FROM_ENV";
-
-  private final boolean on;
   private final Variable http;
   private final Variable https;
   private final NoProxyList exempt;
@@ -44,19 +39,17 @@ public final class HttpRoutes {
   }
 
   private HttpRoutes(Map<String, String> environment) {
-    on = isOn(environment.getOrDefault(SETTING, ""));
     http = Variable.read(environment, "HTTP_PROXY");
     https = Variable.read(environment, "HTTPS_PROXY");
     exempt = new NoProxyList(environment.getOrDefault(spelling(environment, "NO_PROXY"), ""));
     libraryProxy = null;
     usesLibraryProxy = target -> false;
-    if (on && https.server != null) {
+    if (https.server != null) {
       https.server.allowLoginForTunnels();
     }
   }
 
   private HttpRoutes(HttpRoutes routes, ProxyServer proxy, Predicate<URI> applies) {
-    on = routes.on;
     http = routes.http;
     https = routes.https;
     exempt = routes.exempt;
@@ -65,11 +58,10 @@ public final class HttpRoutes {
     proxy.allowLoginForTunnels();
   }
 
-  /// Reads the setting and the proxy variables. Call it before the first use of an HTTP client of
+  /// Reads the proxy variables. Call it before the first use of an HTTP client of
   /// the JDK, which decides only once whether it may send a password to a proxy.
   ///
   /// @param environment usually [System#getenv()]
-  /// @throws IllegalArgumentException if the setting is neither true nor false
   public static HttpRoutes of(Map<String, String> environment) {
     return new HttpRoutes(environment);
   }
@@ -85,9 +77,9 @@ public final class HttpRoutes {
     return new HttpRoutes(this, ProxyServer.parse(url, origin), applies);
   }
 
-  /// True if the setting is on, and `HTTP_PROXY` or `HTTPS_PROXY` is set.
+  /// True if `HTTP_PROXY` or `HTTPS_PROXY` is set.
   public boolean followsVariables() {
-    return on && hasVariables();
+    return http.isSet() || https.isSet();
   }
 
   /// Returns the route to an `http` or `https` URL. It resolves no name.
@@ -103,19 +95,11 @@ public final class HttpRoutes {
         throw new IllegalArgumentException(
             "%s. To bypass it, add %s to NO_PROXY".formatted(variable.problem, address.host()));
       }
-      return new HttpRoute(target, wanted, false, "");
+      return new HttpRoute(target, wanted, false);
     }
     var own = usesLibraryProxy.test(target) ? libraryProxy : null;
     var taken = own != null ? own : proxyOfJvm(target);
-    var advice = "";
-    if (proxied && (wanted == null || !wanted.isAt(taken))) {
-      advice = "To use the proxy in %s, set %s=true".formatted(variable.name, SETTING);
-    } else if (!proxied && taken != null && hasVariables()) {
-      advice =
-          "To connect directly, as HTTP_PROXY, HTTPS_PROXY and NO_PROXY specify, set %s=true"
-              .formatted(SETTING);
-    }
-    return new HttpRoute(target, taken, own == null, advice);
+    return new HttpRoute(target, taken, own == null);
   }
 
   /// Rejects a host name with an underscore, which [URI] and the JDK's TLS do not support.
@@ -138,10 +122,6 @@ public final class HttpRoutes {
     }
   }
 
-  private boolean hasVariables() {
-    return http.isSet() || https.isSet();
-  }
-
   private static @Nullable ProxyServer proxyOfJvm(URI target) {
     var selector = ProxySelector.getDefault();
     List<Proxy> proxies = selector == null ? List.of() : selector.select(target);
@@ -160,13 +140,5 @@ public final class HttpRoutes {
     return environment.getOrDefault(upperCase, "").isEmpty()
         ? upperCase.toLowerCase(Locale.ROOT)
         : upperCase;
-  }
-
-  private static boolean isOn(String value) {
-    return switch (value.strip().toLowerCase(Locale.ROOT)) {
-      case "true", "t", "1", "yes", "on" -> true;
-      case "false", "f", "0", "no", "off", "" -> false;
-      default -> throw new IllegalArgumentException(SETTING + " must be true or false");
-    };
   }
 }

@@ -15,7 +15,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /// The choice of routes. No test opens a connection.
 final class HttpRoutesTest {
-  private static final String ON = "CONCORD_PROXY_FROM_ENV=true ";
 
   /// @param variables assignments, separated by blanks
   private static HttpRoute route(String variables, String url) {
@@ -55,7 +54,7 @@ final class HttpRoutesTest {
           HTTPS_PROXY=socks5://b NO_PROXY=x.test  | https://x.test | direct
           """)
   void the_scheme_of_the_target_selects_the_variable(String variables, String url, String proxy) {
-    assertThat(proxy(route(ON + variables, url))).isEqualTo(proxy);
+    assertThat(proxy(route(variables, url))).isEqualTo(proxy);
   }
 
   @ParameterizedTest
@@ -109,8 +108,6 @@ final class HttpRoutesTest {
     var routes =
         HttpRoutes.of(
             Map.of(
-                HttpRoutes.SETTING,
-                "true",
                 "HTTP_PROXY",
                 "p",
                 "HTTPS_PROXY",
@@ -127,7 +124,7 @@ final class HttpRoutesTest {
     "token, token, ''"
   })
   void the_login_is_decoded_and_never_shown(String login, String user, String password) {
-    var route = route(ON + "http_proxy=http://" + login + "@a:1", "http://x.test");
+    var route = route("http_proxy=http://" + login + "@a:1", "http://x.test");
     assertThat(route.login().orElseThrow().getUserName()).isEqualTo(user);
     assertThat(new String(route.login().orElseThrow().getPassword())).isEqualTo(password);
     assertThat(route.explain("It failed."))
@@ -144,19 +141,13 @@ final class HttpRoutesTest {
     "https://ann:secret@a:1, only http:// is supported"
   })
   void an_unusable_proxy_fails_the_request_instead_of_being_bypassed(String value, String cause) {
-    assertThatThrownBy(() -> route(ON + "HTTPS_PROXY=" + value, "https://x.test"))
+    assertThatThrownBy(() -> route("HTTPS_PROXY=" + value, "https://x.test"))
         .hasMessageContainingAll("HTTPS_PROXY", cause)
         .hasMessageNotContaining("secret");
-    assertThat(proxy(route("HTTPS_PROXY=" + value, "https://x.test"))).isEqualTo("direct");
   }
 
   @Test
-  void without_the_setting_the_route_stays_and_its_note_names_the_setting() {
-    var route = route("https_proxy=a:1", "https://x.test");
-    assertThat(proxy(route)).isEqualTo("direct");
-    assertThat(route.note())
-        .isEqualTo(
-            "The connection was direct. To use the proxy in https_proxy, set CONCORD_PROXY_FROM_ENV=true");
+  void the_error_of_a_direct_connection_gets_no_note() {
     assertThat(route("https_proxy=a:1 no_proxy=.test", "https://x.test").note()).isEmpty();
     assertThat(route("", "https://x.test").explain("failed")).isEqualTo("failed");
   }
@@ -168,22 +159,10 @@ final class HttpRoutesTest {
     try {
       var plain = "The request went to the proxy jvm:8 (from the JVM's proxy properties)";
       assertThat(route("", "https://x.test").note()).isEqualTo(plain);
-      assertThat(route(ON, "https://x.test").note()).isEqualTo(plain);
-      assertThat(route("HTTPS_PROXY=jvm:8", "https://x.test").note()).isEqualTo(plain);
-      assertThat(route("HTTPS_PROXY=a:1", "https://x.test").note())
-          .startsWith(plain + ". To use the proxy in HTTPS_PROXY, set");
-      assertThat(route("HTTPS_PROXY=a:1 NO_PROXY=test", "https://x.test").note())
-          .startsWith(plain + ". To connect directly");
-      assertThat(proxy(route(ON + "HTTP_PROXY=a:1", "https://x.test"))).isEqualTo("direct");
+      assertThat(proxy(route("HTTP_PROXY=a:1", "https://x.test"))).isEqualTo("direct");
     } finally {
       ProxySelector.setDefault(before);
     }
-  }
-
-  @Test
-  void a_mistyped_setting_is_an_error() {
-    assertThatThrownBy(() -> HttpRoutes.of(Map.of(HttpRoutes.SETTING, "ture")))
-        .hasMessage("CONCORD_PROXY_FROM_ENV must be true or false");
   }
 
   @Test

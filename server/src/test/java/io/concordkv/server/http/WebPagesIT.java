@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The files of the console, and the calls of web pages, on a server with `--cors=none`.
+/// The files of the console, and the calls of web pages, on a server with the default settings.
 final class WebPagesIT {
   private static final String SCRIPT = "/console/main-ABCD2345.js";
 
@@ -29,8 +29,7 @@ final class WebPagesIT {
   @BeforeAll
   static void open(@TempDir Path directory) {
     var rules =
-        new HttpRules(
-                List.of("none"), List.of(), true, false, false, new MemberMetrics(), List.of())
+        HttpRules.DEFAULT
             .withConsole(true, Set.of("own.example"));
     server = LiveServer.open(directory, NodeConfig.DEFAULT, config -> config.httpRules(rules));
   }

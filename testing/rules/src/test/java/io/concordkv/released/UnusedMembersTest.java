@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A public member can never be removed after a release. So outside the types of `api.txt`, each
+/// Outside the types of `api.txt`, each
 /// public class, method and constructor has a use, is deprecated, or is listed in `uncalled.txt`.
 ///
 /// Uses in the main code of any module count, also in the simulator and the benchmarks. Tests do
@@ -44,8 +44,7 @@ final class UnusedMembersTest {
         .as(
             """
             Nothing in the product uses these public members. For each one:
-            - if it is new, delete it or make it package-private;
-            - if it is released, mark it @Deprecated and name its replacement in `/// @deprecated`;
+            - delete it, or make it package-private;
             - if tests or reflection need it, add its line to testing/rules/src/test/resources/released/uncalled.txt;
             - if it is new API for other programs, run ReleasedApiTest with -Dgolden=write.
             """)

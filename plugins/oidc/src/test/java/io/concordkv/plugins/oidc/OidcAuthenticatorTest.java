@@ -276,8 +276,6 @@ class OidcAuthenticatorTest {
         nanos::get,
         HttpRoutes.of(
             Map.of(
-                HttpRoutes.SETTING,
-                "true",
                 "HTTP_PROXY",
                 proxy.address(),
                 "HTTPS_PROXY",

@@ -181,7 +181,7 @@ final class WebhookSinkTest {
     return WebhookSinkFactory.create(
         new PluginSettings(Map.of("url", url, "secret", SECRET)),
         HttpRoutes.of(
-            Map.of(HttpRoutes.SETTING, "true", "http_proxy", proxy, "https_proxy", proxy)));
+            Map.of("http_proxy", proxy, "https_proxy", proxy)));
   }
 
   @Test

@@ -17,7 +17,7 @@ final class RestoredAccessIT {
   @Test
   void a_restore_keeps_the_present_protection_and_says_so() {
     var repository = directory.resolve("backups");
-    try (var member = new SingleMember(directory.resolve("data"), "--close-new-keyspaces")) {
+    try (var member = new SingleMember(directory.resolve("data"))) {
       List.of(
               "keyspace create team",
               "keyspace create plain",
@@ -42,11 +42,11 @@ final class RestoredAccessIT {
           options -> member.ok(ROOT + "backup restore " + options, repository);
 
       assertThat(restore.apply("--keyspace=team --as=team-old"))
-          .contains("Kept the current users", "Closed");
+          .contains("Kept the current users");
       assertThat(restore.apply("--keyspace=team --replace")).contains("Kept the current users");
       assertThat(restore.apply("--keyspace=default --replace")).contains("Kept the current users");
       assertThat(restore.apply("--keyspace=plain --as=plain-old -w json"))
-          .contains("Closed, unlike in the backup: plain-old");
+          .contains("only the cluster's root may use plain-old");
       assertThat(restore.apply("--keyspace=wide"))
           .contains("concord --keyspace=wide role grant-permission shop read a/ a0");
       for (var keyspace : List.of("default", "team", "team-old", "plain-old", "wide")) {

@@ -61,8 +61,6 @@ final class S3DeviationsIT {
             directory,
             Map.of("path", url, "virtual", VIRTUAL_URL),
             Map.of(
-                "CONCORD_PROXY_FROM_ENV",
-                "true",
                 "HTTP_PROXY",
                 proxy.address(),
                 "NO_PROXY",

@@ -72,11 +72,10 @@ final class TenantCopiesIT {
       member.ok(ROOT + "backup restore --keyspace=default --replace", saved);
       assertThat(member.refused("get k", signed)).contains("invalid auth token");
 
-      assertThat(member.run(ROOT + "series create m").err()).contains("the keyspace is open");
+      assertThat(member.run(ROOT + "series create m").err()).contains("The keyspace is closed");
       member.ok(ROOT + "series create own --root-password=o");
-      member.ok(ROOT + "series create shut --closed");
       assertThat(member.refused("series append own up 1")).contains("user name is empty");
-      assertThat(member.refused("series append shut up 1")).contains("closed");
+      assertThat(member.refused("series append m up 1")).contains("closed");
     }
     assertThat(Files.readString(audit.resolve("audit-%020d.jsonl".formatted(1))))
         .contains(

@@ -19,7 +19,6 @@ class InspectionIT
       TestCluster.of(
           "inspection",
           3,
-          "--cors=none",
           "--bcrypt-cost=4",
           "--audit-log-dir={data}-audit",
           "--warning-unary-request-duration=1us");

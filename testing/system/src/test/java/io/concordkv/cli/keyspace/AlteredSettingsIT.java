@@ -77,7 +77,7 @@ final class AlteredSettingsIT {
     changeEach(
         "keyspace alter team",
         KeyspaceSettings.getDescriptor(),
-        List.of(),
+        List.of("closed"),
         () -> NODES.client().keyspaces().describe("team").getSettings(),
         new Case("replicas", "--replicas=1", "--replicas=0"),
         new Case("quota_bytes", "--quota-bytes=9000000", "--quota-bytes=0"),
@@ -85,8 +85,7 @@ final class AlteredSettingsIT {
         new Case("rate_limit_report_only", "--rate-limit-mode=report", "--rate-limit-mode=enforce"),
         new Case("datacenters", "--datacenters=east", "--datacenters="),
         new Case("leader_in", "--leader-in=east", "--leader-in="),
-        new Case("transactions", "--transactions=true", "--transactions=false"),
-        new Case("closed", "--closed=true", "--closed=false"));
+        new Case("transactions", "--transactions=true", "--transactions=false"));
   }
 
   @Test
@@ -118,18 +117,6 @@ final class AlteredSettingsIT {
         new Case("upload_millis", "--upload-every=20s", "--continuous=false"),
         new Case("prove_millis", "--prove-every=2d", "--prove-every=0"));
     NODES.client().backups().unschedule("t");
-  }
-
-  @Test
-  void a_keyspace_closes_and_opens_for_a_connected_client() {
-    NODES.ok("keyspace create shared --closed=false");
-    var anonymous = NODES.client(ClientOptions.of(NODES.address(0)).withKeyspace("shared")).kv();
-    anonymous.put("k", "1");
-
-    NODES.ok("keyspace alter shared --closed=true");
-    assertThatThrownBy(() -> anonymous.put("k", "2")).hasMessageContaining("closed");
-    NODES.ok("keyspace alter shared --closed=false");
-    assertThat(anonymous.put("k", "3").getHeader().getRevision()).isEqualTo(3);
   }
 
   @Test

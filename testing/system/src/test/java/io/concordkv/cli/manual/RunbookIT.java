@@ -41,7 +41,6 @@ final class RunbookIT {
             Files.createDirectory(directory.resolve(name)),
             size,
             "--bcrypt-cost=4",
-            "--close-new-keyspaces",
             "--backup-target=nightly=" + repository())
         .withTls();
   }

@@ -278,7 +278,7 @@ final class EtcdMigrationIT {
   @Test
   void a_closed_keyspace_without_users_is_not_called_safe() {
     var _ = from.kv().put("a", "1");
-    target.ok("keyspace create team-a --closed");
+    target.ok("keyspace create team-a");
     target.ok("user add root:secret");
     target.ok("auth enable");
     try (var run = new Run("--to-user=root:secret", "--to-keyspace=team-a", "--finish")) {

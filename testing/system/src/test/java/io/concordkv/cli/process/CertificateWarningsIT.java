@@ -68,7 +68,6 @@ final class CertificateWarningsIT {
       flags.addAll(
           List.of(
               cluster.all(),
-              "--cors=none",
               "--peer-trusted-ca-file=" + ca,
               "--peer-cert-allowed-cn=n1,n2,n3"));
       cluster.startInProcess(i, flags.toArray(String[]::new));

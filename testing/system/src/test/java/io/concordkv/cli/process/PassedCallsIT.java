@@ -71,8 +71,7 @@ final class PassedCallsIT {
                   "--cert-file=" + authority.path("n" + i + ".pem"),
                   "--key-file=" + authority.path("n" + i + ".key"),
                   "--audit-log-dir=" + directory.resolve("audit" + i),
-                  "--bcrypt-cost=4",
-                  "--close-new-keyspaces"));
+                  "--bcrypt-cost=4"));
       arguments.addAll(List.of(flags));
       servers.add(
           ServerUnderTest.startWithHosts(
@@ -212,11 +211,10 @@ final class PassedCallsIT {
     assertThat(run("root", "--keyspace=one get --snapshot k").err()).contains("user name is empty");
 
     run("root", "keyspace create two --transactions --root-password=second").succeeded();
-    assertThat(run("root", "keyspace create open --closed=false").err()).contains("is open");
     try (var client =
         client(options ->
             options
-                .withKeyspace("open")
+                .withKeyspace("shut")
                 .withUserOf("one", "ann", "secret")
                 .withUserOf("two", "root", "second"))) {
       client.transact(
@@ -227,7 +225,7 @@ final class PassedCallsIT {
             return true;
           });
     }
-    var commit = "'rpc':'v1.Store/Commit','selected':'open'";
+    var commit = "'rpc':'v1.Store/Commit','selected':'shut'";
     entry(0, "'user':'ann'", "'keyspace':'one'," + commit, "'keys':[{'key':'in-one'}]");
     entry(0, "'user':'root'", "'keyspace':'two'," + commit, "'keys':[{'key':'in-two'}]");
     assertThat(Stream.concat(audit(0), audit(1)))

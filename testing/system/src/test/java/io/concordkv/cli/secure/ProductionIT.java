@@ -35,12 +35,12 @@ final class ProductionIT {
       var ran = cluster.run("doctor --production");
       assertThat(ran.exit()).isOne();
       assertThat(ran.out())
-          .startsWith("Not ready for production: 2 passed, 13 failed, 0 could not be checked")
-          .contains("passed   memory ", "admit any client: orders", "--cors=none");
-      assertThat(ran.out().split("next: ", -1)).hasSize(14);
+          .startsWith("Not ready for production: 3 passed, 10 failed, 0 could not be checked")
+          .contains("passed   memory ", "passed   web-pages ");
+      assertThat(ran.out().split("next: ", -1)).hasSize(11);
 
       var allButMemory =
-          "--waive=Health,replicas,zones,client-tls, peer_tls,users,keyspaces,web-pages,revoked-streams,compaction,quota,safeguards,backup,standby";
+          "--waive=Health,replicas,zones,client-tls, peer_tls,users,web-pages,compaction,quota,safeguards,backup,standby";
       assertThat(cluster.ok("doctor --production -w json", allButMemory))
           .startsWith("{\"ready\":true,")
           .contains("{\"name\":\"standby\",\"status\":\"waived\"");
@@ -57,14 +57,8 @@ final class ProductionIT {
         assertThat(ran.out()).contains("UNKNOWN  memory ", "--user=root");
       }
 
-      // The users of the cluster do not protect the keyspace, but its own ones do.
-      var asRoot = "doctor --production --user=root:secret";
-      assertThat(cluster.run(asRoot).out()).contains("passed   users ", "admit any client: orders");
-      cluster.ok("--keyspace=orders user add root:other");
-      cluster.ok("--keyspace=orders auth enable");
-      assertThat(cluster.run(asRoot).out())
-          .contains("New keyspaces start open")
-          .doesNotContain("admit any client");
+      assertThat(cluster.run("doctor --production --user=root:secret").out())
+          .contains("passed   users ");
     }
   }
 

@@ -192,7 +192,7 @@ final class ForwardedCallsIT {
   }
 
   private static void create(String name, String members) {
-    NODES.ok("keyspace create " + name + (name.endsWith("sharded") ? " --shards=2" : " --closed"));
+    NODES.ok("keyspace create " + name + (name.endsWith("sharded") ? " --shards=2" : ""));
     move(List.of(name), members);
   }
 

@@ -73,7 +73,7 @@ final class LockServicesIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"moved, --closed", "moved-shard, --shards=1 --by=hash:tag"})
+  @CsvSource({"moved, --replicas=0", "moved-shard, --shards=1 --by=hash:tag"})
   @Tag("long")
   void waiters_and_observers_continue_across_moves(String name, String options) throws Exception {
     create(name, "--replicas=1 " + options);
@@ -149,7 +149,7 @@ final class LockServicesIT {
 
   /// The shard is on the other member, so the inner requests are forwarded.
   @ParameterizedTest
-  @CsvSource({"limited, 0, --closed", "limited-shard, 1, --shards=1 --by=hash:tag"})
+  @CsvSource({"limited, 0, --replicas=0", "limited-shard, 1, --shards=1 --by=hash:tag"})
   @Tag("long")
   void a_rate_limit_stops_neither_a_cleanup_nor_an_admitted_wait(
       String name, int member, String options) throws Exception {

@@ -361,7 +361,7 @@ final class BoundCertificatesIT {
 
   @Test
   void a_closed_keyspace_without_users_gives_it_no_login_to_default() {
-    NODES.ok("keyspace create shut --closed");
+    NODES.ok("keyspace create shut");
     assertThat(NODES.refused("tenant bind shut --certificate-name=early"))
         .contains("has no authentication");
     var early = client(0, "early");

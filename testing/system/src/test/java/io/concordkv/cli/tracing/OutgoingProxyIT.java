@@ -48,7 +48,6 @@ final class OutgoingProxyIT {
     proxy.refuseWith(403);
     var variables =
         List.of(
-            "CONCORD_PROXY_FROM_ENV=true",
             "NO_PROXY=other.test",
             "HTTPS_PROXY=http://ann:hidden@" + proxy.address());
     var log = directory.resolve(arguments[0] + ".log");

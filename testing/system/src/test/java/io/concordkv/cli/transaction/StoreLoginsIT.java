@@ -158,8 +158,7 @@ final class StoreLoginsIT {
   @BeforeAll
   static void createKeyspaces() {
     NODES.ok("keyspace alter default --transactions");
-    NODES.ok("keyspace create open --transactions --closed=false --replicas=1");
-    NODES.ok("keyspace create closed --transactions --closed --replicas=1");
+    NODES.ok("keyspace create closed --transactions --replicas=1");
     NODES.ok("keyspace create sharded --shards=2 --replicas=1");
     NODES.ok("tenant create tenant --certificate-name=apiserver --replicas=1");
     NODES.ok("keyspace alter tenant --transactions");
@@ -191,7 +190,6 @@ final class StoreLoginsIT {
   @CsvSource({
     "default, ann-certificate ann-password root-certificate root-password",
     "sharded, ann-certificate ann-password root-certificate root-password",
-    "open, ann-certificate ann-password nobody root-certificate root-password root-proxy",
     "closed, root-certificate root-password",
     "tenant, bound-certificate root-password"
   })
@@ -220,7 +218,7 @@ final class StoreLoginsIT {
   @Test
   void a_certificate_of_the_cluster_is_no_user_of_a_tenant() {
     for (int member = 0; member < NODES.size(); member++) {
-      for (var selected : List.of("default", "open", "closed", "tenant")) {
+      for (var selected : List.of("default", "closed", "tenant")) {
         var store =
             StoreGrpc.newBlockingStub(
                 caller(member, selected, requireNonNull(LOGINS.get("root-certificate"))));
@@ -254,7 +252,7 @@ final class StoreLoginsIT {
         ClientInterceptors.intercept(
             CHANNELS.computeIfAbsent(member + login.certificate, _ -> connect(member, login)),
             MetadataUtils.newAttachHeadersInterceptor(headers));
-    if (!login.user.isEmpty() && !keyspace.equals("open")) {
+    if (!login.user.isEmpty()) {
       var request =
           AuthenticateRequest.newBuilder().setName(login.user).setPassword(TestCluster.PASSWORD);
       var _ =

@@ -203,8 +203,8 @@ final class MemberChecks {
                         + " the client port can call the JSON gateway.")
                     .formatted(listed(open)))
             .setRemedy(
-                "Start the members with --cors set to the origins of your own pages, or with"
-                    + " --enable-grpc-gateway=false. Or enable authentication with these commands."
+                "Start the members without --cors, or with the origins of your own pages."
+                    + " Or enable authentication with these commands."
                     + IN_TURN)
             .setCommand("concord user add root && concord auth enable"));
   }
