@@ -61,6 +61,7 @@ final class ChargedMethodsIT {
           "Maintenance/Downgrade",
           "Inspection/CheckAccess",
           "Inspection/DescribeSession",
+          "Inspection/EndSession",
           "Inspection/HotKeys",
           "Inspection/ListWatchers",
           "Inspection/SlowRequests",

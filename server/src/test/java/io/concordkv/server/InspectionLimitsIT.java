@@ -32,7 +32,9 @@ final class InspectionLimitsIT {
     var allSlow = new SlowCallRules(Duration.ofNanos(1), Duration.ofSeconds(1));
     var anyPage =
         new HttpRules(List.of("*"), List.of(), true, false, false, new MemberMetrics(), List.of());
-    server = LiveServer.open(directory, NodeConfig.DEFAULT, config -> config.slowCalls(allSlow).httpRules(anyPage));
+    server =
+        LiveServer.open(
+            directory, NodeConfig.DEFAULT, config -> config.slowCalls(allSlow).httpRules(anyPage));
   }
 
   @AfterAll

@@ -29,7 +29,6 @@ import io.concordkv.proto.etcdserverpb.WatchRequest;
 import io.concordkv.proto.etcdserverpb.WatchResponse;
 import io.concordkv.proto.v1.CreateKeyspaceRequest;
 import io.concordkv.proto.v1.KeyRange;
-import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.KeyspacesGrpc;
 import io.concordkv.proto.v1.Partitioning;
 import io.concordkv.proto.v1.StoreGrpc;
@@ -97,12 +96,7 @@ final class RevokedStreamsIT {
       if (name.equals("sharded")) {
         request.setShards(2).getPartitioningBuilder().setInput(Partitioning.Input.TAG);
       }
-      var _ =
-          KeyspacesGrpc.newBlockingStub(channel)
-              .create(
-                  request
-                      .setName(name)
-                      .build());
+      var _ = KeyspacesGrpc.newBlockingStub(channel).create(request.setName(name).build());
     }
     enableUsers(with("concord-keyspace", "tenant", channel), "p");
     enableUsers(channel, "p");

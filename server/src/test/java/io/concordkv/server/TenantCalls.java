@@ -29,7 +29,7 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
 /// The calls of tests about the access to keyspaces.
-final class TenantCalls {
+public final class TenantCalls {
   static final ByteString KEY = ByteString.copyFromUtf8("k");
 
   private TenantCalls() {}
@@ -66,7 +66,7 @@ final class TenantCalls {
     return AuthGrpc.newBlockingStub(to).authenticate(request).getToken();
   }
 
-  static void put(Channel to) {
+  public static void put(Channel to) {
     var _ = KVGrpc.newBlockingStub(to).put(PutRequest.newBuilder().setKey(KEY).build());
   }
 
@@ -86,7 +86,7 @@ final class TenantCalls {
   }
 
   /// Returns a watch of [#KEY] that has begun.
-  static Iterator<WatchRangeResponse> watch(Channel to, String keyspace) {
+  public static Iterator<WatchRangeResponse> watch(Channel to, String keyspace) {
     var range = KeyRange.newBuilder().setKeyspace(keyspace).setKey(KEY);
     var watch =
         StoreGrpc.newBlockingStub(to)

@@ -6,6 +6,7 @@ import java.security.cert.CertPathValidatorException.BasicReason;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -45,6 +46,14 @@ final class PeerCheck extends X509ExtendedTrustManager {
     this.revoked = revoked;
     this.settings = settings;
     this.host = host;
+  }
+
+  /// Whether `other` has the same authorities and revocation list.
+  @SuppressWarnings("ReferenceEquality") // It spares the comparison while the files are unchanged.
+  boolean trustsLike(PeerCheck other) {
+    return other == this
+        || (revoked.equals(other.revoked)
+            && Arrays.equals(getAcceptedIssuers(), other.getAcceptedIssuers()));
   }
 
   private boolean isKnown(X509Certificate[] chain) {

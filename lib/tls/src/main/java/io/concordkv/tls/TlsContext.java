@@ -67,6 +67,7 @@ public final class TlsContext extends SslContext {
   private final String host;
   private final List<String> protocols;
   private final Consumer<String> problems;
+  private final OpenPeers open;
 
   /// Presented in place of the certificate in the files; null: none.
   private final @Nullable IssuedCertificate substitute;
@@ -126,6 +127,7 @@ public final class TlsContext extends SslContext {
     this.host = host;
     this.protocols = protocols;
     this.problems = problems;
+    open = new OpenPeers(() -> latest().check, side == Side.CLIENT, problems);
     if (settings.certFile().isEmpty() != settings.keyFile().isEmpty()) {
       throw new TlsException(
           settings.certFile().isEmpty()
@@ -408,7 +410,7 @@ public final class TlsContext extends SslContext {
   }
 
   /// Returns the handler of one connection. It closes the connection if the handshake takes more
-  /// than ten seconds.
+  /// than ten seconds, or if a new CA file or revocation list rejects the other side.
   public SslHandler handler(Channel channel) {
     return handler(channel, true);
   }
@@ -438,6 +440,9 @@ public final class TlsContext extends SslContext {
       }
     }
     handler.setHandshakeTimeoutMillis(HANDSHAKE_MILLIS);
+    if (verifiesPeer()) {
+      open.follow(channel, handler, loaded.check);
+    }
     return handler;
   }
 

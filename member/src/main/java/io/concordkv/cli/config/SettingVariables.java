@@ -1,6 +1,5 @@
 package io.concordkv.cli.config;
 
-import io.concordkv.plugin.HttpRoutes;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -155,12 +155,10 @@ final class S3RouteIT {
   void a_tunnel_gets_the_login_and_a_rejected_one_is_not_repeated() throws Exception {
     proxy.requireLogin("ann:secret");
     proxy.refuseWith(502);
-    assertThat(
-            run("HTTPS_PROXY=http://ann:secret@" + proxy.address(), "https://s3.corp.test/"))
+    assertThat(run("HTTPS_PROXY=http://ann:secret@" + proxy.address(), "https://s3.corp.test/"))
         .contains("502", "the proxy " + proxy.address() + " (from HTTPS_PROXY)")
         .doesNotContain("secret");
-    assertThat(
-            run("HTTPS_PROXY=http://ann:wrong@" + proxy.address(), "https://s3.corp.test/"))
+    assertThat(run("HTTPS_PROXY=http://ann:wrong@" + proxy.address(), "https://s3.corp.test/"))
         .contains("407");
     assertThat(proxy.requests()).hasSize(4);
   }
@@ -168,10 +166,7 @@ final class S3RouteIT {
   @Test
   void a_failed_connection_of_sts_names_its_proxy() throws Exception {
     proxy.refuseWith(403);
-    assertThat(
-            run(
-                "AWS_ENDPOINT_URL_STS=https://sts.test https_proxy=" + proxy.address(),
-                "sts"))
+    assertThat(run("AWS_ENDPOINT_URL_STS=https://sts.test https_proxy=" + proxy.address(), "sts"))
         .contains("sts.test", "403", "the proxy " + proxy.address() + " (from https_proxy)");
   }
 

@@ -23,7 +23,6 @@ public final class HttpRoute {
   /// True if the JDK's clients find this route by themselves. They also know SOCKS proxies.
   private final boolean defaultOfJvm;
 
-
   HttpRoute(URI target, @Nullable ProxyServer server, boolean defaultOfJvm) {
     this.target = target;
     this.server = server;

@@ -58,8 +58,8 @@ public final class HttpRoutes {
     proxy.allowLoginForTunnels();
   }
 
-  /// Reads the proxy variables. Call it before the first use of an HTTP client of
-  /// the JDK, which decides only once whether it may send a password to a proxy.
+  /// Reads the proxy variables. Call it before the first use of an HTTP client of the JDK, which
+  /// decides only once whether it may send a password to a proxy.
   ///
   /// @param environment usually [System#getenv()]
   public static HttpRoutes of(Map<String, String> environment) {

@@ -105,15 +105,7 @@ final class HttpRoutesTest {
           ':80,.,/8,['       | http://corp.test           | false
           """)
   void no_proxy_has_the_rules_of_go(String noProxy, String url, boolean direct) {
-    var routes =
-        HttpRoutes.of(
-            Map.of(
-                "HTTP_PROXY",
-                "p",
-                "HTTPS_PROXY",
-                "p",
-                "NO_PROXY",
-                noProxy));
+    var routes = HttpRoutes.of(Map.of("HTTP_PROXY", "p", "HTTPS_PROXY", "p", "NO_PROXY", noProxy));
     assertThat(proxy(routes.to(URI.create(url)))).isEqualTo(direct ? "direct" : "p:80");
   }
 

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.server.HttpRules;
 import io.concordkv.server.LiveServer;
-import io.concordkv.server.metrics.MemberMetrics;
 import io.concordkv.server.recorded.HttpConversation;
 import java.io.IOException;
 import java.net.URI;
@@ -28,9 +27,7 @@ final class WebPagesIT {
 
   @BeforeAll
   static void open(@TempDir Path directory) {
-    var rules =
-        HttpRules.DEFAULT
-            .withConsole(true, Set.of("own.example"));
+    var rules = HttpRules.DEFAULT.withConsole(true, Set.of("own.example"));
     server = LiveServer.open(directory, NodeConfig.DEFAULT, config -> config.httpRules(rules));
   }
 

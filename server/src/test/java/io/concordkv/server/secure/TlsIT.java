@@ -14,8 +14,10 @@ import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.server.ListenAddress;
 import io.concordkv.server.LiveServer;
+import io.concordkv.server.TenantCalls;
 import io.concordkv.tls.TlsContext;
 import io.concordkv.tls.TlsSettings;
+import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
@@ -25,10 +27,12 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -36,6 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Every kind of client certificate against every port.
 final class TlsIT {
@@ -162,6 +167,38 @@ final class TlsIT {
     assertThat(put(client("user"))).isFalse();
     assertThat(health(client("user"), server.httpPort())).isEmpty();
     assertThat(put(client("revoked"))).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void a_new_revocation_list_or_ca_file_closes_the_open_connections_that_it_rejects(boolean byList)
+      throws IOException {
+    var lost = certificates.valid("lost", "allowed.example");
+    var channels =
+        Stream.of("lost", "user")
+            .map(name ->
+                NettyChannelBuilder.forAddress("127.0.0.1", server.port())
+                    .sslContext(TlsContext.client(client(name), "localhost", true, _ -> {}))
+                    .build())
+            .toList();
+    try {
+      var watches = channels.stream().map(each -> TenantCalls.watch(each, "default")).toList();
+
+      if (byList) {
+        certificates.revoke("revoked.crl", lost.certificate().getSerialNumber());
+      } else {
+        // The certificate of `user` is then trusted for itself, and no other one is.
+        Files.write(
+            Path.of(certificates.settings("server").authoritiesFile()),
+            Files.readAllBytes(Path.of(client("user").certFile())));
+      }
+
+      assertThatThrownBy(watches.getFirst()::next).hasMessageContaining("UNAVAILABLE");
+      TenantCalls.put(channels.getLast());
+      assertThat(watches.getLast().next().getEventsList()).hasSize(1);
+    } finally {
+      channels.forEach(ManagedChannel::shutdownNow);
+    }
   }
 
   /// A proxy that translates HTTP into gRPC marks its calls with this header.

@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Outside the types of `api.txt`, each
-/// public class, method and constructor has a use, is deprecated, or is listed in `uncalled.txt`.
+/// Outside the types of `api.txt`, each public class, method and constructor has a use, is
+/// deprecated, or is listed in `uncalled.txt`.
 ///
 /// Uses in the main code of any module count, also in the simulator and the benchmarks. Tests do
 /// not count, since a build may leave them out. [MemberUses] defines a use.

@@ -274,12 +274,7 @@ class OidcAuthenticatorTest {
     return new OidcAuthenticator(
         new PluginSettings(Map.of("issuer", issuerUrl, "audience", "concord")),
         nanos::get,
-        HttpRoutes.of(
-            Map.of(
-                "HTTP_PROXY",
-                proxy.address(),
-                "HTTPS_PROXY",
-                proxy.address())));
+        HttpRoutes.of(Map.of("HTTP_PROXY", proxy.address(), "HTTPS_PROXY", proxy.address())));
   }
 
   @Test

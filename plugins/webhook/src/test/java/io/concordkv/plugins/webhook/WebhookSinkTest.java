@@ -180,8 +180,7 @@ final class WebhookSinkTest {
   private static ChangeSink routed(String url, String proxy) {
     return WebhookSinkFactory.create(
         new PluginSettings(Map.of("url", url, "secret", SECRET)),
-        HttpRoutes.of(
-            Map.of("http_proxy", proxy, "https_proxy", proxy)));
+        HttpRoutes.of(Map.of("http_proxy", proxy, "https_proxy", proxy)));
   }
 
   @Test

@@ -41,8 +41,7 @@ final class RestoredAccessIT {
       UnaryOperator<String> restore =
           options -> member.ok(ROOT + "backup restore " + options, repository);
 
-      assertThat(restore.apply("--keyspace=team --as=team-old"))
-          .contains("Kept the current users");
+      assertThat(restore.apply("--keyspace=team --as=team-old")).contains("Kept the current users");
       assertThat(restore.apply("--keyspace=team --replace")).contains("Kept the current users");
       assertThat(restore.apply("--keyspace=default --replace")).contains("Kept the current users");
       assertThat(restore.apply("--keyspace=plain --as=plain-old -w json"))

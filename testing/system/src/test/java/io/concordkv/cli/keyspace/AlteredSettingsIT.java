@@ -1,14 +1,12 @@
 package io.concordkv.cli.keyspace;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.TestCluster;
-import io.concordkv.client.ClientOptions;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.ScheduleBackupRequest;
 import io.concordkv.proto.v1.SeriesSettings;

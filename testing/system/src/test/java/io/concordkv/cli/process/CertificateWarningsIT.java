@@ -67,9 +67,7 @@ final class CertificateWarningsIT {
       flags.addAll(files("--peer-", name));
       flags.addAll(
           List.of(
-              cluster.all(),
-              "--peer-trusted-ca-file=" + ca,
-              "--peer-cert-allowed-cn=n1,n2,n3"));
+              cluster.all(), "--peer-trusted-ca-file=" + ca, "--peer-cert-allowed-cn=n1,n2,n3"));
       cluster.startInProcess(i, flags.toArray(String[]::new));
     }
     return cluster;

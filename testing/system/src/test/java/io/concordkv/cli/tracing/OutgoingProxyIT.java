@@ -47,9 +47,7 @@ final class OutgoingProxyIT {
     proxy.requireLogin("ann:hidden");
     proxy.refuseWith(403);
     var variables =
-        List.of(
-            "NO_PROXY=other.test",
-            "HTTPS_PROXY=http://ann:hidden@" + proxy.address());
+        List.of("NO_PROXY=other.test", "HTTPS_PROXY=http://ann:hidden@" + proxy.address());
     var log = directory.resolve(arguments[0] + ".log");
     processes.add(ServerUnderTest.start(log, variables, List.of(arguments)));
     return processes.getLast();
