@@ -328,7 +328,7 @@ public final class HostedShard implements EtcdStore {
             caller -> {
               var done =
                   RequestStep.<Boolean>of(caller, _ -> caller.done(context.headers().latest()));
-              parts.leadershipTransfer.start(target, done);
+              parts.leases.beforeDeparture(() -> parts.leadershipTransfer.start(target, done));
             });
   }
 
@@ -376,7 +376,7 @@ public final class HostedShard implements EtcdStore {
 
   /// Transfers leadership if possible, and then runs `then`. On the loop.
   void leaveLeadership(Runnable then) {
-    parts.leadershipTransfer.away(then);
+    parts.leases.beforeDeparture(() -> parts.leadershipTransfer.away(then));
   }
 
   @Override

@@ -70,7 +70,7 @@ record ShardControlAccess(HostedShards shards, ToLongFunction<LocalShard> commit
   public void transferLeadership(long shard, long to) {
     var here = shards.get(shard);
     if (here != null && !here.hasSlowFollower(to)) {
-      here.replica().transferLeadership(to);
+      here.parts.leases.beforeDeparture(() -> here.replica().transferLeadership(to));
     }
   }
 

@@ -71,7 +71,7 @@ class LeaseExpiryTest {
     assertThat(old.leads()).as("still handing over when the lease runs out").isTrue();
     nodes.until("the heir leads", heir::leads);
 
-    nodes.simulation.runFor(TTL.minusMillis(100));
+    nodes.simulation.runFor(NodeConfig.DEFAULT.electionTimeout());
     assertThat(lives(heir)).as("whoever renews it now is told that it lives").isTrue();
     nodes.until("it ends", () -> !lives(heir));
   }

@@ -89,7 +89,6 @@ final class NodeSettings {
     return BackgroundLimits.builder()
         .retention(RetentionSettings.of(settings))
         .comparison(ComparisonSettings.of(settings))
-        .leaseCheckpoints(true)
         .journalBytes(settings.number(ServerSetting.JOURNAL_BYTES, 1024, Long.MAX_VALUE))
         .snapshotBytesPerSecond(
             settings.number(ServerSetting.SNAPSHOT_BYTES_PER_SECOND, 0, 1L << 40))

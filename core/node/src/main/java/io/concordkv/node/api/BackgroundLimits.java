@@ -15,8 +15,6 @@ import java.time.Duration;
 /// @param quotaBytes limit of the readable data, above which this member refuses changes that add
 ///   data; 0: no limit
 /// @param comparison when members compare their data
-/// @param leaseCheckpoints whether the leader records the remaining time of leases for its
-///   successor
 /// @param journalBytes limit of the records that a shard keeps for backups and for a standby
 public record BackgroundLimits(
     long snapshotBytesPerSecond,
@@ -26,35 +24,10 @@ public record BackgroundLimits(
     HistoryRetention retention,
     long quotaBytes,
     ComparisonRules comparison,
-    boolean leaseCheckpoints,
     long journalBytes) {
   private static final long JOURNAL_BYTES = 1 << 30;
 
   public static final BackgroundLimits DEFAULT = builder().build();
-
-  /// @deprecated use the builder
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public BackgroundLimits(
-      long snapshotBytesPerSecond,
-      int snapshotChunkBytes,
-      long scrubBytesPerSecond,
-      Duration scrubPause,
-      HistoryRetention retention,
-      long quotaBytes,
-      ComparisonRules comparison,
-      boolean leaseCheckpoints) {
-    this(
-        snapshotBytesPerSecond,
-        snapshotChunkBytes,
-        scrubBytesPerSecond,
-        scrubPause,
-        retention,
-        quotaBytes,
-        comparison,
-        leaseCheckpoints,
-        JOURNAL_BYTES);
-  }
 
   public BackgroundLimits {
     Check.that(
@@ -82,7 +55,6 @@ public record BackgroundLimits(
     copy.retention = retention;
     copy.quotaBytes = quotaBytes;
     copy.comparison = comparison;
-    copy.leaseCheckpoints = leaseCheckpoints;
     copy.journalBytes = journalBytes;
     return copy;
   }
@@ -96,7 +68,6 @@ public record BackgroundLimits(
     private HistoryRetention retention = new HistoryRetention.All();
     private long quotaBytes;
     private ComparisonRules comparison = ComparisonRules.NONE;
-    private boolean leaseCheckpoints;
     private long journalBytes = JOURNAL_BYTES;
 
     private Builder() {}
@@ -136,11 +107,6 @@ public record BackgroundLimits(
       return this;
     }
 
-    public Builder leaseCheckpoints(boolean leaseCheckpoints) {
-      this.leaseCheckpoints = leaseCheckpoints;
-      return this;
-    }
-
     public Builder journalBytes(long journalBytes) {
       this.journalBytes = journalBytes;
       return this;
@@ -155,7 +121,6 @@ public record BackgroundLimits(
           retention,
           quotaBytes,
           comparison,
-          leaseCheckpoints,
           journalBytes);
     }
   }

@@ -1,10 +1,10 @@
 package io.concordkv.node.leases;
 
+import io.concordkv.node.requests.ShardContext;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Clock;
-import io.concordkv.base.env.Env;
 import io.concordkv.base.env.Measure;
 import io.concordkv.mvcc.lease.Lessor;
 import io.concordkv.mvcc.lease.StoredLease;
@@ -16,7 +16,6 @@ import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.node.requests.NodeFrames;
 import io.concordkv.node.requests.NodeFrames.Ask;
 import io.concordkv.node.requests.NodeFrames.Question;
-import io.concordkv.node.requests.PendingWrites;
 import io.concordkv.node.requests.ShardComponent;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.replica.Replica;
@@ -53,7 +52,6 @@ public final class LeaseQueries implements ShardComponent {
   private final ShardStateMachine shard;
   private final Replica replica;
   private final Transport transport;
-  private final LeaseTimeReaders readers;
   private final LeaseCheckpoints checkpoints;
 
   /// The lease requests that wait for the leader's response, by sequence number. The oldest one
@@ -84,55 +82,16 @@ public final class LeaseQueries implements ShardComponent {
   }
 
   /// @param first the first sequence number, different after each start of the node
-  public LeaseQueries(
-      NodeConfig config,
-      Env env,
-      long group,
-      long first,
-      ShardStateMachine shard,
-      Replica replica,
-      Transport transport,
-      PendingWrites writes) {
-    this(config, env.clock(), env::measure, group, first, shard, replica, transport, writes);
-  }
-
-  /// Reports no metrics.
-  ///
-  /// @deprecated use the constructor with a receiver of metrics
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public LeaseQueries(
-      NodeConfig config,
-      Clock clock,
-      long group,
-      long first,
-      ShardStateMachine shard,
-      Replica replica,
-      Transport transport,
-      PendingWrites writes) {
-    this(config, clock, (_, _) -> {}, group, first, shard, replica, transport, writes);
-  }
-
-  private LeaseQueries(
-      NodeConfig config,
-      Clock clock,
-      ObjLongConsumer<Measure> measures,
-      long group,
-      long first,
-      ShardStateMachine shard,
-      Replica replica,
-      Transport transport,
-      PendingWrites writes) {
-    this.config = config;
-    this.measures = measures;
-    this.clock = clock;
-    this.group = group;
+  LeaseQueries(ShardContext context, long first, LeaseCheckpoints checkpoints) {
+    config = context.config();
+    measures = context.env()::measure;
+    clock = context.env().clock();
+    group = context.group();
     sequence = first;
-    this.shard = shard;
-    this.replica = replica;
-    this.transport = transport;
-    readers = new LeaseTimeReaders(group, replica.status().id(), shard, transport);
-    checkpoints = new LeaseCheckpoints(config, clock, shard, replica, writes, readers);
+    shard = context.state();
+    replica = context.replica();
+    transport = context.transport();
+    this.checkpoints = checkpoints;
   }
 
   /// Whether renewals wait for this leader's first entry, or for the removal of a checkpoint.
@@ -217,7 +176,25 @@ public final class LeaseQueries implements ShardComponent {
       if (renews) {
         shard.lessor().endRenewal();
       }
-      then.accept(state == null ? null : new Told(shard.store().revision(), state));
+      if (state == null) {
+        then.accept(null);
+      } else if (!renews || state.grantedSeconds() == 0) {
+        then.accept(new Told(shard.store().revision(), state));
+      } else if (checkpoints.isRecorded(ask.lease())) {
+        // The timer has restarted, so the lease outlasts the removal.
+        checkpoints.remove(
+            ask.lease(),
+            removed -> {
+              if (removed) {
+                decide(ask, waits, then);
+              } else {
+                then.accept(null);
+              }
+            });
+      } else {
+        measures.accept(Measure.LEASE_RENEWED, 1);
+        then.accept(new Told(shard.store().revision(), state));
+      }
     });
   }
 
@@ -228,13 +205,7 @@ public final class LeaseQueries implements ShardComponent {
       return null;
     }
     if (question == Question.KEEP_ALIVE) {
-      if (!checkpoints.mayRenew(lease)) {
-        return null;
-      }
       long ttl = shard.lessor().renew(lease);
-      if (ttl > 0) {
-        measures.accept(Measure.LEASE_RENEWED, 1);
-      }
       return ttl == Lessor.ENDING ? null : new LeaseState(lease, ttl, ttl, List.of());
     }
     var known = shard.store().lease(lease);
@@ -249,12 +220,11 @@ public final class LeaseQueries implements ShardComponent {
 
   @Override
   public List<FrameKind> frameKinds() {
-    return List.of(FrameKind.ASK, FrameKind.ANSWER, FrameKind.ASK_FEATURE, FrameKind.FEATURE);
+    return List.of(FrameKind.ASK, FrameKind.ANSWER);
   }
 
   @Override
   public void receive(long from, Frame frame) {
-    readers.receive(from, frame);
     if (FrameKind.ASK.matches(frame)) {
       asked(from, NodeFrames.readAsk(frame.payload()));
     } else if (FrameKind.ANSWER.matches(frame)) {
@@ -303,7 +273,6 @@ public final class LeaseQueries implements ShardComponent {
   public void lead(KnownLeader now) {
     boolean changed = now.leader() != leadership.leader();
     leadership = now;
-    checkpoints.lead(now);
     if (changed && now.leader() != 0) {
       List.copyOf(asked.values()).forEach(this::attempt);
     }
@@ -314,11 +283,9 @@ public final class LeaseQueries implements ShardComponent {
     return !asked.isEmpty();
   }
 
-  /// Ends the questions that waited too long, and repeats those without an answer. Records the
-  /// remaining times of leases.
+  /// Ends the questions that waited too long, and repeats those without an answer.
   @Override
   public void sweep() {
-    checkpoints.sweep();
     long now = clock.nanos();
     long patience = config.requestTimeout().toNanos();
     for (var question : new ArrayList<>(asked.values())) {

@@ -9,6 +9,7 @@ import java.util.List;
 
 /// Builds the parts of a shard that serve leases.
 public final class ShardLeases {
+  private final LeaseCheckpoints checkpoints;
   private final LeaseQueries queries;
   private final LeaseTimeKeeper time;
   private final LeaseExpiry expiry;
@@ -24,16 +25,8 @@ public final class ShardLeases {
       ChangeGuard quota) {
     var env = shard.env();
     var writes = shard.writes();
-    queries =
-        new LeaseQueries(
-            shard.config(),
-            env,
-            shard.group(),
-            firstQuestion,
-            shard.state(),
-            shard.replica(),
-            shard.transport(),
-            writes);
+    checkpoints = new LeaseCheckpoints(shard);
+    queries = new LeaseQueries(shard, firstQuestion, checkpoints);
     time = new LeaseTimeKeeper(shard, queries::renewalsNeedLog);
     expiry = new LeaseExpiry(env, shard.state(), writes);
     var grants = new LeaseGrants(env, shard.config(), shard.state().store(), writes, quota);
@@ -43,7 +36,13 @@ public final class ShardLeases {
   }
 
   public List<ShardComponent> components() {
-    return List.of(time, queries, expiry);
+    return List.of(time, checkpoints, queries, expiry);
+  }
+
+  /// Records the remaining times of leases if this member leads, and then runs `then`, which stops
+  /// the member or transfers its leadership.
+  public void beforeDeparture(Runnable then) {
+    checkpoints.beforeDeparture(then);
   }
 
   public LeaseRequests requests() {

@@ -17,8 +17,7 @@ public enum ClusterFeature {
   /// The shard map. An older release would open only a part of the data.
   KEYSPACES(3, 2),
 
-  /// An older release would renew a lease and keep its recorded time. Members confirm this feature
-  /// with frames of its own, which are older than the levels (`LeaseTimeReaders`).
+  /// An older release would renew a lease and keep its recorded time.
   LEASE_TIMES(4, 2),
 
   /// Transactions over several keyspaces. An older release would ignore their locks.

@@ -24,9 +24,7 @@ public enum FrameKind {
   ASK_HASH(68),
   HASH(69),
 
-  /// Asks whether a member knows the times of leases.
-  ASK_FEATURE(70),
-  FEATURE(71),
+  // Earlier releases send the kinds 70 and 71, and need no response.
 
   /// As [#FORWARD], for a leader of one term only.
   FORWARD_IN_TERM(72),

@@ -181,18 +181,6 @@ public final class NodeFrames {
     return new ByteReader(payload).varint();
   }
 
-  public static Frame askFeature(long group) {
-    return frame(group, FrameKind.ASK_FEATURE, new ByteWriter());
-  }
-
-  public static Frame feature(long group, int newest) {
-    return frame(group, FrameKind.FEATURE, new ByteWriter().u32(newest));
-  }
-
-  public static int readFeature(Bytes payload) {
-    return new ByteReader(payload).u32();
-  }
-
   private static <E extends Enum<E>> E named(E[] known, String name) {
     for (var each : known) {
       if (each.name().equals(name)) {

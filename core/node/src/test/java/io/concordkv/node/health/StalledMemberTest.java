@@ -7,7 +7,6 @@ import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Result;
 import io.concordkv.node.TestNodes;
 import io.concordkv.node.TestNodes.One;
-import io.concordkv.node.api.BackgroundLimits;
 import io.concordkv.node.api.LeaderRules;
 import io.concordkv.node.api.MemberCondition;
 import io.concordkv.node.api.MemberCondition.Kind;
@@ -254,8 +253,7 @@ class StalledMemberTest {
 
   @Test
   void a_lease_lives_while_its_renewal_waits_for_the_removal_of_its_checkpoint() {
-    var checkpoints = BackgroundLimits.builder().leaseCheckpoints(true).build();
-    var nodes = TestNodes.found(1, NodeConfig.builder().background(checkpoints).build());
+    var nodes = TestNodes.found(1, NodeConfig.DEFAULT);
     var only = nodes.leader();
     grant(nodes, 500);
     nodes.simulation.runFor(Duration.ofSeconds(490));

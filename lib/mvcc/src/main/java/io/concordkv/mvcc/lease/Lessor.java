@@ -35,6 +35,7 @@ public final class Lessor {
   // [#expired] moves entries that it meets too early.
   private final TreeSet<Due> queue = new TreeSet<>(Due::compare);
   private boolean primary;
+  private long promotions;
 
   /// The arrival times of the waiting renewals.
   private final ArrayDeque<Long> arrivals = new ArrayDeque<>(1);
@@ -49,6 +50,7 @@ public final class Lessor {
     final StoredLease lease;
     long deadlineNanos;
     Due due;
+    boolean renewed;
 
     Held(StoredLease lease, long deadlineNanos) {
       this.lease = lease;
@@ -107,6 +109,7 @@ public final class Lessor {
   public void promote(List<StoredLease> leases, Duration grace) {
     Check.that(!primary, "only a lessor that is not primary is promoted");
     primary = true;
+    promotions++;
     for (var lease : leases) {
       hold(lease, grace.toNanos());
     }
@@ -121,6 +124,17 @@ public final class Lessor {
 
   public boolean primary() {
     return primary;
+  }
+
+  /// The number of calls of [#promote], each of which has restarted all timers.
+  public long promotions() {
+    return promotions;
+  }
+
+  /// Whether the lease was renewed since its grant and since the last [#promote].
+  public boolean wasRenewed(long id) {
+    var known = held.get(id);
+    return known != null && known.renewed;
   }
 
   /// Reports that a grant was applied.
@@ -149,6 +163,7 @@ public final class Lessor {
     if (known.deadlineNanos - expiryNanos() <= 0) {
       return ENDING;
     }
+    known.renewed = true;
     known.deadlineNanos = now + known.lease.ttlSeconds() * NANOS;
     // Only a lease with a grace period can get an earlier deadline.
     if (known.deadlineNanos - known.due.nanos < 0) {

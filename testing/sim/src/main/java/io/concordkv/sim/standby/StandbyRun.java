@@ -76,7 +76,6 @@ public final class StandbyRun {
     var limits =
         BackgroundLimits.builder()
             .snapshotChunkBytes(2048 << random.nextInt(6))
-            .leaseCheckpoints(random.nextBoolean())
             .journalBytes(random.nextInt(3) == 0 ? 8192 : 1 << 30);
     var config =
         NodeConfig.builder()
