@@ -211,7 +211,8 @@ class Node(Gateway):
             file = self._directory.with_suffix(".db")
             _run(_tool("etcdctl"), f"--endpoints={self.endpoint}", "snapshot", "save", file)
             return file
-        _run(ROOT / "bin/concord", f"--endpoints={self.endpoint}", "--dial-timeout=1m", "snapshot", "save", "old")
+        options = (f"--endpoints={self.endpoint}", "--dial-timeout=1m", "--at-member")
+        _run(ROOT / "bin/concord", "snapshot", "save", "old", *options)
         return Path(shutil.copytree(self._directory / "snapshots/old", self._directory.with_suffix(".snapshot")))
 
     def restore(self, snapshot: Path) -> None:
@@ -221,7 +222,9 @@ class Node(Gateway):
         if not ETCD:
             self._identity.append("--initial-cluster-token=restored")
         program = _tool("etcdutl", "etcdctl") if ETCD else ROOT / "bin/concord"
-        _run(program, "snapshot", "restore", snapshot, *self._identity)
+        # The clients must also notice a restore that lowers the revision, as that of etcd does.
+        lower = () if ETCD else ("--keep-revision",)
+        _run(program, "snapshot", "restore", snapshot, *self._identity, *lower)
         self.start()
         eventually(self.serves)
 

@@ -1,5 +1,6 @@
 package io.concordkv.server;
 
+import java.util.Set;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Span;
@@ -45,6 +46,11 @@ import org.jspecify.annotations.Nullable;
 final class KeyspaceRoutes implements KeyspaceMethods.Search {
   /// The header for requests to the JSON gateway that pass through a proxy for gRPC.
   private static final String METADATA_HEADER = "Grpc-Metadata-" + KeyspaceSelector.HEADER;
+
+  /// The methods that must know whether their caller has selected the default keyspace. They find
+  /// each kind of selection in the header.
+  private static final Set<String> SNAPSHOT_METHODS =
+      Set.of("etcdserverpb.Maintenance/Snapshot", "concordkv.v1.Snapshots/Save");
 
   /// The other HTTP paths, such as `/metrics`, tell about all keyspaces of the member.
   private static final Pattern PATHS_OF_KEYSPACE =
@@ -133,6 +139,11 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
       return refused;
     }
     var keyspace = selector.select(header, listen, authority);
+    if (header == null
+        && SNAPSHOT_METHODS.contains(method)
+        && selector.namesDefault(null, listen, authority)) {
+      SelectedKeyspace.select(headers, keyspace);
+    }
     var shard = SelectedKeyspace.shard(headers);
     boolean older =
         shard != null
@@ -259,6 +270,11 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
     var headers = exchange.request().headers();
     var selected =
         selector.select(header(exchange.request()), listen, headers.get(HttpHeaderNames.HOST));
+    if (exchange.request().uri().contains("/snapshot")
+        && selector.namesDefault(
+            header(exchange.request()), listen, headers.get(HttpHeaderNames.HOST))) {
+      headers.set(METADATA_HEADER, selected);
+    }
     var name = keyspaces.name(selected, headers.get(ShardName.HEADER));
     Runnable serve =
         () -> {

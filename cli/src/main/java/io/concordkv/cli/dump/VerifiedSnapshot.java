@@ -1,5 +1,6 @@
 package io.concordkv.cli.dump;
 
+import io.concordkv.node.maintenance.NodeSnapshots;
 import io.concordkv.node.shard.OmittedData;
 import io.concordkv.storage.engine.lsm.LsmEngine;
 import io.concordkv.storage.engine.lsm.options.LsmOptions;
@@ -24,8 +25,10 @@ public record VerifiedSnapshot(LsmCheckpoint checkpoint, OmittedData omitted) {
     try (var env = OfflineEnv.over(parent)) {
       LsmCheckpoint.restore(env.files(), name, STATE);
       try (var engine = LsmEngine.open(env, STATE, LsmOptions.DEFAULT)) {
+        var omitted = OmittedData.read(engine);
         return new VerifiedSnapshot(
-            LsmCheckpoint.read(env.files(), name), OmittedData.read(engine));
+            LsmCheckpoint.read(env.files(), name),
+            NodeSnapshots.isComplete(env.files(), name) ? omitted.withoutTransactions() : omitted);
       }
     }
   }

@@ -71,8 +71,8 @@ public final class CommandExamples {
       concord backup schedule nightly --every=24h --keep=7d --prove-every=7d --yes
       concord backup unschedule nightly
       concord backup status
-      concord snapshot save monday
-      concord snapshot save tuesday --base=monday
+      concord snapshot save monday --at-member
+      concord snapshot save tuesday --at-member --base=monday
       concord snapshot verify data/snapshots/tuesday
       concord snapshot status backup.db --write-out=table
       concord snapshot restore backup.db --data-dir=restored

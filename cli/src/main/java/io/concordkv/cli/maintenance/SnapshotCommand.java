@@ -8,7 +8,6 @@ import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.cli.print.ProgressBar;
 import io.concordkv.cli.print.ShownText;
 import io.concordkv.cli.restoration.OmissionWarnings;
-import io.concordkv.client.ClientException;
 import io.concordkv.client.Endpoint;
 import io.concordkv.client.MaintenanceClient;
 import io.concordkv.client.SnapshotStream;
@@ -46,18 +45,28 @@ public final class SnapshotCommand implements Runnable {
   @Command(
       name = "save",
       description = {
-        "Save the state of the member at the endpoint.",
-        "FILE, with a dot or slash in its name, such as backup.db or ./backup: a file here.",
-        "NAME, without: a directory on the disk of the member, below its data directory."
+        "Save one keyspace, with all acknowledged writes, from the member at the endpoint to a local file.",
+        "In a cluster with several keyspaces, select one with --keyspace, or use `concord backup save`."
       })
   static final class Save extends ClientCommand {
     @Parameters(arity = "0..*", paramLabel = "FILE|NAME")
     private List<String> arguments = List.of();
 
     @Option(
+        names = "--at-member",
+        description = "write the directory snapshots/NAME on the disk of the member instead")
+    private boolean atMember;
+
+    @Option(
+        names = "--consistency",
+        paramLabel = "l|s",
+        description = "l: linearizable; s: needs no quorum, but may lack acknowledged writes")
+    private String consistency = "l";
+
+    @Option(
         names = "--base",
         paramLabel = "NAME",
-        description = "earlier snapshot of the member; store only files that it lacks")
+        description = "with --at-member: an earlier snapshot; store only files that it lacks")
     private String base = "";
 
     @Override
@@ -65,6 +74,12 @@ public final class SnapshotCommand implements Runnable {
       refuse(OutputFormat.TABLE, OutputFormat.PROTOBUF);
       if (arguments.size() != 1 || arguments.getFirst().isEmpty()) {
         throw badArguments("snapshot save expects one argument <filename>");
+      } else if (!base.isEmpty() && !atMember) {
+        throw badArguments("--base is for a directory on the disk of the member: add --at-member");
+      } else if (!List.of("l", "s").contains(consistency)) {
+        throw badArguments("--consistency must be l or s");
+      } else if (atMember && consistency.equals("s")) {
+        throw badArguments("--consistency=s is for a local file: remove --at-member");
       }
       var maintenance =
           session().client(ClusterRootLogin.ifNeeded(options().client(session()))).maintenance();
@@ -75,34 +90,26 @@ public final class SnapshotCommand implements Runnable {
       }
       var endpoint = maintenance.endpoints().getFirst();
       var name = arguments.getFirst();
-      boolean local = base.isEmpty() && (name.contains(".") || name.contains("/"));
-      if (local || !savedAtMember(maintenance, endpoint, name)) {
+      if (atMember) {
+        saveAtMember(maintenance, endpoint, name);
+      } else {
         download(maintenance, endpoint, name);
       }
     }
 
-    /// Returns false if the server cannot save snapshots on its own disk, as etcd.
-    private boolean savedAtMember(MaintenanceClient maintenance, Endpoint endpoint, String name) {
-      try {
-        var saved = maintenance.saveSnapshot(endpoint, name, base);
-        out()
-            .line(
-                format() == OutputFormat.JSON
-                    ? JsonText.of(saved)
-                    : "Snapshot saved at %s, up to log entry %d: %d files, %d of them new"
-                        .formatted(
-                            saved.getDirectory(),
-                            saved.getAppliedIndex(),
-                            saved.getTables(),
-                            saved.getNewTables()));
-        warn(new OmittedData(saved.getOmittedKeyspacesList(), List.of()));
-        return true;
-      } catch (ClientException.Rejected e) {
-        if (base.isEmpty() && e.isUnsupported()) {
-          return false;
-        }
-        throw e;
-      }
+    private void saveAtMember(MaintenanceClient maintenance, Endpoint endpoint, String name) {
+      var saved = maintenance.saveSnapshot(endpoint, name, base);
+      out()
+          .line(
+              format() == OutputFormat.JSON
+                  ? JsonText.of(saved)
+                  : "Snapshot saved at %s, up to log entry %d: %d files, %d of them new"
+                      .formatted(
+                          saved.getDirectory(),
+                          saved.getAppliedIndex(),
+                          saved.getTables(),
+                          saved.getNewTables()));
+      warn(new OmittedData(saved.getOmittedKeyspacesList(), List.of()));
     }
 
     private void download(MaintenanceClient maintenance, Endpoint endpoint, String name)
@@ -112,7 +119,10 @@ public final class SnapshotCommand implements Runnable {
         throw badArguments(ShownText.of(name) + " is a directory; name a file in it");
       }
       var bar = new ProgressBar(session().err(), "bytes");
-      try (var stream = maintenance.snapshot(endpoint)) {
+      try (var stream =
+          consistency.equals("s")
+              ? maintenance.serializableSnapshot(endpoint)
+              : maintenance.snapshot(endpoint)) {
         if (options().limitsCommands(session().environment())) {
           endAfter(stream, options().client(session()).callTimeout());
         }

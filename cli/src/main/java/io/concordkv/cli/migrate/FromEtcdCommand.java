@@ -42,8 +42,8 @@ import picocli.CommandLine.Option;
       "Users and roles are copied, but etcd does not give out passwords: set them anew.",
       "Not copied: the versions and the create and mod revisions of keys, which the API cannot"
           + " set.",
-      "Programs that store them must read their keys again. Kubernetes does so by itself if the",
-      "revision of the new cluster is higher: see --raise-revision."
+      "Programs that store them must read their keys again. The target continues above the revision",
+      "of etcd, so a resumed watch gets an error, and Kubernetes reloads by itself."
     })
 final class FromEtcdCommand implements Callable<Integer> {
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(60);
@@ -110,13 +110,6 @@ final class FromEtcdCommand implements Callable<Integer> {
 
   /// Default limit of etcd servers.
   private static final long DEFAULT_REQUEST_BYTES = 1_572_864;
-
-  @Option(
-      names = "--raise-revision",
-      description =
-          "with --finish: raise the revision of the target above etcd's, however many writes that"
-              + " takes (default: only if it takes at most 100,000)")
-  private boolean raiseRevision;
 
   @Option(
       names = "--quiet-period",
@@ -191,6 +184,10 @@ final class FromEtcdCommand implements Callable<Integer> {
     var span = KeySpan.of(ByteText.encode(prefix));
     var header = source.header(span.start());
     var report = new MigrationReport(session.out(), source, target);
+    var raise = new RevisionRaise(target, log);
+    if (!dryRun) {
+      raise.resume();
+    }
     if (target.isSameStore(source, span.start())) {
       throw new CommandFailure(
           ExitCode.BAD_ARGUMENTS, "--endpoints and --to name the same cluster");
@@ -212,6 +209,7 @@ final class FromEtcdCommand implements Callable<Integer> {
       report.plan(span, stored.isPresent());
       return;
     }
+    raise.prepare(header.getRevision());
     var state = writer.takeOver(MigrationState.first(header, span));
     log.line(
         stored.isPresent()
@@ -226,8 +224,8 @@ final class FromEtcdCommand implements Callable<Integer> {
         var migration = new EtcdMigration(source, writer, span, state, comparison, leases, log)) {
       migration.resume();
       if (finish) {
-        new MigrationEnd(session, source, target, span, log)
-            .run(migration, writer, leases, quiet, raiseRevision);
+        new MigrationEnd(session, source, target, span, raise)
+            .run(migration, writer, leases, quiet);
       } else {
         migration.follow();
       }

@@ -6,11 +6,9 @@ import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.ShownText;
 import io.concordkv.cli.source.KeySpan;
-import io.concordkv.cli.source.MigrationLog;
 import io.concordkv.cli.source.UserListing;
 import io.concordkv.cli.text.ByteText;
 import io.concordkv.client.ClientException;
-import io.concordkv.proto.etcdserverpb.CompactionRequest;
 import org.jspecify.annotations.Nullable;
 
 /// The steps of `--finish`. The last one looks at the source, so the verdict covers each write that
@@ -20,17 +18,10 @@ record MigrationEnd(
     PatientClient source,
     PatientClient target,
     KeySpan span,
-    MigrationLog log) {
+    RevisionRaise raise) {
 
   /// Returns only if it is safe to switch.
-  ///
-  /// @param raisesFar whether to raise the revision of the target however many writes that takes
-  void run(
-      EtcdMigration migration,
-      MigrationTarget writer,
-      LeaseTransfer leases,
-      QuietPeriod quiet,
-      boolean raisesFar)
+  void run(EtcdMigration migration, MigrationTarget writer, LeaseTransfer leases, QuietPeriod quiet)
       throws InterruptedException {
     var report = new MigrationReport(session.out(), source, target);
     long revision = migration.finish(quiet);
@@ -41,13 +32,12 @@ record MigrationEnd(
     boolean lacksUsers =
         span.prefix().isEmpty() && !copyUsers(report, secured) && (secured || wanted);
     // The first raise may take long. The second one covers the leases that have expired meanwhile.
-    raiseAbove(revision, raisesFar);
+    raise.complete(revision);
     revision = migration.finish(quiet);
-    raiseAbove(revision, raisesFar);
+    raise.complete(revision);
     leases.renewAll();
     writer.end();
     long reached = target.header(MigrationTarget.RECORD).getRevision();
-    boolean compacted = span.prefix().isEmpty() && compact(reached);
     if (migration.hasLateWrite(quiet)) {
       throw new CommandFailure(
           ExitCode.ERROR,
@@ -66,7 +56,7 @@ record MigrationEnd(
       obstacle = closed ? Obstacle.CLOSED : Obstacle.EXPOSED;
     }
     report.result(revision, leases.count(), obstacle);
-    report.watches(revision, reached, compacted);
+    report.watches(reached);
     session.out().flush();
     if (lacksUsers) {
       throw new CommandFailure(
@@ -88,13 +78,6 @@ record MigrationEnd(
     }
   }
 
-  private void raiseAbove(long revision, boolean far) throws InterruptedException {
-    var raise = new RevisionRaise(target, log);
-    if (far || raise.missing(revision) <= RevisionRaise.SMALL) {
-      raise.to(revision + 1);
-    }
-  }
-
   /// Returns false if a cluster has refused it.
   private boolean copyUsers(MigrationReport report, boolean secured) throws InterruptedException {
     try {
@@ -107,19 +90,6 @@ record MigrationEnd(
       session
           .err()
           .println("warning: users and roles are not copied, or only in part: " + e.getMessage());
-      return false;
-    }
-  }
-
-  /// Deletes the history of the migration. A client that continues a watch at an old revision then
-  /// gets an error instead of wrong events. Returns false after a failure.
-  private boolean compact(long revision) throws InterruptedException {
-    try {
-      var request = CompactionRequest.newBuilder().setRevision(revision).build();
-      var _ = target.call(client -> client.kv().compact(request));
-      return true;
-    } catch (ClientException e) {
-      session.err().println("note: the history of the target is not compacted: " + e.getMessage());
       return false;
     }
   }

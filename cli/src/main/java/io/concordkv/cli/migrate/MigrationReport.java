@@ -129,18 +129,11 @@ final class MigrationReport {
   /// Says what happens to a watch that a program continues at a revision of the source.
   ///
   /// @param reached revision of the target
-  /// @param compacted whether the target has no history before `reached`
-  void watches(long revision, long reached, boolean compacted) {
+  void watches(long reached) {
     out.line(
-        reached > revision && compacted
-            ? "The new cluster is at revision "
-                + reached
-                + ", above etcd's. Programs that continue a watch of etcd are told to read their"
-                + " keys again."
-            : "Warning: the new cluster is at revision "
-                + reached
-                + (reached > revision ? ", and keeps its history" : ", below etcd's")
-                + ". A program that continues a watch of etcd would miss changes:"
-                + " restart all programs that store revisions, such as all of Kubernetes.");
+        "The new cluster is at revision "
+            + reached
+            + ", above etcd's. Programs that continue a watch of etcd are told to read their"
+            + " keys again.");
   }
 }

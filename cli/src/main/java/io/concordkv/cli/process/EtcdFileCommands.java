@@ -2,12 +2,8 @@ package io.concordkv.cli.process;
 
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.RealEnv;
-import io.concordkv.cli.config.ServerSettings;
-import io.concordkv.cli.outcome.CommandFailure;
-import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.restoration.OmissionWarnings;
 import io.concordkv.cli.restoration.OnLoop;
-import io.concordkv.cli.text.GoIntegers;
 import io.concordkv.node.EtcdDirectoryImport;
 import io.concordkv.node.EtcdRestoration;
 import io.concordkv.node.SnapshotRestoration;
@@ -17,15 +13,10 @@ import io.concordkv.node.etcdfile.EtcdSnapshotFile;
 import io.concordkv.node.members.MemberIdentity;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /// The commands `concord snapshot status|verify|restore` for a file of `etcdctl snapshot save`.
 final class EtcdFileCommands {
-  static final String BUMP = "bump-revision";
-  static final String COMPACTED = "mark-compacted";
-  static final String SKIP_HASH = "skip-hash-check";
-
   private EtcdFileCommands() {}
 
   private static EtcdSnapshotFile open(Path file) {
@@ -60,43 +51,21 @@ final class EtcdFileCommands {
     }
   }
 
-  /// Removes the flags of this command from `flags` and restores `file` into `target`.
   static SnapshotRestoration.Done restore(
-      Path file, Path target, Bootstrap bootstrap, Map<String, String> flags) {
-    long bump = bump(flags);
+      Path file, Path target, Bootstrap bootstrap, RestoreFlags flags) {
+    var revision = flags.revision(bootstrap.initialCluster().size());
     try (var snapshot = open(file)) {
-      if (!isOn(flags, SKIP_HASH)) {
+      if (!flags.skipsHashCheck()) {
         snapshot.verify();
       }
+      flags.confirmIntents(snapshot.omitted());
+      missingWrites(file).ifPresent(flags::confirm);
       return OnLoop.await(
           target,
           "restore",
           (env, then) ->
-              EtcdRestoration.run(env, NodeConfig.DEFAULT, bootstrap, snapshot, bump, then));
+              EtcdRestoration.run(env, NodeConfig.DEFAULT, bootstrap, snapshot, revision, then));
     }
-  }
-
-  private static long bump(Map<String, String> flags) {
-    var text = flags.getOrDefault(BUMP, "0");
-    long bump;
-    try {
-      bump = GoIntegers.parse(text);
-    } catch (NumberFormatException e) {
-      bump = -1;
-    }
-    if (bump < 0 || bump > Long.MAX_VALUE / 2) {
-      throw new CommandFailure(
-          ExitCode.BAD_ARGUMENTS, "--" + BUMP + " (" + text + ") is not a number of revisions");
-    }
-    if ((bump > 0) != isOn(flags, COMPACTED)) {
-      throw new CommandFailure(
-          ExitCode.BAD_ARGUMENTS, "--" + COMPACTED + " required if --" + BUMP + " > 0");
-    }
-    return bump;
-  }
-
-  private static boolean isOn(Map<String, String> flags, String name) {
-    return ServerSettings.isOn("--" + name, flags.getOrDefault(name, "false"));
   }
 
   /// A warning if `file` is the database in a data directory, and lacks later writes: those of a

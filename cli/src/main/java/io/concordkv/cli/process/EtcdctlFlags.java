@@ -21,8 +21,10 @@ final class EtcdctlFlags {
           "insecure-transport",
           "insecure-skip-tls-verify",
           "insecure-discovery",
-          EtcdFileCommands.COMPACTED,
-          EtcdFileCommands.SKIP_HASH);
+          RestoreFlags.COMPACTED,
+          RestoreFlags.KEEP,
+          RestoreFlags.ALLOW_MISSING,
+          RestoreFlags.SKIP_HASH);
 
   private static final List<String> WITHOUT_EFFECT =
       List.of(

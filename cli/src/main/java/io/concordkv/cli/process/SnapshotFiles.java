@@ -1,5 +1,6 @@
 package io.concordkv.cli.process;
 
+import io.concordkv.node.maintenance.NodeSnapshots;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.FileException;
@@ -45,20 +46,25 @@ public final class SnapshotFiles {
              concord snapshot status FILE [--write-out=simple|json|fields|table]
              concord snapshot restore DIR|FILE --data-dir=NEW [--name=... --initial-cluster=...
                --initial-cluster-token=... --initial-advertise-peer-urls=... --wal-dir=...
-               --encryption-key-file=...]
+               --encryption-key-file=...] [--keep-revision | --bump-revision=N] [--allow-missing-writes]
 
       FILE is the output of etcdctl snapshot save, from etcd or ConcordKV. For a FILE, restore also
-      accepts --skip-hash-check if it was copied from a data directory, and --bump-revision=N
-      --mark-compacted to raise the revision, so that clients of the old cluster reread everything.
+      accepts --skip-hash-check if it was copied from a data directory.
+      DIR is a directory written by concord snapshot save --at-member, or a copy of one. An incremental
+      snapshot needs its base in the same parent directory, under its original name.
 
-      DIR is a directory written by concord snapshot save, or a copy of one. An incremental snapshot
-      needs its base in the same parent directory, under its original name.
       A snapshot contains one keyspace. The commands list the keyspaces that it omits.
       verify reads every file and compares it with what was saved. status only warns about a bad checksum.
       restore creates NEW, the data directory for an initial member of a NEW cluster. Run it once per
       member, each with its own --name and the same --initial-cluster and --initial-cluster-token. Start
       the members with those settings and --initial-cluster-state new. If the peer URLs are unchanged,
       the token must differ from the old cluster's.
+
+      restore raises the revision by at least 1,000,000,000 and compacts the history, so that clients of
+      the old cluster reread their keys. Give all members the same options:
+        --bump-revision=N        raise it by N instead, to exceed the revision of an earlier restore
+        --keep-revision          keep revision and history, if all clients stopped before the snapshot
+        --allow-missing-writes   restore a snapshot that is known to lack acknowledged writes
       """;
 
   /// The flags of a server that a restoration carries out.
@@ -172,16 +178,7 @@ public final class SnapshotFiles {
   }
 
   private static void restore(Path snapshot, CommandWords given) {
-    var own = new TreeMap<String, String>();
-    if (Files.isRegularFile(snapshot)) {
-      for (var name :
-          List.of(EtcdFileCommands.BUMP, EtcdFileCommands.COMPACTED, EtcdFileCommands.SKIP_HASH)) {
-        var value = given.flags().remove(name);
-        if (value != null) {
-          own.put(name, value);
-        }
-      }
-    }
+    var own = RestoreFlags.take(given.flags(), Files.isRegularFile(snapshot));
     var settings = ServerSettings.of(given.flagWords(), Map.of(), List.of());
     var options = ServerOptions.of(settings, "");
     if (options.dataDir().isEmpty()) {
@@ -207,11 +204,12 @@ public final class SnapshotFiles {
             () ->
                 Files.isRegularFile(snapshot)
                     ? EtcdFileCommands.restore(snapshot, target, bootstrap, own)
-                    : restore(snapshot, target, bootstrap));
+                    : restore(snapshot, target, bootstrap, own));
     System.out.println(
         "%s is the directory of member %x of the new cluster %x, from log entry %d on."
             .formatted(target, done.member(), done.cluster(), done.index()));
-    var warnings = new ArrayList<>(done.omitted().warnings());
+    var omitted = isComplete(snapshot) ? done.omitted().withoutTransactions() : done.omitted();
+    var warnings = new ArrayList<>(omitted.warnings());
     EtcdFileCommands.missingWrites(snapshot).ifPresent(warnings::add);
     OmissionWarnings.print(warnings, System.err);
     OmissionWarnings.keep(warnings, RealEnv.filesUnder(target));
@@ -237,7 +235,17 @@ public final class SnapshotFiles {
     }
   }
 
-  private static SnapshotRestoration.Done restore(Path snapshot, Path target, Bootstrap bootstrap) {
+  private static boolean isComplete(Path snapshot) {
+    return Files.isDirectory(snapshot)
+        && NodeSnapshots.isComplete(RealEnv.filesUnder(root(snapshot)), within(snapshot));
+  }
+
+  private static SnapshotRestoration.Done restore(
+      Path snapshot, Path target, Bootstrap bootstrap, RestoreFlags flags) {
+    var revision = flags.revision(bootstrap.initialCluster().size());
+    if (!isComplete(snapshot) && !flags.allowsMissingWrites()) {
+      flags.confirmIntents(VerifiedSnapshot.read(snapshot).omitted());
+    }
     OnLoop.<Boolean>await(
         root(target),
         "restore",
@@ -248,7 +256,7 @@ public final class SnapshotFiles {
     return OnLoop.await(
         target,
         "restore",
-        (env, then) -> SnapshotRestoration.run(env, NodeConfig.DEFAULT, bootstrap, then));
+        (env, then) -> SnapshotRestoration.run(env, NodeConfig.DEFAULT, bootstrap, revision, then));
   }
 
   private static void refuseUsed(Path target) {

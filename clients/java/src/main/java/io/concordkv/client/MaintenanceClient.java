@@ -122,9 +122,15 @@ public final class MaintenanceClient {
             DefragmentRequest.getDefaultInstance()));
   }
 
-  /// Starts to read the state of the member at `endpoint`. There is no time limit.
+  /// Starts to read the state of the member at `endpoint`, with all acknowledged writes. There is
+  /// no time limit. In a cluster with several keyspaces, the client must select one.
   public SnapshotStream snapshot(Endpoint endpoint) throws InterruptedException {
-    return SnapshotStream.open(calls.member(endpoint), calls.login());
+    return SnapshotStream.open(calls.member(endpoint), calls.login(), false);
+  }
+
+  /// As [#snapshot], but needs no quorum. The state may lack acknowledged writes.
+  public SnapshotStream serializableSnapshot(Endpoint endpoint) throws InterruptedException {
+    return SnapshotStream.open(calls.member(endpoint), calls.login(), true);
   }
 
   /// Checks, starts or ends a downgrade of the cluster.

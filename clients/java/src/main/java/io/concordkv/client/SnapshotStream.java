@@ -35,21 +35,26 @@ public final class SnapshotStream implements AutoCloseable {
   private long totalBytes;
   private boolean over;
 
-  private SnapshotStream(MemberConnection member, String token) {
+  private SnapshotStream(MemberConnection member, String token, boolean serializable) {
     this.endpoint = member.endpoint();
     this.call = member.call(MaintenanceGrpc.getSnapshotMethod(), CallOptions.DEFAULT, false, token);
-    call.start(new Listener(), new Metadata());
+    var headers = new Metadata();
+    if (serializable) {
+      headers.put(
+          Metadata.Key.of("concord-consistency", Metadata.ASCII_STRING_MARSHALLER), "serializable");
+    }
+    call.start(new Listener(), headers);
     call.request(WINDOW);
     call.sendMessage(SnapshotRequest.getDefaultInstance());
     call.halfClose();
   }
 
   /// Starts a stream and waits for its first message.
-  static SnapshotStream open(MemberConnection member, LoginToken login)
+  static SnapshotStream open(MemberConnection member, LoginToken login, boolean serializable)
       throws InterruptedException {
     for (int logins = 1; ; logins++) {
       var token = CallRouter.await(login.token());
-      var stream = new SnapshotStream(member, token);
+      var stream = new SnapshotStream(member, token, serializable);
       try {
         stream.first = stream.receive();
         return stream;

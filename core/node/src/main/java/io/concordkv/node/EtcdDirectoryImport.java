@@ -70,7 +70,7 @@ public final class EtcdDirectoryImport {
         config,
         new Bootstrap("", "", self, List.of(), true, cluster),
         snapshot,
-        0,
+        RestoredRevision.KEPT,
         done -> {
           snapshot.close();
           finish(files);

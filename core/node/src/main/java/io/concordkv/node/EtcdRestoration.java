@@ -27,7 +27,7 @@ public final class EtcdRestoration {
   private final NodeConfig config;
   private final Bootstrap bootstrap;
   private final EtcdSnapshotFile snapshot;
-  private final long revisionBump;
+  private final RestoredRevision revision;
   private final Consumer<SnapshotRestoration.Done> then;
   private final LsmEngine engine;
   private final KeyspaceImport keyspace;
@@ -42,13 +42,13 @@ public final class EtcdRestoration {
       NodeConfig config,
       Bootstrap bootstrap,
       EtcdSnapshotFile snapshot,
-      long revisionBump,
+      RestoredRevision revision,
       Consumer<SnapshotRestoration.Done> then) {
     this.env = env;
     this.config = config;
     this.bootstrap = bootstrap;
     this.snapshot = snapshot;
-    this.revisionBump = revisionBump;
+    this.revision = revision;
     this.then = then;
     engine =
         LsmEngine.openDeterministic(env, "state", NodeSizes.forImport(config.lsm(), env.memory()));
@@ -59,19 +59,18 @@ public final class EtcdRestoration {
   /// Writes to the empty data directory of `env`, then runs `then`. On the loop. Close `snapshot`
   /// after that. Fails with a [ConcordException] if the directory belongs to a node.
   ///
-  /// @param revisionBump the number by which the revision rises. All revisions up to the new one
-  ///   then count as compacted, so clients of the old cluster read everything again. 0: keep the
-  ///   revision and the history
+  /// @param revision with a raised one, leases get their full time, because clients of the old
+  ///   cluster may have renewed them after the snapshot
   public static void run(
       Env env,
       NodeConfig config,
       Bootstrap bootstrap,
       EtcdSnapshotFile snapshot,
-      long revisionBump,
+      RestoredRevision revision,
       Consumer<SnapshotRestoration.Done> then) {
     SnapshotRestoration.refuseSettled(env.files());
     env.files().createDirectories("");
-    var restoration = new EtcdRestoration(env, config, bootstrap, snapshot, revisionBump, then);
+    var restoration = new EtcdRestoration(env, config, bootstrap, snapshot, revision, then);
     restoration.write(restoration.leases());
   }
 
@@ -79,7 +78,7 @@ public final class EtcdRestoration {
     var batch = new WriteBatch();
     snapshot.eachLeaseWithTime((lease, remainingSeconds) -> {
       keyspace.lease(lease.id(), lease.ttlSeconds(), batch);
-      if (remainingSeconds > 0) {
+      if (remainingSeconds > 0 && revision.isKept()) {
         leaseTimes.put(lease.id(), remainingSeconds);
       }
     });
@@ -134,15 +133,15 @@ public final class EtcdRestoration {
     var batch = new WriteBatch();
     // A compaction may have deleted the last changes.
     keyspace.revision(snapshot.compactRevision());
-    keyspace.revision(keyspace.revision() + revisionBump);
-    keyspace.complete(revisionBump > 0 ? keyspace.revision() : snapshot.compactRevision(), batch);
+    keyspace.complete(snapshot.compactRevision(), batch);
     var auth = snapshot.auth();
     auth.write(batch);
     engine.write(MembershipReset.begin(batch, auth.used()));
     engine.rotateMemtable();
     engine.whenDurable(() -> {
       engine.close();
-      SnapshotRestoration.run(env, config, bootstrap, leaseTimes, snapshot.omitted(), then);
+      SnapshotRestoration.run(
+          env, config, bootstrap, revision, leaseTimes, snapshot.omitted(), then);
     });
   }
 }

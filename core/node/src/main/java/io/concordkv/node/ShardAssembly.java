@@ -113,7 +113,9 @@ final class ShardAssembly {
             site.isDefault(),
             stored.discarded());
     repair.checkFilesWith(node.disk()::hasLostFiles);
-    maintenance = new ShardMaintenance(context, site.directory(), repair.scans(), node.host());
+    var keyspaceReads = new KeyspaceReads(env, config, site.keyspace(), state, repair::readFailed);
+    maintenance =
+        new ShardMaintenance(context, site.directory(), repair.scans(), node.host(), keyspaceReads);
     maintenance.files().storeAgesIf(() -> node.levels().isFinalized(ClusterFeature.REVISION_AGES));
     var quota = maintenance.quota();
     access = new AccessControl(dispatcher, state, reads);
@@ -130,7 +132,6 @@ final class ShardAssembly {
             ? new CallerGuard(node.defaultShard().get().access(), state, () -> name(node, owner))
             : new CallerGuard(access, state);
     accounts = new UserAccounts(dispatcher, access, state, reads, writes, quota, headers::latest);
-    var keyspaceReads = new KeyspaceReads(env, config, site.keyspace(), state, repair::readFailed);
     var queue =
         node.admission()
             .open(site.keyspace(), () -> replica.applyLag() > 0 || keyspaceReads.fillsWorkers());

@@ -1,5 +1,7 @@
 package io.concordkv.node;
 
+import io.concordkv.storage.engine.WriteBatch;
+import io.concordkv.mvcc.store.KeyspaceImport;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
@@ -25,14 +27,7 @@ import java.util.function.Consumer;
 public final class SnapshotRestoration {
   /// @param index the last log entry that the state contains
   /// @param omitted the data of the old cluster that the new one lacks
-  public record Done(long cluster, long member, long index, OmittedData omitted) {
-    /// @deprecated use the canonical constructor
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester")
-    public Done(long cluster, long member, long index) {
-      this(cluster, member, index, OmittedData.NONE);
-    }
-  }
+  public record Done(long cluster, long member, long index, OmittedData omitted) {}
 
   private SnapshotRestoration() {}
 
@@ -47,8 +42,13 @@ public final class SnapshotRestoration {
   ///
   /// Fails with a [ConcordException] if there is no state, or if a new member would get the id of
   /// an old one. The old cluster may still run, and the two must never connect.
-  public static void run(Env env, NodeConfig config, Bootstrap bootstrap, Consumer<Done> then) {
-    run(env, config, bootstrap, new TreeMap<>(), OmittedData.NONE, then);
+  public static void run(
+      Env env,
+      NodeConfig config,
+      Bootstrap bootstrap,
+      RestoredRevision revision,
+      Consumer<Done> then) {
+    run(env, config, bootstrap, revision, new TreeMap<>(), OmittedData.NONE, then);
   }
 
   /// @param leaseTimes the remaining seconds of leases that do not get their full time
@@ -57,6 +57,7 @@ public final class SnapshotRestoration {
       Env env,
       NodeConfig config,
       Bootstrap bootstrap,
+      RestoredRevision revision,
       Map<Long, Long> leaseTimes,
       OmittedData known,
       Consumer<Done> then) {
@@ -66,6 +67,11 @@ public final class SnapshotRestoration {
     var engine = LsmEngine.openDeterministic(env, "state", config.lsm());
     var omitted = known.plus(OmittedData.read(engine));
     var mark = MembershipReset.refound(env.clock(), engine, identity.first(), leaseTimes);
+    if (!revision.isKept()) {
+      var batch = new WriteBatch();
+      KeyspaceImport.bump(engine, config.mvcc(), revision::after, batch);
+      engine.write(batch.mark(mark.last().index()));
+    }
     var done = new Done(identity.cluster(), identity.member(), mark.last().index(), omitted);
     // A regular flush point, so that the files of the founders are equal from the start.
     engine.rotateMemtable();

@@ -1,5 +1,6 @@
 package io.concordkv.node;
 
+import io.concordkv.node.maintenance.SnapshotScope;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.Bytes;
@@ -357,6 +358,7 @@ final class DataRepairTest {
         node.defaultShard()
             .etcdSnapshots()
             .open(
+                SnapshotScope.KEYSPACE,
                 Reply.from(
                     stream -> stream.next(_ -> {}, failure -> refusals.add(failure.code())),
                     failure -> refusals.add(failure.code()))));

@@ -1,5 +1,6 @@
 package io.concordkv.node;
 
+import io.concordkv.node.maintenance.SnapshotScope;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -61,6 +62,7 @@ public final class EtcdSnapshotTest {
         .defaultShard()
         .etcdSnapshots()
         .open(
+            SnapshotScope.KEYSPACE,
             Reply.from(
                 opened::add,
                 failure -> {
@@ -111,7 +113,12 @@ public final class EtcdSnapshotTest {
     env.loop()
         .post(() ->
             EtcdRestoration.run(
-                env, NodeConfig.DEFAULT, bootstrap, snapshot, revisionBump, done::add));
+                env,
+                NodeConfig.DEFAULT,
+                bootstrap,
+                snapshot,
+                new RestoredRevision(revisionBump, 0),
+                done::add));
     assertThat(simulation.runUntil(() -> !done.isEmpty(), PATIENCE)).isTrue();
     snapshot.close();
     env.files().delete("snapshot");
@@ -218,11 +225,9 @@ public final class EtcdSnapshotTest {
   }
 
   @Test
-  void a_lease_keeps_its_recorded_time_and_the_file_names_omitted_data() {
+  void the_file_names_omitted_data() {
     var nodes = TestNodes.found(1, NodeConfig.DEFAULT);
     var old = nodes.leader().node();
-    nodes.<Result>ask(reply -> old.defaultShard().grantLease(7, 3600, reply));
-    nodes.<Result>ask(reply -> old.defaultShard().grantLease(8, 3600, reply));
     var shard = old.defaultShard().stateMachine();
     var omitted = new OmittedData(List.of("a", "b"), List.of("2.1.1 (keys k)"));
     var env = simulation.env("x");
@@ -232,7 +237,6 @@ public final class EtcdSnapshotTest {
             List.of(),
             shard.auth().copy(),
             shard.applied().last(),
-            Map.of(7L, 100L),
             omitted)) {
       export.open();
       write(env.files(), "snapshot", export.next(Integer.MAX_VALUE));
@@ -240,15 +244,20 @@ public final class EtcdSnapshotTest {
     try (var file = EtcdSnapshotFile.open(env.files(), "snapshot")) {
       assertThat(file.omitted()).isEqualTo(omitted);
     }
+  }
+
+  @Test
+  void a_lease_has_its_full_time_because_it_may_be_renewed_after_the_snapshot() {
+    var nodes = TestNodes.found(1, NodeConfig.DEFAULT);
+    nodes.<Result>ask(reply -> nodes.leader().node().defaultShard().grantLease(7, 60, reply));
+    nodes.simulation.runFor(Duration.ofSeconds(50));
+    var env = simulation.env("x");
+    write(env.files(), "snapshot", stream(nodes, nodes.leader()));
 
     var node = restore(env, 0);
 
-    simulation.runFor(Duration.ofSeconds(90));
-    assertThat(node.defaultShard().stateMachine().store().leases()).hasSize(2);
-    simulation.runFor(Duration.ofSeconds(20));
-    assertThat(node.defaultShard().stateMachine().store().leases())
-        .singleElement()
-        .matches(lease -> lease.id() == 8);
+    simulation.runFor(Duration.ofSeconds(55));
+    assertThat(node.defaultShard().stateMachine().store().leases()).hasSize(1);
   }
 
   @ParameterizedTest

@@ -25,7 +25,7 @@ final class SnapshotFaultTest {
     one.node()
         .defaultShard()
         .snapshots()
-        .save(name, base, Reply.from(_ -> ends.add(null), ends::add));
+        .save(name, base, true, Reply.from(_ -> ends.add(null), ends::add));
     nodes.until("the snapshot ends", () -> !ends.isEmpty());
     return ends.getFirst();
   }

@@ -45,6 +45,7 @@ final class SnapshotRestorationTest {
         .save(
             "before",
             "",
+            true,
             Reply.from(
                 saved::add,
                 failure -> {
@@ -64,7 +65,11 @@ final class SnapshotRestorationTest {
       env.loop()
           .post(() ->
               SnapshotRestoration.run(
-                  env, NodeConfig.DEFAULT, bootstrap, each -> done.put(name, each)));
+                  env,
+                  NodeConfig.DEFAULT,
+                  bootstrap,
+                  RestoredRevision.raised(3, Integer.MAX_VALUE + (long) name.hashCode()),
+                  each -> done.put(name, each)));
     }
     assertThat(simulation.runUntil(() -> done.size() == 3, PATIENCE)).isTrue();
     var layouts = new ArrayList<List<String>>();
@@ -93,7 +98,7 @@ final class SnapshotRestorationTest {
     var old = nodes.start("n0");
     assertThat(tokensSince(old)).isEqualTo(Instant.MIN);
     this.<NodeSnapshots.Saved>call(
-        reply -> old.node().defaultShard().snapshots().save("before", "", reply));
+        reply -> old.node().defaultShard().snapshots().save("before", "", true, reply));
 
     var env = nodes.simulation.env("x");
     copy(old.env.files(), "snapshots/before", env.files(), "before");
@@ -103,7 +108,9 @@ final class SnapshotRestorationTest {
     var bootstrap = new Bootstrap("x", "new", members, List.of());
     this.<SnapshotRestoration.Done>call(reply ->
         env.loop()
-            .post(() -> SnapshotRestoration.run(env, NodeConfig.DEFAULT, bootstrap, reply::done)));
+            .post(() ->
+                SnapshotRestoration.run(
+                    env, NodeConfig.DEFAULT, bootstrap, RestoredRevision.KEPT, reply::done)));
     var restored = env.clock().wall();
     nodes.simulation.kill("x");
 
@@ -143,6 +150,7 @@ final class SnapshotRestorationTest {
         .save(
             "empty",
             "",
+            true,
             Reply.from(
                 saved -> answers.add(saved.toString()),
                 refusal -> answers.add(refusal.code().name())));

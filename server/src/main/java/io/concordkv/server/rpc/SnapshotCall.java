@@ -1,5 +1,7 @@
 package io.concordkv.server.rpc;
 
+import io.concordkv.server.keyspace.SelectedKeyspace;
+import io.concordkv.node.maintenance.SnapshotScope;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
@@ -28,7 +30,12 @@ final class SnapshotCall extends LongCall<SnapshotRequest, SnapshotResponse>
     implements Reply<EtcdSnapshots.Stream> {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotCall.class);
 
+  /// With the value `serializable`, the caller accepts a state that may lack acknowledged writes.
+  private static final Metadata.Key<String> CONSISTENCY =
+      Metadata.Key.of("concord-consistency", Metadata.ASCII_STRING_MARSHALLER);
+
   private final EtcdStore store;
+  private final SnapshotScope scope;
   private EtcdSnapshots.@Nullable Stream snapshot;
   private long left;
   private boolean waiting;
@@ -41,6 +48,10 @@ final class SnapshotCall extends LongCall<SnapshotRequest, SnapshotResponse>
       OpenStreams streams) {
     super(call, headers, streams);
     this.store = store;
+    scope =
+        new SnapshotScope(
+            SelectedKeyspace.keyspace(headers) != null,
+            "serializable".equals(headers.get(CONSISTENCY)));
   }
 
   /// A stopping server lets this call finish.
@@ -51,7 +62,7 @@ final class SnapshotCall extends LongCall<SnapshotRequest, SnapshotResponse>
 
   @Override
   protected void received(SnapshotRequest request) {
-    store.etcdSnapshots().open(this);
+    store.etcdSnapshots().open(scope, this);
   }
 
   @Override
@@ -69,7 +80,7 @@ final class SnapshotCall extends LongCall<SnapshotRequest, SnapshotResponse>
 
   @Override
   public void failed(ConcordException error) {
-    end(ErrorStatuses.of(error.code()));
+    end(ErrorStatuses.of(error));
   }
 
   private synchronized void sendPart(List<Bytes> blobs) {

@@ -1,5 +1,6 @@
 package io.concordkv.server.rpc;
 
+import io.concordkv.server.keyspace.SelectedKeyspace;
 import static io.concordkv.server.auth.CallPermission.ROOT;
 import static io.concordkv.server.spec.MethodScope.CLUSTER;
 import static io.concordkv.server.spec.ServingMembers.WITH_DATA;
@@ -38,7 +39,9 @@ final class SnapshotService {
   }
 
   private void save(SaveSnapshotRequest request, UnaryCall<SaveSnapshotResponse> call) {
-    snapshots.save(request.getName(), request.getBase(), call.reply(SnapshotService::message));
+    boolean selected = SelectedKeyspace.keyspace(call.headers()) != null;
+    snapshots.save(
+        request.getName(), request.getBase(), selected, call.reply(SnapshotService::message));
   }
 
   private static SaveSnapshotResponse message(NodeSnapshots.Saved saved) {

@@ -54,6 +54,16 @@ public final class KeyspaceSelector {
         || (!ofHost.equals(DEFAULT) && !ofHost.equals(keyspace));
   }
 
+  /// Whether a call names the default keyspace, and does not only reach it for lack of a selection.
+  /// The parameters are those of [#select].
+  public boolean namesDefault(@Nullable String header, String listen, @Nullable String authority) {
+    if (header != null || !listen.isEmpty()) {
+      return select(header, listen, authority).equals(DEFAULT);
+    }
+    var host = authority == null || suffix.isEmpty() ? "" : hostOf(authority);
+    return host.startsWith(DEFAULT + ".") && host.endsWith(suffix);
+  }
+
   private String ofHost(String authority) {
     var host = hostOf(authority);
     if (!host.endsWith(suffix) || memberHosts.get().contains(host)) {

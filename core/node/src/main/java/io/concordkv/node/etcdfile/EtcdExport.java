@@ -35,7 +35,6 @@ public final class EtcdExport implements AutoCloseable {
   private final List<Alarm> alarms;
   private final AuthCopy auth;
   private final LogPosition applied;
-  private final Map<Long, Long> leaseTimes;
   private final OmittedData omitted;
   private final MessageDigest digest = Sha256.start();
   private @Nullable BoltWriter file;
@@ -44,19 +43,16 @@ public final class EtcdExport implements AutoCloseable {
 
   public EtcdExport(
       KeyspaceExport keyspace, List<Alarm> alarms, AuthCopy auth, LogPosition applied) {
-    this(keyspace, alarms, auth, applied, new TreeMap<>(), OmittedData.NONE);
+    this(keyspace, alarms, auth, applied, OmittedData.NONE);
   }
 
-  /// @param leaseTimes the recorded remaining seconds by lease
   /// @param omitted the file names this data, so that its readers can warn
   public EtcdExport(
       KeyspaceExport keyspace,
       List<Alarm> alarms,
       AuthCopy auth,
       LogPosition applied,
-      Map<Long, Long> leaseTimes,
       OmittedData omitted) {
-    this.leaseTimes = new TreeMap<>(leaseTimes);
     this.omitted = omitted;
     this.auth = auth;
     this.keyspace = keyspace;
@@ -76,7 +72,8 @@ public final class EtcdExport implements AutoCloseable {
     var buckets = new TreeMap<String, BoltBucket>();
     EMPTY.forEach(name -> buckets.put(name, BoltBucket.of(List.of())));
     buckets.put(EtcdRows.KEY, new BoltBucket(this::versions));
-    buckets.put(EtcdRows.LEASE, BoltBucket.of(keyspace.leases().stream().map(this::row).toList()));
+    buckets.put(
+        EtcdRows.LEASE, BoltBucket.of(keyspace.leases().stream().map(EtcdExport::row).toList()));
     buckets.put(
         EtcdRows.ALARM,
         BoltBucket.of(
@@ -115,9 +112,9 @@ public final class EtcdExport implements AutoCloseable {
     }
   }
 
-  private Pair row(StoredLease lease) {
-    long remainingSeconds = leaseTimes.getOrDefault(lease.id(), 0L);
-    return new Pair(EtcdRows.number(lease.id()), EtcdRows.lease(lease, remainingSeconds));
+  /// A lease has its full time, because a client may renew it after the snapshot.
+  private static Pair row(StoredLease lease) {
+    return new Pair(EtcdRows.number(lease.id()), EtcdRows.lease(lease));
   }
 
   public OmittedData omitted() {

@@ -102,11 +102,8 @@ final class EtcdRows {
   }
 
   /// The message `leasepb.Lease`.
-  ///
-  /// @param remainingSeconds the time of its last checkpoint; 0: none
-  static Bytes lease(StoredLease lease, long remainingSeconds) {
-    var out = number(number(new ByteWriter(32), 1, lease.id()), 2, lease.ttlSeconds());
-    return number(out, 3, remainingSeconds).finish();
+  static Bytes lease(StoredLease lease) {
+    return number(number(new ByteWriter(32), 1, lease.id()), 2, lease.ttlSeconds()).finish();
   }
 
   /// Gives the lease of a message and its remaining seconds to `consumer`.

@@ -37,12 +37,18 @@ public final class EtcdSnapshots implements ShardComponent {
   private final ShardStateMachine shard;
   private final Replica replica;
   private final BooleanSupplier witness;
+  private final SnapshotAdmission admission;
   private Supplier<List<Declaration>> declarations = List::of;
   private int open;
   private boolean closed;
 
-  public EtcdSnapshots(
-      StateScans scans, ShardStateMachine shard, Replica replica, BooleanSupplier witness) {
+  EtcdSnapshots(
+      StateScans scans,
+      ShardStateMachine shard,
+      Replica replica,
+      BooleanSupplier witness,
+      SnapshotAdmission admission) {
+    this.admission = admission;
     this.scans = scans;
     env = scans.env();
     this.shard = shard;
@@ -136,37 +142,48 @@ public final class EtcdSnapshots implements ShardComponent {
     env.memory().release(MemoryUse.ANSWERS, reservedBytes);
   }
 
-  public void open(Reply<Stream> reply) {
+  public void open(SnapshotScope scope, Reply<Stream> reply) {
     env.loop()
         .post(() -> {
-          var refusal = shard.readRefusal() == null ? refusal() : shard.readRefusal();
-          if (refusal != null) {
-            reply.failed(new ConcordException(refusal));
-            return;
+          if (!refuses(reply)) {
+            admission.admit(scope, reply, () -> freeze(reply));
           }
-          long guaranteed = env.memory().guaranteedBytes(MemoryUse.ANSWERS);
-          // One snapshot always fits, so that a full member can be saved.
-          long reserved = Math.min(memoryBytes(), guaranteed / 4 * 3);
-          if (!env.memory().tryReserve(MemoryUse.ANSWERS, reserved)) {
-            reply.failed(env.memory().refusal(MemoryUse.ANSWERS, reserved));
-            return;
-          }
-          open++;
-          var export =
-              new EtcdExport(
-                  shard.store().export(),
-                  shard.notices().alarms(),
-                  shard.auth().copy(),
-                  shard.applied().last(),
-                  shard.tables().leaseTimes().all(),
-                  OmittedData.of(shard).with(declarations.get()));
-          scans.run(
-              export::open,
-              bytes -> reply.done(new Stream(export, bytes, reserved)),
-              why -> {
-                release(export, reserved);
-                reply.failed(why);
-              });
+        });
+  }
+
+  private boolean refuses(Reply<?> reply) {
+    var refusal = shard.readRefusal() == null ? refusal() : shard.readRefusal();
+    if (refusal != null) {
+      reply.failed(new ConcordException(refusal));
+    }
+    return refusal != null;
+  }
+
+  private void freeze(Reply<Stream> reply) {
+    if (refuses(reply)) {
+      return;
+    }
+    long guaranteed = env.memory().guaranteedBytes(MemoryUse.ANSWERS);
+    // One snapshot always fits, so that a full member can be saved.
+    long reserved = Math.min(memoryBytes(), guaranteed / 4 * 3);
+    if (!env.memory().tryReserve(MemoryUse.ANSWERS, reserved)) {
+      reply.failed(env.memory().refusal(MemoryUse.ANSWERS, reserved));
+      return;
+    }
+    open++;
+    var export =
+        new EtcdExport(
+            shard.store().export(),
+            shard.notices().alarms(),
+            shard.auth().copy(),
+            shard.applied().last(),
+            OmittedData.of(shard).with(declarations.get()));
+    scans.run(
+        export::open,
+        bytes -> reply.done(new Stream(export, bytes, reserved)),
+        why -> {
+          release(export, reserved);
+          reply.failed(why);
         });
   }
 

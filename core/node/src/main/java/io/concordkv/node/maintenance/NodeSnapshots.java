@@ -1,5 +1,6 @@
 package io.concordkv.node.maintenance;
 
+import io.concordkv.base.env.FileSystem;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
@@ -17,7 +18,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 /// one.
 public final class NodeSnapshots implements ShardComponent {
   private static final String SNAPSHOTS = "snapshots/";
+  private static final String COMPLETE = "/COMPLETE";
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,99}");
 
   /// A saved snapshot.
@@ -36,13 +37,6 @@ public final class NodeSnapshots implements ShardComponent {
   /// @param keyspaces the other keyspaces of the cluster, which it lacks
   public record Saved(
       String directory, long index, int tables, int newTables, List<String> keyspaces) {
-    /// @deprecated use the canonical constructor
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester")
-    public Saved(String directory, long index, int tables, int newTables) {
-      this(directory, index, tables, newTables, List.of());
-    }
-
     static Saved of(String directory, LsmCheckpoint checkpoint, List<String> keyspaces) {
       var tables = checkpoint.tables();
       long fresh = tables.stream().filter(LsmCheckpoint.Stored::here).count();
@@ -53,77 +47,69 @@ public final class NodeSnapshots implements ShardComponent {
   private final Env env;
   private final String directory;
   private final LsmEngine engine;
-  private final Runnable flush;
-  private final Supplier<List<String>> omitted;
+  private final ShardStateMachine shard;
+  private final SnapshotAdmission admission;
   private final Replica replica;
   private final BooleanSupplier witness;
   private @Nullable Consumer<ConcordException> underWay;
   private boolean closed;
 
   /// @param parent the directory of the shard in the data directory: empty, or with a final slash
-  public NodeSnapshots(
-      Env env, String parent, ShardStateMachine shard, Replica replica, BooleanSupplier witness) {
-    this(
-        env,
-        parent,
-        shard.engine(),
-        shard::flush,
-        () -> OmittedData.of(shard).keyspaces(),
-        replica,
-        witness);
-  }
-
-  /// Its snapshots do not name the keyspaces that they lack.
-  ///
-  /// @param flush requests that all applied entries are written to tables
-  /// @deprecated use the constructor with the names of the other keyspaces
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public NodeSnapshots(
+  NodeSnapshots(
       Env env,
       String parent,
-      LsmEngine engine,
-      Runnable flush,
+      ShardStateMachine shard,
       Replica replica,
-      BooleanSupplier witness) {
-    this(env, parent, engine, flush, List::of, replica, witness);
-  }
-
-  private NodeSnapshots(
-      Env env,
-      String parent,
-      LsmEngine engine,
-      Runnable flush,
-      Supplier<List<String>> omitted,
-      Replica replica,
-      BooleanSupplier witness) {
+      BooleanSupplier witness,
+      SnapshotAdmission admission) {
     this.env = env;
     directory = parent + SNAPSHOTS;
-    this.engine = engine;
-    this.flush = flush;
-    this.omitted = omitted;
+    this.shard = shard;
+    engine = shard.engine();
     this.replica = replica;
     this.witness = witness;
+    this.admission = admission;
   }
 
-  /// Saves everything that is applied by now as `name`. With a `base`, the name of an earlier one,
-  /// it holds only the files that the base lacks. Any thread may call it.
-  public void save(String name, String base, Reply<Saved> reply) {
+  /// Whether the snapshot in `snapshot` is known to have every write that was acknowledged before
+  /// its save. Its intents then belong to transactions that ended later.
+  public static boolean isComplete(FileSystem files, String snapshot) {
+    return files.exists(snapshot + COMPLETE);
+  }
+
+  /// Saves everything that is acknowledged by now as `name`. With a `base`, the name of an earlier
+  /// one, it holds only the files that the base lacks. Any thread may call it.
+  ///
+  /// @param selected as in [SnapshotScope]
+  public void save(String name, String base, boolean selected, Reply<Saved> reply) {
     env.loop()
         .post(() -> {
-          var refusal = refusal(name, base);
-          if (refusal != null) {
-            reply.failed(new ConcordException(refusal));
-            return;
+          if (!refuses(name, base, reply)) {
+            admission.admit(
+                new SnapshotScope(selected, false), reply, () -> start(name, base, reply));
           }
-          underWay = reply::failed;
-          env.workers()
-              .run(
-                  Lane.BACKGROUND,
-                  () -> look(name, base),
-                  env.loop(),
-                  found -> found.ifPresentOrElse(this::refuse, () -> write(name, base, reply)));
         });
+  }
+
+  private boolean refuses(String name, String base, Reply<?> reply) {
+    var refusal = refusal(name, base);
+    if (refusal != null) {
+      reply.failed(new ConcordException(refusal));
+    }
+    return refusal != null;
+  }
+
+  private void start(String name, String base, Reply<Saved> reply) {
+    if (refuses(name, base, reply)) {
+      return;
+    }
+    underWay = reply::failed;
+    env.workers()
+        .run(
+            Lane.BACKGROUND,
+            () -> look(name, base),
+            env.loop(),
+            found -> found.ifPresentOrElse(this::refuse, () -> write(name, base, reply)));
   }
 
   private @Nullable ErrorCode refusal(String name, String base) {
@@ -177,14 +163,41 @@ public final class NodeSnapshots implements ShardComponent {
         directory + name,
         base,
         checkpoint -> {
-          if (!closed) {
-            underWay = null;
-            var keyspaces = omitted.get();
-            reply.done(Saved.of(env.files().describe(directory + name), checkpoint, keyspaces));
+          var keyspaces = OmittedData.of(shard).keyspaces();
+          var saved = Saved.of(env.files().describe(directory + name), checkpoint, keyspaces);
+          if (keyspaces.isEmpty()) {
+            finish(saved, reply);
+          } else {
+            env.workers()
+                .run(
+                    Lane.BACKGROUND,
+                    () -> markComplete(name),
+                    env.loop(),
+                    _ -> finish(saved, reply));
           }
         },
         failed -> refuse(error(failed)));
-    flush.run();
+    shard.flush();
+  }
+
+  /// Later transactions with other keyspaces may have intents at the flush point. The snapshot is
+  /// whole without the marker, but its restore then asks about them. On a worker.
+  private boolean markComplete(String name) {
+    var files = env.files();
+    try (var marker = files.open(directory + name + COMPLETE, FileSystem.Mode.CREATE)) {
+      marker.sync();
+      files.syncDirectory(directory + name);
+      return true;
+    } catch (FileException _) {
+      return false;
+    }
+  }
+
+  private void finish(Saved saved, Reply<Saved> reply) {
+    if (!closed) {
+      underWay = null;
+      reply.done(saved);
+    }
   }
 
   private void refuse(ConcordException why) {

@@ -1,11 +1,11 @@
 package io.concordkv.node.maintenance;
 
+import io.concordkv.node.requests.KeyspaceReads;
 import io.concordkv.node.requests.CompactionWaiters;
 import io.concordkv.node.requests.ShardComponent;
 import io.concordkv.node.requests.ShardContext;
 import io.concordkv.replica.ReplicaHost;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /// Builds the parts of a shard that compact, limit, compare and save its data.
 public final class ShardMaintenance {
@@ -19,19 +19,14 @@ public final class ShardMaintenance {
   private final EtcdSnapshots etcdSnapshots;
   private final MemberComparison comparison;
 
-  /// Builds parts that leave the log as it is.
-  ///
-  /// @deprecated use the constructor with a [ReplicaHost]
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public ShardMaintenance(ShardContext shard, String directory, StateScans scans) {
-    this(shard, directory, scans, null);
-  }
-
   /// @param directory the directory of the shard in the data directory
   /// @param scans reads that report damage
   public ShardMaintenance(
-      ShardContext shard, String directory, StateScans scans, @Nullable ReplicaHost host) {
+      ShardContext shard,
+      String directory,
+      StateScans scans,
+      ReplicaHost host,
+      KeyspaceReads keys) {
     var env = shard.env();
     var limits = shard.config().background();
     var state = shard.state();
@@ -45,8 +40,9 @@ public final class ShardMaintenance {
     alarms =
         new ClusterAlarms(shard.dispatcher(), state, shard.admission(), writes, shard.headers());
     diagnostics = new NodeDiagnostics(scans, state, replica, quota, shard.headers());
-    snapshots = new NodeSnapshots(env, directory, state, replica, shard.witness());
-    etcdSnapshots = new EtcdSnapshots(scans, state, replica, shard.witness());
+    var admission = new SnapshotAdmission(state, shard.reads(), keys);
+    snapshots = new NodeSnapshots(env, directory, state, replica, shard.witness(), admission);
+    etcdSnapshots = new EtcdSnapshots(scans, state, replica, shard.witness(), admission);
     comparison =
         new MemberComparison(
             scans,

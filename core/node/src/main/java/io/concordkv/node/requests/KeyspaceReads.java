@@ -1,5 +1,6 @@
 package io.concordkv.node.requests;
 
+import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
@@ -100,6 +101,12 @@ public final class KeyspaceReads implements ShardComponent {
   public void stop() {
     memory.close();
     locked.close();
+  }
+
+  /// Runs `read` as soon as no key has a pending write of a transaction, or fails `request`.
+  public void awaitPendingWrites(Reply<?> request, Runnable read) {
+    var all = RangeQuery.of(Span.prefix(Bytes.EMPTY));
+    locked.await(() -> transactions.reader(all) != null, () -> List.of(all.span()), request, read);
   }
 
   public static boolean readsOnly(Operation.GuardedCommit commit) {

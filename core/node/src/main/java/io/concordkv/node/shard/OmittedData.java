@@ -66,16 +66,22 @@ public record OmittedData(
         map.keyspaces().stream()
             .filter(each -> each.id() != KeyspaceDescriptor.DEFAULT.id() && !each.closing())
             .map(KeyspaceDescriptor::name);
-    return new OmittedData(names.sorted().toList(), intents.map(OmittedData::name).toList());
+    return new OmittedData(
+        names.sorted().toList(),
+        intents.filter(OmittedData::writes).map(OmittedData::name).toList());
+  }
+
+  private static boolean writes(Intent intent) {
+    return writtenKeys(intent.part()).findAny().isPresent();
   }
 
   private static String name(Intent intent) {
     var keys = writtenKeys(intent.part()).distinct().limit(NAMED_KEYS + 1).toList();
     var named = keys.stream().limit(NAMED_KEYS).map(OmittedData::text).toList();
-    return "%s (%s%s)"
+    return "%s (keys %s%s)"
         .formatted(
             intent.transaction(),
-            keys.isEmpty() ? "no writes" : "keys " + String.join(", ", named),
+            String.join(", ", named),
             keys.size() > NAMED_KEYS ? " and more" : "");
   }
 
@@ -94,6 +100,11 @@ public record OmittedData(
     var start = key.slice(0, Math.min(key.length(), NAMED_KEY_BYTES));
     var text = start.toUtf8();
     return text.chars().anyMatch(Character::isISOControl) ? start.toString() : text;
+  }
+
+  /// The same data, if no intent belongs to an acknowledged commit.
+  public OmittedData withoutTransactions() {
+    return new OmittedData(keyspaces, List.of(), declarations);
   }
 
   /// This data and that of `other`.

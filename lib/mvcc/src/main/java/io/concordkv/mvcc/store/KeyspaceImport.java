@@ -1,5 +1,7 @@
 package io.concordkv.mvcc.store;
 
+import java.util.function.LongUnaryOperator;
+import io.concordkv.storage.engine.Engine;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
 import io.concordkv.base.CorruptionError;
@@ -40,6 +42,19 @@ public final class KeyspaceImport {
   public static void bump(MvccStore store, long revision, WriteBatch batch) {
     store.keyspace.revisions.skipTo(revision);
     var _ = store.apply(List.of(new Mutation.Compact(revision)), LoadedValues.NOTHING, batch);
+  }
+
+  /// As [#bump(MvccStore, long, WriteBatch)], for the keyspace in `engine`, which no store uses.
+  ///
+  /// @param raise maps the stored revision to the new one
+  public static void bump(
+      Engine engine, MvccOptions options, LongUnaryOperator raise, WriteBatch batch) {
+    var format = new KeyspaceFormat(options.keyspace(), options.shard());
+    var stored = engine.get(format.metaKey());
+    var old = stored == null ? Meta.EMPTY : format.readMeta(stored);
+    long revision = raise.applyAsLong(old.revision());
+    var meta = new Meta(revision, revision, old.compactRevision(), old.purgedRevision());
+    batch.put(format.metaKey(), format.meta(meta));
   }
 
   /// Deletes all keys, their history and all leases. The caller reloads `store` after the write.

@@ -1,5 +1,6 @@
 package io.concordkv.sim.snapshot;
 
+import io.concordkv.node.RestoredRevision;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
@@ -266,7 +267,7 @@ final class RestoredCluster {
 
   private void restore(SimEnv env, Founder founder, Consumer<SnapshotRestoration.Done> done) {
     SnapshotRestoration.place(env.files(), source(), "state");
-    SnapshotRestoration.run(env, config(founder), bootstrap(founder), done);
+    SnapshotRestoration.run(env, config(founder), bootstrap(founder), RestoredRevision.KEPT, done);
   }
 
   private void restore(Founder founder, long index) {

@@ -165,6 +165,7 @@ public final class SnapshotOperator {
         .save(
             save.name,
             base == null ? "" : base.name,
+            true,
             Reply.from(saved -> saved(save, up, saved, later), why -> refused(save, why)));
     // Examines the remaining files if the member stopped during the save.
     after(
@@ -270,7 +271,10 @@ public final class SnapshotOperator {
           case TOO_MANY_REQUESTS ->
               saves.stream().anyMatch(each -> each != save && each.node == save.node);
           case UNHEALTHY, STOPPED -> true;
-          case SNAPSHOT_FAILED, SNAPSHOT_NO_SPACE, SNAPSHOT_BASE -> disk;
+          // Faults can keep a member from its quorum, or a transaction from its end.
+          case SNAPSHOT_FAILED ->
+              disk || String.valueOf(why.getMessage()).contains("could lack acknowledged writes");
+          case SNAPSHOT_NO_SPACE, SNAPSHOT_BASE -> disk;
           default -> false;
         };
     Violation.unless(right, REFUSAL, () -> save + " is refused: " + why.getMessage());

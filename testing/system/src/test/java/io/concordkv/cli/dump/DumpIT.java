@@ -149,7 +149,9 @@ final class DumpIT {
           .startsWith(requests(live).toArray(String[]::new));
 
       // Saving a snapshot flushes the state; stopping the node does not.
-      concord(Stream.of("snapshot", "save", "now", "--endpoints=" + cluster.endpoints()))
+      concord(
+              Stream.of(
+                  "snapshot", "save", "now", "--at-member", "--endpoints=" + cluster.endpoints()))
           .succeeded();
       cluster.member(0).stop();
       stored(data);

@@ -311,7 +311,7 @@ final class LifetimesIT {
   @Test
   @Tag("long")
   void the_objects_of_a_client_are_closed_before_it() throws Exception {
-    try (var client = ConcordClient.open(nodes.options(0))) {
+    try (var client = ConcordClient.open(nodes.options(0).withKeyspace("default"))) {
       client.kv().put("connected", "");
       var connected = LeakCheck.within(nodes);
       openAndClose(client);
@@ -332,7 +332,7 @@ final class LifetimesIT {
   @Test
   void a_client_is_closed_with_open_objects() throws InterruptedException {
     check = LeakCheck.withConnections(nodes);
-    try (var client = ConcordClient.open(nodes.options(0))) {
+    try (var client = ConcordClient.open(nodes.options(0).withKeyspace("default"))) {
       var _ = openAll(client, "abandoned");
     }
   }

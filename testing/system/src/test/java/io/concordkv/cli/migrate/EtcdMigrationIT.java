@@ -1,5 +1,11 @@
 package io.concordkv.cli.migrate;
 
+import io.concordkv.node.command.ShadowMode;
+import io.concordkv.proto.v1.ShadowReport;
+import io.concordkv.node.command.ShadowCommand;
+import io.concordkv.base.Bytes;
+import io.concordkv.base.ByteWriter;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -148,6 +154,72 @@ final class EtcdMigrationIT {
 
   private void assertEqual() {
     assertThat(content(into)).isNotEmpty().isEqualTo(content(from));
+  }
+
+  /// Fails unless a watch of the target that resumes at `revision` is told to reload.
+  private void assertCompacted(long revision) {
+    var request = RangeRequest.newBuilder().setKey(ALL).setRevision(revision).build();
+    assertThatThrownBy(() -> into.kv().range(request)).hasMessageContaining("has been compacted");
+  }
+
+  private static void apply(ConcordClient client, ShadowCommand command) {
+    var out = new ByteWriter();
+    command.write(out);
+    var _ = client.shadow().apply(ByteString.copyFrom(out.finish().toByteBuffer()));
+  }
+
+  /// Leaves `client` as a migration does that is killed in its jump to `revision`.
+  private static void interruptJump(ConcordClient client, long revision) {
+    var report =
+        ShadowReport.newBuilder()
+            .setFollower("concord migrate from-etcd")
+            .setEtcdRevision(revision);
+    var stored = Bytes.wrap(report.build().toByteArray());
+    apply(client, new ShadowCommand.Update(1, 0, 0, ShadowMode.LOADING, false, 0, stored));
+    apply(client, new ShadowCommand.Clear(1));
+  }
+
+  private void raiseSource(long revision) {
+    interruptJump(from, revision);
+    apply(from, new ShadowCommand.Load(1, List.of(), revision, revision));
+    long version = from.shadow().status().getVersion();
+    apply(from, new ShadowCommand.Update(1, version, 0, ShadowMode.OPEN, false, 0, Bytes.EMPTY));
+  }
+
+  @Test
+  void an_empty_target_jumps_above_any_revision_of_the_source_also_after_an_interruption() {
+    raiseSource(50_000_000_000L);
+    long seen = from.kv().put("a", "1").getHeader().getRevision();
+    interruptJump(into, 7);
+    try (var run = new Run("--finish")) {
+      assertThat(run.says("safe to switch").end()).isZero();
+    }
+    assertEqual();
+    assertCompacted(seen + 1);
+    assertThat(into.shadow().status().getVersion()).as("no shadow remains").isZero();
+  }
+
+  @Test
+  void a_target_with_other_keys_rises_above_the_source_too() {
+    raiseSource(700);
+    long seen = from.kv().put("app/a", "1").getHeader().getRevision();
+    var _ = into.kv().put("other", "data");
+    try (var run = new Run("--prefix=app/", "--finish")) {
+      assertThat(run.says("safe to switch").end()).isZero();
+    }
+    assertCompacted(seen + 1);
+    assertThat(content(into)).hasSize(2);
+  }
+
+  @Test
+  void a_target_with_other_keys_that_cannot_catch_up_is_refused_before_the_copy() {
+    raiseSource(50_000_000_000L);
+    var _ = from.kv().put("app/a", "1");
+    var _ = into.kv().put("other", "data");
+    try (var run = new Run("--prefix=app/", "--finish")) {
+      assertThat(run.says("--to-keyspace").end()).isOne();
+    }
+    assertThat(content(into)).hasSize(1);
   }
 
   @Test
@@ -315,7 +387,7 @@ final class EtcdMigrationIT {
 
   @Tag("long")
   @Test
-  void a_target_that_has_refused_the_users_is_not_called_safe() {
+  void a_user_who_cannot_raise_the_revision_of_the_target_copies_nothing() {
     var _ = from.kv().put("a", "1");
     var _ = from.auth().addUser("ann", "secret");
     var _ = into.auth().addUser("root", "secret");
@@ -330,9 +402,7 @@ final class EtcdMigrationIT {
 
     try (var run = new Run("--to-user=copier:secret", "--finish")) {
       assertThat(run.end()).as(run.text()).isOne();
-      assertThat(run.text())
-          .contains("Do not switch yet", "keeps its history")
-          .doesNotContain("safe to switch", "are told to read");
+      assertThat(run.text()).contains("needs the role root").doesNotContain("copying");
     }
   }
 

@@ -42,7 +42,8 @@ final class EncryptionIT {
         client.kv().put("hidden-key-" + i, "hidden-value-" + i);
       }
       var at = "--endpoints=" + cluster.endpoint(0).text();
-      assertThat(LocalCommand.run(at, "snapshot", "save", "full").succeeded()).contains("saved");
+      assertThat(LocalCommand.run(at, "snapshot", "save", "full", "--at-member").succeeded())
+          .contains("saved");
       var data = cluster.dataDirectory(0);
       assertNothingIsRevealed(data);
       cluster.kill(0);

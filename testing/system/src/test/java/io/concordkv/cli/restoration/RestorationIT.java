@@ -1,5 +1,16 @@
 package io.concordkv.cli.restoration;
 
+import io.concordkv.proto.etcdserverpb.SnapshotRequest;
+import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.Grpc;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import java.net.InetAddress;
+import java.net.Socket;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.cli.LocalCommand;
@@ -35,12 +46,16 @@ final class RestorationIT {
       GhEIARABGgsIzdKRi9K4gc+OAQAAAAAA
       """;
 
-  @RegisterExtension static final TestCluster OLD = TestCluster.of("restoration", 1);
+  @RegisterExtension
+  static final TestCluster OLD = TestCluster.of("restoration", 1, "--keyspace-domain=kv.test");
 
   @TempDir private static Path backups;
   @TempDir private Path directory;
 
   private final List<Integer> ports = LoopbackPorts.free(2);
+
+  /// A read at the revision of the snapshot, from the last server of [#served].
+  private @Nullable Ran history;
 
   private static Ran old(String... words) {
     var all = new ArrayList<>(List.of(words));
@@ -57,7 +72,7 @@ final class RestorationIT {
     old("put", "k", "v").succeeded();
     old("keyspace", "create", "team-a").succeeded();
     old("keyspace", "create", "team-b", "--shards=2").succeeded();
-    var saved = old("snapshot", "save", file());
+    var saved = old("--keyspace=default", "snapshot", "save", file());
     assertThat(saved.succeeded()).contains("Server version 3.7.0");
     assertThat(saved.err()).contains(LEFT_OUT);
     Eventually.holds(
@@ -85,6 +100,7 @@ final class RestorationIT {
     try {
       server.awaitReady(TestCluster.READY);
       assertThat(LocalCommand.run("get", "k", "--endpoints=" + client).succeeded()).contains("v");
+      history = LocalCommand.run("get", "k", "--rev=2", "--endpoints=" + client);
     } finally {
       server.kill();
     }
@@ -115,6 +131,69 @@ final class RestorationIT {
     assertThat(served(data, log, "--initial-cluster=gone=http://127.0.0.1:1"))
         .contains(LEFT_OUT, "does not name this member", "differ from the data directory");
     assertThat(data.resolve("omitted")).doesNotExist();
+    assertThat(Objects.requireNonNull(history).err()).contains("compacted");
+  }
+
+  @Test
+  void a_restore_keeps_the_revision_on_request() {
+    var data = directory.resolve("data");
+    var target = "--data-dir=" + data;
+    assertThat(
+            ServerUnderTest.run(
+                    "snapshot", "restore", file(), target, "--keep-revision", "--bump-revision=5")
+                .err())
+        .contains("--keep-revision excludes");
+    ServerUnderTest.run("snapshot", "restore", "--keep-revision", file(), target).succeeded();
+    served(data);
+    assertThat(Objects.requireNonNull(history).succeeded()).contains("v");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "kv.test, '', concord backup save",
+    "kv.test, ?keyspace=default, blob",
+    "default.kv.test, '', blob",
+    "team-a.kv.test, '', blob"
+  })
+  void the_gateway_sends_a_snapshot_only_of_a_selected_keyspace(
+      String host, String query, String expected) throws IOException {
+    try (var socket = new Socket(InetAddress.getLoopbackAddress(), OLD.clientPort(0))) {
+      var request =
+          "POST /v3/maintenance/snapshot%s HTTP/1.1\r\nHost: %s\r\nConnection: close\r\nContent-Length: 2\r\n\r\n{}";
+      socket.getOutputStream().write(request.formatted(query, host).getBytes(UTF_8));
+      assertThat(new String(socket.getInputStream().readAllBytes(), UTF_8)).contains(expected);
+    }
+  }
+
+  @Test
+  void a_host_name_selects_the_default_keyspace_for_a_snapshot() {
+    var channel =
+        Grpc.newChannelBuilder(OLD.endpoint(0).text(), InsecureChannelCredentials.create())
+            .overrideAuthority("default.kv.test")
+            .build();
+    try {
+      var parts =
+          MaintenanceGrpc.newBlockingStub(channel).snapshot(SnapshotRequest.getDefaultInstance());
+      assertThat(parts.next().getBlob()).isNotEmpty();
+    } finally {
+      channel.shutdownNow();
+    }
+  }
+
+  @Test
+  void a_snapshot_that_would_omit_keyspaces_fails() {
+    var file = directory.resolve("all.db");
+    for (var ran :
+        List.of(
+            old("snapshot", "save", file.toString()),
+            old("snapshot", "save", "all", "--at-member"))) {
+      assertThat(ran.exit()).isNotZero();
+      assertThat(ran.err()).contains("several keyspaces", "concord backup save");
+    }
+    assertThat(file).doesNotExist();
+    assertThat(old("--keyspace=team-a", "snapshot", "save", "a", "--at-member").err())
+        .contains("send it to the default keyspace");
+    assertThat(old("snapshot", "save", "tue", "--base=mon").err()).contains("add --at-member");
   }
 
   @Test
@@ -127,13 +206,14 @@ final class RestorationIT {
         Base64.getMimeDecoder().decode(RESTORED_LOG));
 
     assertThat(served(data)).contains(LEFT_OUT, "\"member\":\"8e9e05c52164694d\"");
+    assertThat(Objects.requireNonNull(history).succeeded()).as("at its revision").contains("v");
     assertThat(database).doesNotExist();
     var renamed = database.resolveSibling("db.imported");
     assertThat(renamed).hasSameBinaryContentAs(Path.of(file()));
 
     var target = "--data-dir=" + directory.resolve("outdated");
     assertThat(ServerUnderTest.run("snapshot", "restore", renamed.toString(), target).err())
-        .contains("It lacks all writes since the import");
+        .contains("Error:", "It lacks all writes since the import", "--allow-missing-writes");
 
     Files.move(data.resolve("member"), directory.resolve("member"));
     assertThat(served(data)).contains("member was removed, but this member keeps all its keys");
@@ -157,8 +237,11 @@ final class RestorationIT {
   @Tag("long")
   @Test
   void each_command_for_snapshots_names_the_missing_keyspaces() {
-    assertThat(old("snapshot", "save", "mon").err()).contains(LEFT_OUT);
-    assertThat(old("snapshot", "save", "tue", "--base=mon").err()).contains(LEFT_OUT);
+    assertThat(old("--keyspace=default", "snapshot", "save", "--at-member", "mon").err())
+        .contains(LEFT_OUT);
+    assertThat(
+            old("--keyspace=default", "snapshot", "save", "--at-member", "tue", "--base=mon").err())
+        .contains(LEFT_OUT);
     var saved = OLD.dataDirectory(0).resolve("snapshots/tue").toString();
     var restore = "--data-dir=" + directory.resolve("data");
     for (var ran :

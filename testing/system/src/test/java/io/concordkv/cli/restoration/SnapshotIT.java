@@ -1,5 +1,7 @@
 package io.concordkv.cli.restoration;
 
+import io.concordkv.proto.etcdserverpb.RangeRequest;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.cli.cluster.TestCluster;
@@ -35,16 +37,19 @@ final class SnapshotIT {
         var client = cluster.client(Duration.ofSeconds(5))) {
       fill(client, 0, 50);
       var at = "--endpoints=" + cluster.endpoint(0).text();
-      assertThat(concord(at, "snapshot", "save", "full").succeeded()).contains("Snapshot saved at");
+      assertThat(concord(at, "snapshot", "save", "--at-member", "full").succeeded())
+          .contains("Snapshot saved at");
       fill(client, 50, 60);
       var revision = client.kv().put("last", "1").getHeader().getRevision();
-      assertThat(concord(at, "snapshot", "save", "more", "--base=full").succeeded())
+      assertThat(concord(at, "snapshot", "save", "--at-member", "more", "--base=full").succeeded())
           .contains("1 of them new");
       fill(client, 60, 70);
-      assertThat(concord(at, "snapshot", "save", "full").err()).contains("choose another name");
-      assertThat(concord(at, "snapshot", "save", "third", "--base=none").err())
+      assertThat(concord(at, "snapshot", "save", "--at-member", "full").err())
+          .contains("choose another name");
+      assertThat(concord(at, "snapshot", "save", "--at-member", "third", "--base=none").err())
           .contains("make a full one");
-      assertThat(concord(at, "snapshot", "save", "a b").err()).contains("a snapshot's name has");
+      assertThat(concord(at, "snapshot", "save", "--at-member", "a b").err())
+          .contains("a snapshot's name has");
       cluster.kill(0);
 
       var snapshots = cluster.dataDirectory(0).resolve("snapshots");
@@ -68,7 +73,11 @@ final class SnapshotIT {
         assertThat(last.getModRevision()).isEqualTo(revision);
         assertThat(restored.kv().get("key-59")).isPresent();
         assertThat(restored.kv().get("key-60")).as("written later").isEmpty();
-        assertThat(restored.kv().put("new", "1").getHeader().getRevision()).isEqualTo(revision + 1);
+        assertThat(restored.kv().put("new", "1").getHeader().getRevision())
+            .isGreaterThan(revision + 1_000_000_000);
+        var seen = RangeRequest.newBuilder().setKey(last.getKey()).setRevision(revision + 11);
+        assertThatThrownBy(() -> restored.kv().range(seen.build()))
+            .hasMessageContaining("has been compacted");
         assertThat(restored.cluster().members(true).getMembersList()).hasSize(1);
       }
       cluster.kill(1);
