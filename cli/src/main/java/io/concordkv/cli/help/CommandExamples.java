@@ -96,6 +96,7 @@ public final class CommandExamples {
       concord shadow rollback
       concord shadow rollback --force --etcd=http://spare1:2379
       concord shadow reopen --etcd=http://spare1:2379
+      concord shadow open --keyspace=team
       concord shadow acknowledge
       concord shadow stop
       concord migrate from-etcd --endpoints=etcd1:2379 --to=n1:2379 --dry-run

@@ -126,7 +126,7 @@ public final class EndpointCommand {
     }
 
     private static final Set<String> SHADOW_ERRORS =
-        Set.of("KEYSPACE_IS_SHADOW", "SHADOW_LOADING", "RETURNED_TO_ETCD");
+        Set.of("KEYSPACE_IS_SHADOW", "COPY_OF_SHADOW", "SHADOW_LOADING", "RETURNED_TO_ETCD");
 
     /// Returns the problem of a member, or an empty text.
     private String check(ConcordClient client, Endpoint endpoint) {

@@ -25,6 +25,7 @@ import picocli.CommandLine.Option;
       ReverseShadowCommand.class,
       RollbackShadowCommand.class,
       ReopenShadowCommand.class,
+      ShadowCommands.Open.class,
       ShadowCommands.Acknowledge.class,
       ShadowCommands.Stop.class
     })
@@ -96,6 +97,16 @@ public final class ShadowCommands {
     @Override
     void run(ShadowOperator operator, ShadowKeyspace keyspace) {
       operator.reload();
+    }
+  }
+
+  @Command(
+      name = "open",
+      description = "Open the copy of a shadow after a restore or a failover, once etcd is stopped")
+  static final class Open extends Confirmed {
+    @Override
+    void run(ShadowOperator operator, ShadowKeyspace keyspace) {
+      operator.openCopy();
     }
   }
 

@@ -21,13 +21,16 @@ import java.util.concurrent.TimeUnit;
 /// Prints the report of a shadow.
 record ShadowPrinter(ResultOutput out, OutputFormat format) {
   static final String STANDBY_WARNING =
-      "the standby cluster copies this keyspace as an open one. A switchover is rejected; after a failover, the copy admits clients";
+      "the standby cluster does not continue this shadow. A switchover is rejected; after a failover, the copy stays closed";
 
   void print(ShadowStatus status) {
     if (format == OutputFormat.JSON) {
       out.line(JsonText.of(status));
     } else if (format == OutputFormat.PROTOBUF) {
       out.bytes(status.toByteString());
+    } else if (ShadowReports.isCopy(status)) {
+      fact("State", "closed at revision " + status.getRevision());
+      fact("Problem", status.getProblem());
     } else {
       facts(status);
       sides(status);

@@ -1,5 +1,6 @@
 package io.concordkv.cli.shadow;
 
+import io.concordkv.shadow.ShadowReports;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.cli.source.EtcdCluster;
 import io.concordkv.cli.source.UserListing;
@@ -88,6 +89,9 @@ final class StartShadowCommand extends FollowerCommand {
     } else if (report.getReversed()) {
       throw refusal(
           "the etcd at %s is a copy of this keyspace: see `concord shadow status`", known);
+    } else if (ShadowReports.isCopy(status)) {
+      throw refusal(
+          "the keyspace is a closed copy of a shadow. A new shadow needs `concord shadow stop` first");
     } else if (report.getPhase() == Phase.STOPPING) {
       throw refusal("an earlier `concord shadow stop` did not finish: run it again first");
     } else if (report.getPhase() != Phase.SWITCHED

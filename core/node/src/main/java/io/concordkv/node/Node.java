@@ -569,6 +569,7 @@ public final class Node {
       splits.sweep();
       due.forEach(shard -> transactions.sweep(HostedShards.local(shard)));
       due.forEach(shard -> lostVersions.sweep(HostedShards.local(shard)));
+      due.forEach(shard -> journals.markShadow(shard.parts.journal));
       if (hosted.stateMachine().copies().isUsed()) {
         journals.sweep(
             due.stream().map(shard -> shard.parts.journal), shards.limits().isDiskTight());

@@ -26,6 +26,7 @@ import java.time.Duration;
 /// | | `FENCING` | `CLOSED` | `commit`, `abort`, `force` |
 /// | | `SWITCHED` | `CLOSED` | `reopen`, `force`, `stop` |
 /// | either | `STOPPING` | `LOADING` | `endStop` |
+/// | a copy | `STOPPING` | `CLOSED` | `openCopy`, `stop` |
 public final class ShadowEdit {
   public final ShadowReport.Builder report;
   final ShadowStatus before;
@@ -223,6 +224,11 @@ public final class ShadowEdit {
     ends = isOpen();
     return enter(
         !ShadowReports.isSwitching(report), Phase.STOPPING, ends ? mode : ShadowMode.LOADING);
+  }
+
+  boolean openCopy() {
+    ends = true;
+    return enter(ShadowReports.isCopy(before), Phase.STOPPING, ShadowMode.OPEN);
   }
 
   boolean endStop(long cleaner) {

@@ -27,7 +27,10 @@ public final class ShadowMessages {
       report = report.toBuilder().setEtcdRevision(revision).build();
     }
     boolean silent =
-        state.version() != 0 && state.ageMillis() > SILENT_MILLIS && !ShadowReports.isOver(report);
+        state.version() != 0
+            && state.ageMillis() > SILENT_MILLIS
+            && !ShadowReports.isOver(report)
+            && report.getPhase() != Phase.STOPPING;
     var status =
         ShadowStatus.newBuilder()
             .setMode(state.mode().name())
@@ -62,7 +65,9 @@ public final class ShadowMessages {
     boolean differs =
         report.getPhase() != Phase.SWITCHED
             && (report.getOpenDifferences() > 0 || status.getDiffersAt() != 0);
-    if (report.getPhase() == Phase.STOPPING) {
+    if (ShadowReports.isCopy(status)) {
+      return "the keyspace is a closed copy of a shadow. If the clients no longer use etcd, run `concord shadow open`. Otherwise delete the copy with `concord shadow stop`";
+    } else if (report.getPhase() == Phase.STOPPING) {
       return "an earlier `concord shadow stop` did not finish: run it again";
     } else if (silent) {
       var reverse = differs ? REPAIR : "run `concord shadow reverse` again, and start its etcd";

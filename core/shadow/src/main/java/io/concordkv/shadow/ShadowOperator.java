@@ -118,6 +118,24 @@ public record ShadowOperator(ShadowHost host, ShadowStore keyspace, Terminal ter
     terminal.say("Acknowledged, and kept in the report: " + doubts + ".");
   }
 
+  /// Opens the restored or promoted copy of a shadow.
+  public void openCopy() {
+    var first = current();
+    if (!ShadowReports.isCopy(first)) {
+      throw ShadowObstacle.unchanged(
+          "the keyspace is no copy of a shadow. A shadow opens with `concord shadow switch`, and after a rollback with `concord shadow reopen`");
+    }
+    terminal.confirm(
+        "This opens the keyspace at revision %d. It lacks all later changes of etcd, and some keys if the shadow was loading a snapshot. Stop etcd first, or both stores accept writes."
+            .formatted(first.getRevision()));
+    var _ =
+        keyspace.update(edit -> {
+          requireSame(edit.openCopy());
+          return true;
+        });
+    terminal.say("The keyspace is open.");
+  }
+
   public void stop() {
     var first = current();
     var report = first.getReport();

@@ -1,5 +1,6 @@
 package io.concordkv.shadow;
 
+import io.concordkv.node.command.ShadowMode;
 import io.concordkv.proto.v1.ShadowReport;
 import io.concordkv.proto.v1.ShadowReport.Phase;
 import io.concordkv.proto.v1.ShadowReportOrBuilder;
@@ -25,6 +26,12 @@ public final class ShadowReports {
 
   public static boolean hasReturned(ShadowReportOrBuilder report) {
     return report.getReversed() && report.getPhase() == Phase.SWITCHED;
+  }
+
+  /// Whether a restore or a promotion has closed the keyspace as the copy of a shadow.
+  public static boolean isCopy(ShadowStatus status) {
+    return status.getReport().getPhase() == Phase.STOPPING
+        && status.getMode().equals(ShadowMode.CLOSED.name());
   }
 
   /// Whether no replicator is needed any more.

@@ -363,6 +363,11 @@ public enum ErrorCode {
       Kind.FAILED_PRECONDITION,
       "concordkv: the keyspace is closed for the return to etcd: `concord shadow status` shows"
           + " its address"),
+  /// A restore or a promotion has closed the keyspace. It serves only serializable reads.
+  COPY_OF_SHADOW(
+      Kind.FAILED_PRECONDITION,
+      "concordkv: the keyspace is a copy of a shadow, and its clients may still use etcd: if they do"
+          + " not, run `concord shadow open`"),
   SHADOW_NEEDS_EMPTY(
       Kind.FAILED_PRECONDITION,
       "concordkv: a shadow needs a keyspace without keys and leases: create one with `concord"

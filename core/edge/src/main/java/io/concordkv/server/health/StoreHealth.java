@@ -25,6 +25,7 @@ public final class StoreHealth implements KeyspaceHealth {
       Set.of(
           ErrorCode.NOT_PRIMARY.message(),
           ErrorCode.KEYSPACE_IS_SHADOW.message(),
+          ErrorCode.COPY_OF_SHADOW.message(),
           ErrorCode.SHADOW_LOADING.message(),
           ErrorCode.RETURNED_TO_ETCD.message());
 

@@ -53,6 +53,10 @@ public record KeyspaceDescriptor(
   public record Partitioning(boolean hash, HashInput input, int pathParts) {
     public static final Partitioning WHOLE = new Partitioning(false, HashInput.KEY, 0);
 
+    /// As [#WHOLE], and marks a shadow. Such a keyspace hashes nothing, so older releases keep the
+    /// input and ignore it.
+    private static final Partitioning WHOLE_SHADOW = new Partitioning(false, HashInput.TAG, 0);
+
     /// Maximum number of hashed path parts.
     public static final int MAX_PATH_PARTS = 127;
 
@@ -102,6 +106,18 @@ public record KeyspaceDescriptor(
   /// Whether its users are others than those of the default keyspace.
   public boolean isTenant() {
     return !isSharded() && id != DEFAULT.id();
+  }
+
+  /// Whether its clients use etcd. The mark follows the state of its shard with a short delay.
+  public boolean isShadow() {
+    return !isSharded() && partitioning.equals(Partitioning.WHOLE_SHADOW);
+  }
+
+  /// This keyspace with or without the mark of [#isShadow]. It must not be sharded.
+  public KeyspaceDescriptor withShadow(boolean shadow) {
+    var marked = shadow ? Partitioning.WHOLE_SHADOW : Partitioning.WHOLE;
+    return new KeyspaceDescriptor(
+        id, name, kind, marked, settings, closing, ranked, hadTransactions);
   }
 
   /// This keyspace at the begin of its removal.

@@ -38,6 +38,7 @@ public final class ClusterJournals implements ClusterLink {
   private final ShardCalls shards;
   private final SourceCalls source;
   private final SinkDriver driver;
+  private final ShadowMarks marks;
   private final RestoreProtection protection;
   private final Map<ClusterCall, Handler> handlers = new TreeMap<>();
   private Supplier<Bytes> pairStatus = () -> Bytes.EMPTY;
@@ -56,6 +57,7 @@ public final class ClusterJournals implements ClusterLink {
     this.keepers = keepers;
     exchange = new MemberExchange(context, transport, keepers, this::serve);
     shards = new ShardCalls(exchange);
+    marks = new ShadowMarks(context);
     var keyspaces = new CopiedKeyspaces(context);
 
     protection = new RestoreProtection(context, shards, keyspaces);
@@ -171,6 +173,11 @@ public final class ClusterJournals implements ClusterLink {
     due.forEach(keeper -> keeper.trim(context, diskIsTight, this::overflowed));
     source.expireReaders();
     driver.sweep();
+  }
+
+  /// As [ShadowMarks#sweep]. The marks must exist before the first copy begins. On the loop.
+  public void markShadow(JournalKeeper replica) {
+    marks.sweep(replica);
   }
 
   /// Reports each shard whose journal overflows, at most once a minute. On the loop.

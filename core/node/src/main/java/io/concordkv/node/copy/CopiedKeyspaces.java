@@ -400,7 +400,10 @@ final class CopiedKeyspaces {
     var like = source.descriptor();
     if (id == DEFAULT.id()) {
       var settings = like.settings().withReplicas(0).withClosed(false);
-      draft.put(Objects.requireNonNull(draft.map().keyspace(id)).with(settings));
+      draft.put(
+          Objects.requireNonNull(draft.map().keyspace(id))
+              .with(settings)
+              .withShadow(like.isShadow()));
     } else {
       boolean closed = copies.sink().plan() != null && !like.isSharded() && hasAuthentication();
       draft.put(

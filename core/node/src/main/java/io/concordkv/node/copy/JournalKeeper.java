@@ -67,6 +67,15 @@ public final class JournalKeeper implements ShardComponent {
     return shard.writes().steps().leadership().here();
   }
 
+  long id() {
+    return shard.group();
+  }
+
+  /// Whether the clients of this shard use etcd.
+  boolean isShadow() {
+    return state.tables().shadow().refusal() != null;
+  }
+
   ShardJournal journal() {
     return journal;
   }
@@ -93,6 +102,7 @@ public final class JournalKeeper implements ShardComponent {
       case RECORDS -> recording(in.varint(), reply, () -> reads.records(in.varint(), reply));
       case BASE -> recording(in.varint(), reply, () -> reads.beginBase(reply));
       case REPLAY -> replay.run(in.varint(), in.varint(), status);
+      case CLOSE_COPY -> closeCopy(reply, status);
       case USERS -> reply.done(CallPayloads.encode(state.auth().copy()::encode));
       case DECIDED -> {
         var ids =
@@ -132,13 +142,22 @@ public final class JournalKeeper implements ShardComponent {
   }
 
   /// `then` runs as a task of its own, outside the application of the log.
-  private void submit(JournalCommand command, Completion<?> reply, Runnable then) {
+  private void submit(Command command, Completion<?> reply, Runnable then) {
     shard
         .writes()
         .submitAsLeader(
             command,
             () -> shard.env().loop().post(() -> CallPayloads.attempt(reply, then)),
             reply::failed);
+  }
+
+  private void closeCopy(Completion<?> reply, Runnable then) {
+    if (isShadow()) {
+      then.run();
+    } else {
+      long nowMillis = shard.env().clock().wall().toEpochMilli();
+      submit(state.tables().shadow().closeCopy(nowMillis), reply, then);
+    }
   }
 
   private void recording(long stamp, Completion<?> reply, Runnable then) {

@@ -12,6 +12,7 @@ public enum MemberCall {
   REPLAY,
   DECIDED,
   SETTLE,
+  CLOSE_COPY,
   USERS,
   HASH,
   CONTENT_HASH,

@@ -35,6 +35,7 @@ import java.util.stream.Stream;
 /// - No shard replays beyond the committed cut, except for the pieces of its first base.
 /// - An intent commits exactly if a shard of the cut has the record of its transaction. So no
 ///   record is deleted before the last intent has ended.
+/// - The copy of a shadow is closed before clients can reach it.
 public final class SinkDriver {
   private static final int MAX_REPLAYS = 16;
 
@@ -392,7 +393,10 @@ public final class SinkDriver {
           command,
           after(_ -> {
             context.env().reached("backup/opened");
-            publish(this::end);
+            FanOut.<Long, JournalStatus>all(
+                copies.shadowCopies().stream().filter(ids::contains).toList(),
+                shards::closeCopy,
+                after(_ -> publish(this::end)));
           }));
     }
 

@@ -1,5 +1,8 @@
 package io.concordkv.node.journal;
 
+import org.jspecify.annotations.Nullable;
+import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.cluster.PortableKeyspace;
 import io.concordkv.backup.journal.ClusterCatalog;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
@@ -55,6 +58,27 @@ public final class ClusterCopies {
     peer = PeerNotes.NONE;
     version = 0;
     used = false;
+  }
+
+  /// The local shards that the running promotion closes, because they are copies of shadows. A
+  /// switchover closes none: the primary has checked its shards, and a mark may lag.
+  public List<Long> shadowCopies() {
+    return liveShards().stream()
+        .filter(each -> sink.floor() != 0 && isShadow(keyspaces.get(each.keyspace())))
+        .map(SinkShard::local)
+        .toList();
+  }
+
+  private static boolean isShadow(ClusterCatalog.@Nullable Keyspace source) {
+    return source != null
+        && CopyErrors.decode(source.settings(), PortableKeyspace::read).descriptor().isShadow();
+  }
+
+  /// Whether the default shard may have the role of a primary before it is closed as the copy of a
+  /// shadow. Other copies are hidden until then.
+  public boolean isClosingDefault() {
+    return sink.phase() == SinkState.Phase.OPENING
+        && shadowCopies().contains(ShardMap.DEFAULT_SHARD);
   }
 
   public void load(Engine engine) {

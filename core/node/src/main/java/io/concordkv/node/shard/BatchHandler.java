@@ -39,6 +39,8 @@ interface BatchHandler<B extends ApplyBatch> {
     VERSIONS,
     /// The users were replaced, and must be read.
     USERS,
+    /// A shadow is closed, and its watches get no further event.
+    CLOSE,
     /// The shard serves clients again, or its revision has jumped.
     OPEN
   }

@@ -58,6 +58,9 @@ final class CommandApplier {
     /// The shard has got the role of a primary, or its revision has jumped.
     void opened();
 
+    /// The shadow is closed.
+    void closed();
+
     /// The store has further revisions, which were not published.
     void versionsLoaded();
 
@@ -249,6 +252,7 @@ final class CommandApplier {
     switch (sequel) {
       case NONE -> {}
       case OPEN -> shard.copies.opened();
+      case CLOSE -> shard.copies.closed();
       case USERS -> shard.copies.usersReplaced();
       case VERSIONS -> shard.copies.versionsLoaded();
       case RELOAD -> {

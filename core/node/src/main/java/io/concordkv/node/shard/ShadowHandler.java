@@ -207,7 +207,11 @@ final class ShadowHandler implements BatchHandler<ApplyBatch.Shadow> {
         sequel = Sequel.USERS;
       }
     }
+    boolean hadWatches = shadow.watchRefusal() == null;
     var refusal = shadow.apply(command, batch.envelope().by(), batch.end().index(), rows);
+    if (hadWatches && shadow.watchRefusal() != null) {
+      sequel = Sequel.CLOSE;
+    }
     return result(batch, changes, sequel, refusal);
   }
 

@@ -56,6 +56,10 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
   /// Maximum size of a snapshot chunk, which may exceed it by one pair.
   public static final int MAX_CHUNK_BYTES = 512 << 10;
 
+  /// Watches stay open for this time after a rollback. A client that a script redirects meanwhile
+  /// resumes them in etcd, whereas an error makes Kubernetes list all objects again.
+  private static final Duration REDIRECT_TIME = Duration.ofSeconds(3);
+
   private final Env env;
   private final LsmEngine engine;
   private final MvccStore store;
@@ -72,6 +76,10 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
   private final ShardJournal journal = new ShardJournal();
   private ClusterGuards guards;
   private boolean installing;
+
+  /// Whether the shadow was closed less than [#REDIRECT_TIME] ago.
+  private boolean awaitsRedirect;
+
   private boolean closed;
 
   /// Opens a shard outside of any cluster.
@@ -135,6 +143,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     transactions.load(engine.view()).get().run();
     tables.connectResults(() -> journal.isLoading() ? null : transactions.results());
     watches = new WatchHub(store, env, watch, listener::damaged);
+    watches.endWhile(this::watchEndReason);
     lessor = new Lessor(env.clock());
     tables.split().connect(store, transactions, this::resume);
     var observers = new ArrayList<>(tables.observers());
@@ -177,6 +186,18 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     @Override
     public void opened() {
       resume();
+    }
+
+    @Override
+    public void closed() {
+      awaitsRedirect = true;
+      env.loop()
+          .after(
+              REDIRECT_TIME,
+              () -> {
+                awaitsRedirect = false;
+                watches.endIfFinal();
+              });
     }
 
     @Override
@@ -264,10 +285,15 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     return tables.shadow().mode() == ShadowMode.LOADING ? ErrorCode.SHADOW_LOADING : null;
   }
 
+  private @Nullable String watchEndReason() {
+    var refusal = tables.shadow().watchRefusal();
+    return refusal == null || awaitsRedirect ? null : refusal.message();
+  }
+
   /// As [#clientRefusal()], if the reason is the role of the shard or of the cluster.
   public @Nullable ConcordException roleRefusal() {
     var refusal = clusterRefusal();
-    return refusal != null || journal.role() == ShardRole.PRIMARY
+    return refusal != null || (journal.role() == ShardRole.PRIMARY && !copies().isClosingDefault())
         ? refusal
         : CopyErrors.of(
             ErrorCode.NOT_PRIMARY, "a restore or a change of roles is in progress. Try again");

@@ -17,13 +17,20 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// The state of a keyspace that follows an etcd, or whose clients have come from one. Backups and
-/// standbys omit this state.
+/// standbys omit this state. Their copy of a keyspace whose clients use etcd gets the state of
+/// [#closeCopy].
 public final class ShadowTable implements ReplicatedTable<ShadowCommand> {
   /// The row of the report. It can name keys of clients, so witnesses do not get it.
   public static final Bytes REPORT = ShardKeys.named("shadow/report").finish();
 
   private static final Bytes STATE = ShardKeys.named("shadow/state").finish();
   private static final int NO_BASE = -1;
+
+  /// The report of a copy: the message `ShadowReport` with only the phase `STOPPING`.
+  private static final Bytes REPORT_OF_COPY = Bytes.wrap(new byte[] {8, 6});
+
+  /// The start of the report after a rollback: the phase `SWITCHED`, and `reversed`.
+  private static final Bytes REPORT_OF_RETURN = Bytes.wrap(new byte[] {8, 5, 16, 1});
 
   private ShadowMode mode = ShadowMode.OPEN;
   private boolean copiesUsers;
@@ -89,8 +96,26 @@ public final class ShadowTable implements ReplicatedTable<ShadowCommand> {
       case OPEN -> null;
       case LOADING -> ErrorCode.SHADOW_LOADING;
       case FOLLOWING -> ErrorCode.KEYSPACE_IS_SHADOW;
-      case CLOSED -> ErrorCode.RETURNED_TO_ETCD;
+      case CLOSED -> isCopy() ? ErrorCode.COPY_OF_SHADOW : ErrorCode.RETURNED_TO_ETCD;
     };
+  }
+
+  private boolean isCopy() {
+    return report.equals(REPORT_OF_COPY);
+  }
+
+  /// The error for watches that have all events, because no further one follows; null: they
+  /// continue. An unfinished rollback may be aborted, and its replicator needs a watch.
+  public @Nullable ErrorCode watchRefusal() {
+    return mode == ShadowMode.CLOSED && (isCopy() || report.startsWith(REPORT_OF_RETURN))
+        ? refusal()
+        : null;
+  }
+
+  /// The command that closes an open keyspace as the copy of a shadow.
+  public ShadowCommand closeCopy(long nowMillis) {
+    return new ShadowCommand.Update(
+        0, version, 0, ShadowMode.CLOSED, false, nowMillis, REPORT_OF_COPY);
   }
 
   /// The error for a command of a client; null: the shadow allows it. Root can still turn

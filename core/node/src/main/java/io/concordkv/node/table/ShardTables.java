@@ -1,5 +1,6 @@
 package io.concordkv.node.table;
 
+import io.concordkv.node.auth.Principal;
 import io.concordkv.backup.journal.SourceIdentity;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.InvariantError;
@@ -221,8 +222,12 @@ public final class ShardTables {
     return all.stream().anyMatch(table -> table.uses(feature));
   }
 
-  /// Deletes the content that must not reach a restored cluster.
+  /// Deletes the content that must not reach a restored cluster. The copy of a shadow stays closed.
   void reset(WriteBatch batch) {
+    boolean clientsUseEtcd = shadow.refusal() != null;
     all.forEach(table -> table.reset(batch));
+    if (clientsUseEtcd) {
+      var _ = shadow.apply(shadow.closeCopy(0), Principal.CLUSTER, 1, batch);
+    }
   }
 }

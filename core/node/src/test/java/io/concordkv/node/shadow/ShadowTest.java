@@ -1,5 +1,9 @@
 package io.concordkv.node.shadow;
 
+import io.concordkv.node.api.Caller;
+import io.concordkv.mvcc.watch.WatchRequest;
+import io.concordkv.mvcc.watch.WatchSink;
+import io.concordkv.mvcc.watch.WatchAnswer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -171,6 +175,53 @@ final class ShadowTest {
 
     assertThat(failures).containsExactly(ErrorCode.RETURNED_TO_ETCD);
     assertThat(read(true, 0)).isEmpty();
+  }
+
+  private List<WatchAnswer> watch(HostedShard at, long startRevision) {
+    var answers = new ArrayList<WatchAnswer>();
+    var sink =
+        new WatchSink() {
+          @Override
+          public boolean ready() {
+            return true;
+          }
+
+          @Override
+          public void send(WatchAnswer answer) {
+            answers.add(answer);
+          }
+        };
+    var all = Span.prefix(Bytes.EMPTY);
+    at.watch(sink, Caller.NOBODY)
+        .create(new WatchRequest(all, startRevision, 0, false, false, false, false, false));
+    nodes.settle();
+    return answers;
+  }
+
+  @Test
+  void a_rollback_ends_each_watch_after_its_last_event() {
+    nodes.put(nodes.leader(), "a");
+    var open = watch(nodes.follower().node().defaultShard(), 0);
+    enter(ShadowMode.CLOSED);
+    nodes.simulation.runFor(Duration.ofSeconds(5));
+    assertThat(open).as("the rollback may still be aborted").noneMatch(WatchAnswer::canceled);
+
+    // The phase SWITCHED, `reversed` and an id.
+    var returned = Bytes.wrap(new byte[] {8, 5, 16, 1, 29, 1, 0, 0, 0});
+    var _ =
+        apply(
+            new ShadowCommand.Update(
+                OWNER, status().version(), 0, ShadowMode.CLOSED, false, 0, returned));
+    nodes.simulation.runFor(Duration.ofSeconds(2));
+    assertThat(open).as("a script may redirect the client").noneMatch(WatchAnswer::canceled);
+    nodes.simulation.runFor(Duration.ofSeconds(2));
+    assertThat(open.getLast().canceled()).isTrue();
+    var history = watch(shard(), 1);
+
+    assertThat(history).flatMap(WatchAnswer::events).hasSize(1);
+    assertThat(List.of(open, history, watch(shard(), 0)))
+        .allMatch(
+            each -> each.getLast().cancelReason().equals(ErrorCode.RETURNED_TO_ETCD.message()));
   }
 
   @Test

@@ -1,5 +1,7 @@
 package io.concordkv.mvcc.watch;
 
+import org.jspecify.annotations.Nullable;
+import java.util.function.Supplier;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryUse;
@@ -36,6 +38,7 @@ import java.util.random.RandomGenerator;
 ///    watches that want progress notifications get their position, so that their clients can still
 ///    resume them.
 /// 6. A watch is cancelled if its events of one revision exceed its limit of memory.
+/// 7. While no further event can follow ([#endWhile]), a watch is cancelled once it is synced.
 ///
 /// Invariants:
 /// - A watch receives every matching event exactly once, in the order of revisions.
@@ -77,6 +80,7 @@ public final class WatchHub {
   private final Consumer<CorruptionError> damaged;
   private boolean reading;
   private int streams;
+  private Supplier<@Nullable String> endReason = () -> null;
 
   // The content in which a read met damage. Lagging watches wait until it is replaced.
   private long unreadableEra = -1;
@@ -237,6 +241,23 @@ public final class WatchHub {
     lagging.all().forEach(this::cancelIfCompacted);
     reportCompaction();
     catchUp();
+    endIfFinal();
+  }
+
+  /// Sets the reason why no further event can follow. It returns null while events can follow.
+  public void endWhile(Supplier<@Nullable String> reason) {
+    endReason = reason;
+  }
+
+  /// Cancels the synced watches if no further event can follow. Call it when the reason changes.
+  public void endIfFinal() {
+    var reason = endReason.get();
+    if (reason != null) {
+      previousPairs.flush();
+      for (var watch : new ArrayList<>(syncedByTurn.values())) {
+        var _ = watch.stream.cancel(watch.id, reason);
+      }
+    }
   }
 
   /// Ends all watches as compacted, so that their clients read again.
@@ -482,6 +503,9 @@ public final class WatchHub {
     synced.add(watch);
     syncedByTurn.put(watch.turn, watch);
     watch.stream.queuePosition(watch);
+    if (endReason.get() != null) {
+      env.loop().post(this::endIfFinal);
+    }
   }
 
   private void lag(RegisteredWatch watch, long next) {

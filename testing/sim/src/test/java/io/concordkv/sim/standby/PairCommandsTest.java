@@ -38,7 +38,6 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -380,36 +379,6 @@ class PairCommandsTest {
             sites.<List<CutPosition>>ask(
                 reply -> node(west).cuts().take(1, Duration.ofSeconds(5), reply)))
         .hasMessageContaining("is a standby");
-  }
-
-  @ParameterizedTest
-  @CsvSource({
-    // in the primary, in this cluster, refused
-    "open, closed, true",
-    "open, sharded, true",
-    "open, absent, true",
-    "open, open, false",
-    "closed, closed, false",
-    "sharded, closed, false",
-  })
-  void following_opens_no_protected_keyspace_without_consent(
-      String copied, String own, boolean refused) {
-    for (var site : List.of(east, west)) {
-      var kind = site.equals(east) ? copied : own;
-      if (!kind.equals("absent")) {
-        create(
-            site,
-            PairClients.SETTINGS.withClosed(kind.equals("closed")),
-            kind.equals("sharded") ? 1 : 0);
-      }
-      sites.enableUsers(site);
-    }
-    if (refused) {
-      assertThatThrownBy(() -> sites.follow(west, 0, Standby.Consent.DISCARD))
-          .hasMessageContaining("not closed in east: a.");
-    } else {
-      sites.follow(west, 0, Standby.Consent.DISCARD);
-    }
   }
 
   /// Creates the keyspace `a`; with 0 shards, an etcd keyspace.

@@ -168,6 +168,9 @@ final class EtcdShadowIT {
         .isEqualTo(Stores.events(into, saved + 1, last));
     assertThat(again.lease().timeToLive(lease, false).getGrantedTTL()).isEqualTo(leases.get(lease));
     assertThat(target.refused("put a 1")).contains("closed for the return to etcd");
+    var watch = target.run("watch kept --rev=" + (saved + 1));
+    assertThat(watch.out()).contains("kept");
+    assertThat(watch.err()).contains("closed for the return to etcd");
   }
 
   @Test

@@ -1,5 +1,7 @@
 package io.concordkv.cli.shadow;
 
+import org.junit.jupiter.api.io.TempDir;
+import java.nio.file.Path;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.Bytes;
@@ -111,6 +113,26 @@ final class ShadowIT {
       assertThat(target.ok("shadow stop --yes")).doesNotContain("no keys");
       assertThat(target.ok("get next")).contains("next");
     }
+  }
+
+  @Test
+  void the_restored_backup_of_a_shadow_is_closed_until_it_is_opened(@TempDir Path directory) {
+    etcd.ok("put a 1");
+    try (var _ = follower("").says("loaded a snapshot")) {
+      var _ = Stores.awaitShadow(into, now -> now.getReport().getPhase() == Phase.FOLLOWING);
+      assertThat(target.refused("shadow open --yes")).contains("no copy of a shadow");
+      target.ok("backup save --yes " + directory);
+    }
+    target.ok("backup restore --keyspace=default --as=copy " + directory);
+
+    var copy = "--keyspace=copy ";
+    assertThat(target.refused(copy + "put b 1")).contains("concord shadow open");
+    assertThat(target.run(copy + "shadow status").out()).contains("closed copy of a shadow");
+    assertThat(target.run(copy + "watch a").err()).contains("is a copy of a shadow");
+    assertThat(target.refused(copy + "shadow open")).contains("--yes");
+    target.ok(copy + "shadow open --yes");
+    assertThat(target.ok(copy + "get a")).isEqualTo("a\n1");
+    target.ok(copy + "put b 1");
   }
 
   @ParameterizedTest
@@ -249,6 +271,7 @@ final class ShadowIT {
     }
     try (var restored = TestCluster.inProcess("shadow-restored", 1)) {
       restored.ok("backup restore", repository);
+      restored.ok("shadow open --yes --keyspace=one");
       var copy = restored.client(restored.options(0).withKeyspace("one"));
       assertThat(Stores.all(copy, 0)).isEqualTo(Stores.all(from, 0));
       assertThat(copy.shadow().status().getVersion()).isZero();
