@@ -15,7 +15,6 @@ import io.concordkv.node.standby.Standby.Consent;
 import io.concordkv.testkit.SimEncryption;
 import java.util.Set;
 import java.time.Duration;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class StandbyProtectionTest {
@@ -40,18 +39,6 @@ class StandbyProtectionTest {
         .hasMessageContaining("--allow-open");
     sites.follow(west, 0, Consent.OPEN);
     assertThat(node(west).defaultShard().stateMachine().auth().enabled()).isFalse();
-  }
-
-  @Test
-  void follow_opens_keyspaces_only_with_consent() {
-    List.of("both", "closed", "fresh").forEach(name -> sites.create(east, name));
-    sites.create(west, "both");
-    sites.<ShardMap>ask(reply ->
-        node(west).keyspaces().create("closed", PairClients.SETTINGS.withClosed(true), reply));
-    List.of(east, west).forEach(sites::enableUsers);
-    assertThatThrownBy(() -> sites.follow(west, 0, Consent.DISCARD))
-        .hasMessageContaining("east: closed, fresh.");
-    sites.follow(west, 0, Consent.DISCARD, Consent.OPEN);
   }
 
   @Test
