@@ -10,10 +10,10 @@ import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.intent.WriteResult;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.Function;
-import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
 /// Builds the response of an executed write again, from its [WriteResult] and the history.
@@ -29,8 +29,17 @@ final class RepeatedAnswer {
 
   private final Shape shape;
 
+  /// The place of the first step that has changed a key, or -1 if none has.
+  private final int firstChange;
+
   /// @param changed the number of keys that it has changed
-  private record Step(Operation operation, long changed) {}
+  private record Step(Operation operation, long changed) {
+    void addChanges(SpanUnion changes) {
+      if (changed > 0) {
+        changes.add(span(operation));
+      }
+    }
+  }
 
   /// Builds a result from those of the next steps.
   private interface Shape extends Function<Iterator<Result>, Result> {}
@@ -39,6 +48,11 @@ final class RepeatedAnswer {
     this.stored = stored;
     details = new ByteReader(stored.details());
     shape = visit(write);
+    firstChange =
+        IntStream.range(0, steps.size())
+            .filter(i -> steps.get(i).changed > 0)
+            .findFirst()
+            .orElse(-1);
   }
 
   private Shape visit(Operation operation) {
@@ -62,19 +76,7 @@ final class RepeatedAnswer {
 
   /// The revision of the keyspace before the step at `place`.
   private long revisionAt(int place) {
-    boolean changes = anyStep(0, steps.size(), i -> steps.get(i).changed > 0);
-    return changes && !anyStep(0, place, i -> steps.get(i).changed > 0)
-        ? stored.revision() - 1
-        : stored.revision();
-  }
-
-  private static boolean anyStep(int from, int to, IntPredicate test) {
-    return IntStream.range(from, to).anyMatch(test);
-  }
-
-  private boolean isChanged(Span span, int from, int to) {
-    return anyStep(
-        from, to, i -> steps.get(i).changed > 0 && span(steps.get(i).operation).overlaps(span));
+    return place <= firstChange ? stored.revision() - 1 : stored.revision();
   }
 
   private static Span span(Operation operation) {
@@ -102,17 +104,30 @@ final class RepeatedAnswer {
   ///
   /// @throws ConcordException if the history cannot give the response
   List<Operation> reads() {
+    var changedLater = new BitSet(steps.size());
+    var later = new SpanUnion();
+    for (int place = steps.size() - 1; place >= 0; place--) {
+      var step = steps.get(place);
+      step.addChanges(later);
+      changedLater.set(place, later.overlaps(span(step.operation)));
+    }
     var reads = new ArrayList<Operation>();
+    var earlier = new SpanUnion();
     for (int place = 0; place < steps.size(); place++) {
-      if (needsRead(steps.get(place))) {
-        reads.add(new Operation.Range(query(place)));
+      var step = steps.get(place);
+      if (needsRead(step)) {
+        boolean changedEarlier = earlier.overlaps(span(step.operation));
+        reads.add(
+            new Operation.Range(query(step.operation, changedEarlier, changedLater.get(place))));
       }
+      step.addChanges(earlier);
     }
     return reads;
   }
 
-  private RangeQuery query(int place) {
-    var operation = steps.get(place).operation;
+  /// @param changedEarlier whether an earlier step has changed keys of the operation
+  /// @param changedLater whether the operation itself or a later step has
+  private RangeQuery query(Operation operation, boolean changedEarlier, boolean changedLater) {
     var query =
         switch (operation) {
           case Operation.Range(var asked) -> asked;
@@ -121,9 +136,9 @@ final class RepeatedAnswer {
         };
     if (query.revision() > 0) {
       return query;
-    } else if (!isChanged(query.span(), 0, place)) {
+    } else if (!changedEarlier) {
       return query.at(revisionAt(0));
-    } else if (!isChanged(query.span(), place, steps.size())) {
+    } else if (!changedLater) {
       return query.at(stored.revision());
     }
     throw lost("it has read keys between two changes");

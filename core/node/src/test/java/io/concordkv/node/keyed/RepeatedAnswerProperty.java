@@ -2,19 +2,25 @@ package io.concordkv.node.keyed;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Compare;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.RangeQuery;
+import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.TestNodes;
 import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.intent.WriteResult;
 import io.concordkv.testkit.Gen;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// A copy of a random write changes nothing, and gets the first response at another member, after
 /// later writes.
@@ -71,6 +77,39 @@ final class RepeatedAnswerProperty {
     // The nested commit sends it through the log, whatever its branches.
     var inner = commit(gen, new ArrayList<>(List.of(0, 1, 2, 3)), 0);
     return new Operation.GuardedCommit(List.of(), List.of(inner), List.of());
+  }
+
+  /// A scan of all steps for each step would exceed the limit of a test by hours.
+  @ParameterizedTest
+  @ValueSource(strings = {"ranges", "puts", "deletions"})
+  void a_copy_of_a_huge_write_takes_no_quadratic_time(String kind) {
+    int count = 300_000;
+    var operations = new ArrayList<Operation>();
+    var details = new ByteWriter().flag(true);
+    for (int i = 0; i < count; i++) {
+      operations.add(
+          switch (kind) {
+            case "ranges" -> new Operation.Range(RangeQuery.of(Span.of(key(i))));
+            case "puts" -> new Operation.Put(key(i), Bytes.EMPTY, 0, true, false, false);
+            default -> {
+              details.varint(1);
+              yield new Operation.DeleteRange(new Span(key(i), key(i).successor()), true);
+            }
+          });
+    }
+    operations.add(new Operation.Put(Bytes.of("last"), Bytes.EMPTY, 0, false, false, false));
+    var answer =
+        new RepeatedAnswer(
+            new Operation.GuardedCommit(List.of(), operations, List.of()),
+            new WriteResult(1, false, 0, 2, 9, details.finish()));
+
+    var reads = answer.reads();
+    var built = answer.build(Collections.nCopies(count, new Result.Ranged(8, List.of(), false, 0)));
+
+    assertThat(reads)
+        .hasSize(count)
+        .allMatch(read -> ((Operation.Range) read).query().revision() == 8);
+    assertThat(((Result.Committed) built).results()).hasSize(count + 1);
   }
 
   @Test
