@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc/metadata"
 
 	"concordkv.invalid/concordkv.git/clients/go/concord"
 )
@@ -18,6 +19,18 @@ import (
 func openOneMember(t *testing.T) *concord.Client {
 	t.Helper()
 	return open(t, cluster.Nodes[0].Endpoint)
+}
+
+func TestForwardedMetadataGivesNoWriteItsIdempotencyKey(t *testing.T) {
+	client := openOneMember(t)
+	ctx := metadata.AppendToOutgoingContext(limited(t), "idempotency-key", "of-another-request")
+	for _, value := range []string{"1", "2"} {
+		_, err := client.Put(ctx, "kv/forwarded", []byte(value))
+		must(t, err)
+	}
+	kv, err := client.Get(ctx, "kv/forwarded")
+	must(t, err)
+	equal(t, "version", kv.Version, 2)
 }
 
 func TestPutGetAndDelete(t *testing.T) {

@@ -99,11 +99,25 @@ func (w *keyedWrite) needsKeys() bool { return w != nil && w.key != "" && (w.cho
 
 func (w *keyedWrite) ageMillis() int64 { return time.Since(w.firstSent).Milliseconds() + 1 }
 
+// withoutForeignKeys removes the headers for idempotency keys from the caller's metadata. A service that forwards the
+// metadata of its own request would otherwise give one key to several writes.
+func withoutForeignKeys(ctx context.Context) context.Context {
+	headers, found := metadata.FromOutgoingContext(ctx)
+	if !found {
+		return ctx
+	}
+	for _, name := range []string{"idempotency-key", "idempotency-key-bin", "concord-resent-after"} {
+		headers.Delete(name)
+	}
+	return metadata.NewOutgoingContext(ctx, headers)
+}
+
 // attachKey adds the headers of a write, and selects its method.
 func attachKey(
 	ctx context.Context, method string, request, answer any, connection *grpc.ClientConn, invoke grpc.UnaryInvoker,
 	options ...grpc.CallOption,
 ) error {
+	ctx = withoutForeignKeys(ctx)
 	if t, _ := ctx.Value(traceKey{}).(*trace); t != nil && t.write != nil && t.write.key != "" {
 		ctx = metadata.AppendToOutgoingContext(ctx, "idempotency-key-bin", t.write.key)
 		// The key of an error is older than this call, and a member takes the age from that key.

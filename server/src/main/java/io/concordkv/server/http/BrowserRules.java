@@ -1,11 +1,14 @@
 package io.concordkv.server.http;
 
+import io.concordkv.server.keyspace.KeyspaceSelector;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.util.NetUtil;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Decides which web pages may call the gateway.
@@ -39,6 +42,22 @@ public record BrowserRules(
     }
     var wanted = canonical(origin);
     return origins.stream().map(BrowserRules::canonical).anyMatch(wanted::equals) ? origin : "";
+  }
+
+  /// Returns the value of `Access-Control-Allow-Headers`: etcd's headers, and those that the page
+  /// asks for. With `--cors=*`, any page may ask, so it gets no header that selects a keyspace.
+  ///
+  /// @param allowedOrigin the result of [#allowedOrigin]
+  /// @param requested the value of `Access-Control-Request-Headers`
+  static String allowedHeaders(String allowedOrigin, String requested) {
+    var asked =
+        Stream.of(requested.toLowerCase(Locale.ROOT).split(",", -1))
+            .map(String::strip)
+            .filter(name -> name.matches("[0-9a-z_.-]+"))
+            .filter(name -> !allowedOrigin.equals(ANY) || !name.endsWith(KeyspaceSelector.HEADER));
+    return Stream.concat(Stream.of("accept", "content-type", "authorization"), asked)
+        .distinct()
+        .collect(Collectors.joining(", "));
   }
 
   /// Checks a call of the gateway that has no [#allowedOrigin]. Returns null if it may run.

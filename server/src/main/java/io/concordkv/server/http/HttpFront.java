@@ -94,7 +94,12 @@ public final class HttpFront {
     if (!origin.isEmpty() && !GRPC_METHOD.matcher(path).matches()) {
       exchange.header("Access-Control-Allow-Origin", origin);
       exchange.header("Access-Control-Allow-Methods", "POST, GET, OPTIONS, PUT, DELETE");
-      exchange.header("Access-Control-Allow-Headers", "accept, content-type, authorization");
+      exchange.header(
+          "Access-Control-Allow-Headers",
+          BrowserRules.allowedHeaders(
+              origin, request.headers().get(HttpHeaderNames.ACCESS_CONTROL_REQUEST_HEADERS, "")));
+      // Pages read the name of an error from its header.
+      exchange.header("Access-Control-Expose-Headers", "*");
     }
     var method = request.method().name();
     if (method.equals("OPTIONS")) {

@@ -53,4 +53,14 @@ final class BrowserRulesTest {
     }
     assertThat(rules("none").refusal(headers, host, tls) == null).isEqualTo(runs);
   }
+
+  @Test
+  void a_permitted_page_may_send_its_headers_but_only_a_listed_one_selects_a_keyspace() {
+    var asked = "Idempotency-Key,concord-keyspace, grpc-metadata-concord-keyspace,authorization";
+    var usual = "accept, content-type, authorization, idempotency-key";
+
+    assertThat(BrowserRules.allowedHeaders("*", asked)).isEqualTo(usual);
+    assertThat(BrowserRules.allowedHeaders("https://a.example", asked))
+        .isEqualTo(usual + ", concord-keyspace, grpc-metadata-concord-keyspace");
+  }
 }
