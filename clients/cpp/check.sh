@@ -51,7 +51,7 @@ if [ "${1:-}" = --lint ]; then
     { "$out/lint/tests/concordkv_released" "$old/clients/cpp/include/concordkv" include/concordkv &&
       nice c++ -std=c++23 -fsyntax-only -I include -DCONCORDKV_HEADERS='""' \
         "$old/examples/failover/counter.cpp" "$old/clients/cpp/tests/driver.cpp"; } ||
-      { echo "The C++ client breaks the API of commit $commit. Keep the old form, and add the new one beside it." >&2; exit 1; }
+      { echo "The C++ client breaks the API of commit $commit. Break a documented name only where users gain, with the upgrade step in the changelog." >&2; exit 1; }
   done
   # Clang would take the standard library of the system's GCC, which may be older than the compiler.
   library=--gcc-install-dir=$(dirname "$(c++ -print-libgcc-file-name)")

@@ -24,7 +24,7 @@ for commit in $releases; do
   breaks=$(apidiff -incompatible "$old/clients/go/api" "$module" 2>"$old/apidiff.log") ||
     { cat "$old/apidiff.log" >&2 && exit 1; }
   [ -z "$breaks" ] ||
-    { printf '%s\n' "$breaks" "The Go client breaks the API of commit $commit. Keep the old form, and add the new one beside it." >&2 && exit 1; }
+    { printf '%s\n' "$breaks" "The Go client breaks the API of commit $commit. Break a documented name only where users gain, with the upgrade step in the changelog." >&2 && exit 1; }
 done
 [ "${1:-}" != --lint ] || exit 0
 

@@ -18,7 +18,7 @@ tsc -p test
 biome ci --error-on-warnings --colors=off
 publint --strict
 releases=$(../released.sh)
-remedy='Keep the old form, and add the new one beside it.'
+remedy='Break a documented name only where users gain, with the upgrade step in the changelog.'
 for commit in $releases; do
   old=../../target/released/$commit
   buf breaking ../../proto/src/main/protobuf --against "$old/proto/src/main/protobuf" ||

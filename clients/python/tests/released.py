@@ -9,7 +9,7 @@ from pathlib import Path
 import griffe
 
 INTERNAL_PARAMETERS = ("calls", "inner", "receiver", "runs")
-REMEDY = "Keep the old form, and add the new one beside it."
+REMEDY = "Break a documented name only where users gain, with the upgrade step in the changelog."
 
 
 def load(client: Path) -> griffe.Object | griffe.Alias:

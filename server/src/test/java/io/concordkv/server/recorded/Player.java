@@ -1,5 +1,6 @@
 package io.concordkv.server.recorded;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
@@ -43,6 +44,10 @@ final class Player {
     meet();
     for (var step : scenario.steps()) {
       number++;
+      if (differences.allows(scenario.name(), number, "*")) {
+        assertThatThrownBy(() -> play(step)).isInstanceOf(AssertionError.class);
+        return;
+      }
       try {
         play(step);
       } catch (AssertionError | RuntimeException e) {
