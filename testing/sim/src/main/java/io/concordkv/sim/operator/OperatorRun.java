@@ -1,5 +1,7 @@
 package io.concordkv.sim.operator;
 
+import java.util.Set;
+import java.util.Map;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.InvariantError;
 import io.concordkv.node.api.BackgroundLimits;
@@ -132,7 +134,7 @@ public final class OperatorRun {
       site.promises.checkNoFork();
     }
     if (sites.stream().allMatch(each -> each.cluster.status().role() == PairRole.ALONE)
-        && sites.getFirst().cluster.read().isPresent()) {
+        && sites.getFirst().cluster.read().filter(OperatorRun::mayAdopt).isPresent()) {
       new CopiedDisks(simulation, sites.getFirst(), config, this::work, story).run();
     }
     for (var site : sites) {
@@ -143,6 +145,11 @@ public final class OperatorRun {
         return;
       }
     }
+  }
+
+  /// An empty cluster cannot adopt the repository of its predecessor.
+  private static boolean mayAdopt(Map<String, Set<String>> keys) {
+    return keys.size() > 1 || keys.values().stream().anyMatch(each -> !each.isEmpty());
   }
 
   private void step(SiteOperator site, OperatorCommand command) {

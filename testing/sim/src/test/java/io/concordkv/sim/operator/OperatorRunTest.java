@@ -35,7 +35,7 @@ class OperatorRunTest {
   @Test
   @Tag("long")
   void repositories_that_are_copied_together_have_a_fork() {
-    var report = OperatorRun.run(35, _ -> {});
+    var report = OperatorRun.run(31, _ -> {});
     assertThat(report.violation()).isNull();
     assertThat(report.marks()).contains("operator/forked");
   }
