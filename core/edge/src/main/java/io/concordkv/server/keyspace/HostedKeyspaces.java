@@ -1,5 +1,6 @@
 package io.concordkv.server.keyspace;
 
+import io.concordkv.node.journal.PairRole;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Span;
@@ -348,13 +349,25 @@ public final class HostedKeyspaces implements MetricSource {
             Reply.from(
                 map -> {
                   var refusal = refusal(map, ShardName.parse(name));
-                  if (refusal != null) {
+                  if (refusal == ErrorCode.KEYSPACE_NOT_FOUND) {
+                    refused.accept(notFound());
+                  } else if (refusal != null) {
                     refused.accept(new ConcordException(refusal));
                   } else {
                     whenServed(map, name, known);
                   }
                 },
                 refused));
+  }
+
+  /// A waiting or fenced cluster does not know the keyspaces of the primary, so it sends the client
+  /// there. On the loop.
+  private ConcordException notFound() {
+    var state = node.defaultShard().stateMachine();
+    var role = state.copies().pair().role();
+    var elsewhere =
+        role == PairRole.ALONE || role == PairRole.FENCED ? state.clusterRefusal() : null;
+    return elsewhere == null ? new ConcordException(ErrorCode.KEYSPACE_NOT_FOUND) : elsewhere;
   }
 
   private static @Nullable ErrorCode refusal(ShardMap map, ShardName name) {

@@ -250,6 +250,11 @@ final class StandbyPairIT {
               "user add root:secret",
               "auth enable")
           .forEach(line -> concord(EAST, line).succeeded());
+      Eventually.until(
+          () -> concord(WEST, "standby status").out(), status -> status.contains("east has data"));
+      assertThat(concord(WEST, "--keyspace=parts get k --command-timeout=2s").err())
+          .doesNotContain("no keyspace")
+          .contains("not the primary");
       client.kv().put("app/0", "zeppelin");
       follow();
       for (int primary : List.of(EAST, WEST)) {
