@@ -17,9 +17,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// Grants the leases of the source in the target, with the same ids.
 ///
 /// An API call can grant a lease only with its full time. So a lease with a time of at most
-/// [#SESSION_SECONDS] gets the full time again, as after a change of the leader: its client renews
-/// it. A longer lease gets the time that remains. Short leases are renewed here until the migration
-/// ends.
+/// [#SESSION_SECONDS] gets the full time again, as after a restore: its client renews it. A longer
+/// lease gets the time that remains. Short leases are renewed here until the migration ends.
 ///
 /// A key with a lease never becomes permanent. A lease that has ended at the source is granted for
 /// [#LEAST_SECONDS]; the deletion of its keys then arrives as a change of the source.

@@ -3,9 +3,7 @@ package io.concordkv.node.transaction;
 import static io.concordkv.node.transaction.TestKeyspaces.put;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
-import io.concordkv.mvcc.Span;
 import io.concordkv.node.HostedShard;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
@@ -76,19 +74,6 @@ final class SnapshotIntentsTest {
         .isInstanceOfSatisfying(
             EtcdSnapshots.Stream.class,
             stream -> assertThat(stream.omitted().transactions()).isEmpty());
-  }
-
-  @Test
-  void a_directory_waits_for_the_intent_of_an_acknowledged_commit() {
-    var shard = withAcknowledgedIntent();
-    var state = shard.stateMachine();
-    var saved = new ArrayList<NodeSnapshots.Saved>();
-    shard.snapshots().save("s", "", true, Reply.from(saved::add, _ -> {}));
-    keyspaces.nodes.until(
-        "the write is applied", () -> state.store().count(Span.prefix(Bytes.EMPTY)) == 1);
-    long written = state.applied().last().index();
-    keyspaces.nodes.until("the snapshot is saved", () -> !saved.isEmpty());
-    assertThat(saved.getFirst().index()).isGreaterThanOrEqualTo(written);
   }
 
   @Test

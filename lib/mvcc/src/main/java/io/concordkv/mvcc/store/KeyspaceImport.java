@@ -171,11 +171,6 @@ public final class KeyspaceImport {
     newest = Math.max(newest, revision);
   }
 
-  /// The highest revision so far.
-  public long revision() {
-    return newest;
-  }
-
   /// Completes the keyspace.
   ///
   /// @param compactRevision -1: never compacted
