@@ -18,6 +18,7 @@ import io.concordkv.node.keyed.ResultBudget;
 import io.concordkv.node.limits.NodeLimits;
 import io.concordkv.node.maintenance.SweepRounds;
 import io.concordkv.node.members.FeatureLevels;
+import io.concordkv.node.members.LogEvidence;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.placement.LoadReport;
 import io.concordkv.node.protocol.ClusterFeature;
@@ -85,6 +86,7 @@ final class HostedShards {
       Transport transport,
       BiConsumer<List<Member>, List<Long>> members) {
     this.env = env;
+    LogEvidence.record(env.files());
     levels =
         new FeatureLevels(
             env.clock(),

@@ -7,6 +7,7 @@ import io.concordkv.base.env.Env;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.members.LogEvidence;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.table.LoggedShardMap;
 import io.concordkv.node.table.ShardKeys;
@@ -124,6 +125,7 @@ public final class UnsafeRecovery {
           "%s holds data of cluster %x, not %x: nothing was changed"
               .formatted(env.files().describe(""), identity.cluster(), cluster));
     }
+    LogEvidence.requireLog(env.files());
     var host =
         ReplicaHost.open(
             env,

@@ -95,7 +95,9 @@ final class RecoveredLogs {
   }
 
   /// Hands out the log of a group, made consistent with its state at `applied`.
-  ReplicaRecovery take(ReplicaConfig config, SnapshotMark applied, WalTail tail) {
+  ///
+  /// @param forced whether the operator accepts the loss of the end of the log
+  ReplicaRecovery take(ReplicaConfig config, SnapshotMark applied, WalTail tail, boolean forced) {
     long group = config.group();
     if (tombstones.term(group) > 0 && !logs.containsKey(group)) {
       return ReplicaRecovery.returning(tombstones.term(group));
@@ -113,6 +115,7 @@ final class RecoveredLogs {
         log,
         applied,
         lost,
+        forced,
         env.files().describe(host.directory()));
   }
 }

@@ -192,30 +192,11 @@ public final class ReplicaHost implements AutoCloseable {
   /// Appends the configuration `next` to the log of a group, and marks all entries as committed,
   /// without a quorum. Use it only after the permanent loss of the quorum. Entries that only the
   /// lost members had are lost. If those members return, the group has two different histories.
-  /// Call it instead of [#start]; `then` receives the index of the entry after it is durable.
+  /// Call it instead of [#start]. The only voter of a group also continues without a lost end of
+  /// its log.
   ///
-  /// @deprecated use [#prepareForceAndRead]
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public void force(
-      ReplicaConfig config, SnapshotMark applied, ConfigurationEntry next, LongConsumer then) {
-    var _ = forceAndRead(config, applied, next, then);
-  }
-
-  /// As [#force], and returns the entries of the log.
-  ///
-  /// @deprecated use [#prepareForceAndRead], which refuses a replica that is no member
-  @Deprecated
-  public List<Entry> forceAndRead(
-      ReplicaConfig config, SnapshotMark applied, ConfigurationEntry next, LongConsumer then) {
-    var forced = recovery(config, applied).force(next, 0);
-    forced.repair().forEach(record -> wal.append(record.encode(config.group())));
-    wal.sync(wal.end(), () -> then.accept(forced.hardState().committed()));
-    return forced.entries();
-  }
-
-  /// As [#force], but returns the action that appends the records; [#sync] makes them durable. Null
-  /// if the replica lacks its state, or is no member at the end of its log.
+  /// Returns the action that appends the records; [#sync] makes them durable. Null if the replica
+  /// lacks its state, or is no member at the end of its log.
   ///
   /// @param skipped the number of terms to leave out
   public @Nullable Runnable prepareForce(
@@ -232,7 +213,7 @@ public final class ReplicaHost implements AutoCloseable {
   /// As [#prepareForce]. The action returns the entries of the log.
   public @Nullable Supplier<List<Entry>> prepareForceAndRead(
       ReplicaConfig config, SnapshotMark applied, ConfigurationEntry next, long skipped) {
-    var found = recovery(config, applied);
+    var found = recovery(config, applied, true);
     if (!found.isUsableBy(this.config.node())) {
       return null;
     }
@@ -256,10 +237,10 @@ public final class ReplicaHost implements AutoCloseable {
     wal.sync(wal.end(), then);
   }
 
-  private ReplicaRecovery recovery(ReplicaConfig config, SnapshotMark applied) {
+  private ReplicaRecovery recovery(ReplicaConfig config, SnapshotMark applied, boolean forced) {
     Check.that(!replicas.containsKey(config.group()), "a group is started once");
     Check.that(config.raft().id() == this.config.node(), "a member is known by its node's id");
-    var recovery = logs.take(config, applied, wal.tail());
+    var recovery = logs.take(config, applied, wal.tail(), forced);
     if (recovery.suspect()) {
       // A part of the repair alone would look like the log of a trusted member.
       wal.joinUntilSync();
@@ -292,7 +273,7 @@ public final class ReplicaHost implements AutoCloseable {
   /// environment.
   public Replica start(Env scope, ReplicaConfig config, StateMachine machine) {
     long group = config.group();
-    var recovery = recovery(config, machine.applied());
+    var recovery = recovery(config, machine.applied(), false);
     var replica =
         new Replica(
             scope,

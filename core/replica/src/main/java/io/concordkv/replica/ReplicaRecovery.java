@@ -72,6 +72,7 @@ record ReplicaRecovery(
   /// @param log null if the group has none
   /// @param applied the applied position of the state machine
   /// @param lost whether the end of the log was damaged; `log` knows about earlier damage
+  /// @param forced whether the only voter may continue without that end
   /// @param where the path of the log, for error messages
   static ReplicaRecovery of(
       long self,
@@ -79,6 +80,7 @@ record ReplicaRecovery(
       @Nullable GroupLog log,
       SnapshotMark applied,
       boolean lost,
+      boolean forced,
       String where) {
     long appliedIndex = applied.last().index();
     if (log == null) {
@@ -113,7 +115,8 @@ record ReplicaRecovery(
     if (start == null && !suspect) {
       throw new CorruptionError("the log in " + where + " has no beginning. Replace the member");
     }
-    needPeers(suspect, self, applied.configuration(), where, log.damage());
+    boolean isAccepted = forced && log.damage() == null;
+    needPeers(suspect && !isAccepted, self, applied.configuration(), where, log.damage());
     needVote(log);
     ReplicaRecovery recovery =
         start != null && (lacksState || agrees(start, log.entries(), applied.last()))
@@ -217,19 +220,17 @@ record ReplicaRecovery(
     if (!lost || !isAlone(self, now)) {
       return;
     }
-    var advice =
-        " and there is no other voter to fetch it from. Restore a snapshot, or open a copy of the"
-            + " data to salvage the readable part";
+    var advice = ", and there is no other voter to fetch them from. Restore a snapshot or a backup";
     if (damage != null) {
       throw new CorruptionError(
-          damage.file(),
-          damage.offset(),
-          damage.why() + ". Its entries cannot be read any more," + advice);
+          damage.file(), damage.offset(), damage.why() + ". Its entries cannot be read" + advice);
     }
     throw new CorruptionError(
         "damaged log in "
             + where
-            + ": its last group was acknowledged and cannot be read any more,"
-            + advice);
+            + ": its end or its file acked is damaged, so acknowledged entries may be missing"
+            + advice
+            + ". If this is the only member, concord recover --unsafe continues with the readable"
+            + " entries");
   }
 }

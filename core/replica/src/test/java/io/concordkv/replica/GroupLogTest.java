@@ -61,7 +61,7 @@ final class GroupLogTest {
     var log = new GroupLog(7);
     records.forEach(record -> log.add(record, 0));
     var founders = new ConfigurationEntry(VOTERS, Bytes.EMPTY);
-    return ReplicaRecovery.of(1, founders, log, mark(applied), false, "wal");
+    return ReplicaRecovery.of(1, founders, log, mark(applied), false, false, "wal");
   }
 
   @Test
@@ -216,7 +216,7 @@ final class GroupLogTest {
 
   private static ReplicaRecovery recover(GroupLog log, SnapshotMark applied) {
     var founders = new ConfigurationEntry(VOTERS, Bytes.EMPTY);
-    return ReplicaRecovery.of(1, founders, log, applied, false, "wal");
+    return ReplicaRecovery.of(1, founders, log, applied, false, false, "wal");
   }
 
   private static LogRecord start(long index) {
@@ -374,7 +374,7 @@ final class GroupLogTest {
   @Test
   void a_log_that_cannot_belong_to_the_state_is_refused() {
     var founders = new ConfigurationEntry(VOTERS, Bytes.EMPTY);
-    assertThatThrownBy(() -> ReplicaRecovery.of(1, founders, null, mark(1), false, "wal"))
+    assertThatThrownBy(() -> ReplicaRecovery.of(1, founders, null, mark(1), false, false, "wal"))
         .isInstanceOf(CorruptionError.class)
         .hasMessageContaining("with it the votes");
     var alone = new SnapshotMark(new LogPosition(4, 1), Configuration.of(List.of(1L)));
@@ -434,10 +434,10 @@ final class GroupLogTest {
     var empty = new SnapshotMark(LogPosition.START, VOTERS);
 
     if (expected.equals("refused")) {
-      assertThatThrownBy(() -> logs.take(config, empty, WalTail.CLEAN))
+      assertThatThrownBy(() -> logs.take(config, empty, WalTail.CLEAN, false))
           .hasMessageContaining("vote twice");
     } else {
-      assertThat(logs.take(config, empty, WalTail.CLEAN).suspect())
+      assertThat(logs.take(config, empty, WalTail.CLEAN, false).suspect())
           .isEqualTo(expected.equals("suspect"));
     }
   }

@@ -73,7 +73,7 @@ public final class DiskWatch {
   }
 
   private void lose(ExpectedFiles.Loss file) {
-    lose(file.path(), file.missing() ? "deleted" : "replaced");
+    lose(file.path(), file.how());
   }
 
   private void lose(String path, String how) {

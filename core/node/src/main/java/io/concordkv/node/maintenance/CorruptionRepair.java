@@ -8,6 +8,7 @@ import io.concordkv.replica.Replica;
 import io.concordkv.replica.ReplicaHost;
 import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.wal.WalDamage;
+import io.concordkv.storage.wal.WalTail;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -59,6 +60,12 @@ public final class CorruptionRepair implements ShardComponent {
   }
 
   public void observe(Consumer<String> observer) {
+    if (host.tail() == WalTail.LOST) {
+      observer.accept(
+          "damaged=LOG found=start problem=\"the end of the log or its file acked is damaged, so"
+              + " acknowledged entries may be missing. The member gets them from the leader, and does"
+              + " not vote until then\"");
+    }
     alarms.observe(observer);
   }
 

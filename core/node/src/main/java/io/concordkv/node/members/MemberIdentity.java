@@ -61,6 +61,7 @@ public record MemberIdentity(
           "lost+found",
           "lock",
           FRESH,
+          LogEvidence.FILE,
           "fixtures",
           "config",
           "name",
@@ -131,6 +132,7 @@ public record MemberIdentity(
     // The process that wrote the file may have ended before the directory entry was durable.
     files.syncDirectory("");
     var stored = read(files);
+    LogEvidence.requireLog(files);
     if (stored.founder && bootstrap.founding()) {
       stored.refuseOther(of(bootstrap, stored.directoryId), bootstrap.lenient(), files);
     }
@@ -250,6 +252,7 @@ public record MemberIdentity(
   }
 
   public void write(FileSystem files) {
+    LogEvidence.forget(files);
     var out = new ByteWriter().u32(MAGIC).u8(VERSION).u64(cluster).u64(member);
     out.u64(directoryId).flag(founder);
     out.list(

@@ -30,7 +30,7 @@ final class SegmentPool {
   private final Env env;
   private final String directory;
   private final long segmentBytes;
-  private final ArrayDeque<OpenSegment> retired = new ArrayDeque<>();
+  private final ArrayDeque<Retired> retired = new ArrayDeque<>();
   private @Nullable SpareSegment ready;
   private @Nullable SpareSegment growing;
   private @Nullable SpareSegment second;
@@ -43,6 +43,9 @@ final class SegmentPool {
   private boolean full;
   private boolean closed;
   private long made;
+
+  /// A trimmed segment, and the first position of the next one.
+  private record Retired(OpenSegment segment, long end) {}
 
   SegmentPool(Env env, String directory, long segmentBytes) {
     this.env = env;
@@ -68,8 +71,8 @@ final class SegmentPool {
     }
   }
 
-  void retire(OpenSegment segment) {
-    retired.add(segment);
+  void retire(OpenSegment segment, long end) {
+    retired.add(new Retired(segment, end));
     step();
   }
 
@@ -91,11 +94,17 @@ final class SegmentPool {
     if (busy || closed) {
       return;
     }
-    var segment = retired.poll();
-    if (segment != null) {
+    var next = retired.poll();
+    if (next != null) {
+      var segment = next.segment;
       boolean recycles = second == null && segment.capacity() == segmentBytes;
       var spare = recycles ? new SpareSegment(newPath(), segmentBytes) : null;
-      start(() -> retire(segment.path(), spare), this::retired);
+      start(
+          () -> {
+            StartMarker.advance(env.files(), directory, next.end);
+            return retire(segment.path(), spare);
+          },
+          this::retired);
     } else if (expired != null) {
       var path = expired.path();
       expired = null;

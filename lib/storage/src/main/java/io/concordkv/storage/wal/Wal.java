@@ -100,6 +100,7 @@ public final class Wal implements AutoCloseable {
     segments = new ArrayDeque<>(recovered.segments());
     var first = writer.begin();
     segments.add(first);
+    StartMarker.create(env.files(), directory, start());
     room = first.capacity() - WalFormat.SEGMENT_HEADER_BYTES;
     end = recovered.end();
     durable = end;
@@ -412,7 +413,7 @@ public final class Wal implements AutoCloseable {
         segments.addFirst(oldest);
         return;
       }
-      spares.retire(oldest);
+      spares.retire(oldest, start());
     }
   }
 

@@ -42,7 +42,7 @@ record WalRecovery(
     files.createDirectories(directory);
     var firsts = new ArrayList<Long>();
     for (var name : files.list(directory)) {
-      if (name.startsWith(WalFormat.SPARE_PREFIX)) {
+      if (name.startsWith(WalFormat.SPARE_PREFIX) && !StartMarker.isMarker(name)) {
         files.delete(directory + "/" + name);
       } else if (name.endsWith(WalFormat.SEGMENT_SUFFIX)) {
         firsts.add(first(directory, name));
@@ -89,18 +89,21 @@ record WalRecovery(
       String directory,
       ObjLongConsumer<WalRecord> replay,
       Consumer<WalDamage> damaged) {
-    var firsts = new ArrayList<Long>();
-    for (var name : files.list(directory)) {
-      if (name.endsWith(WalFormat.SEGMENT_SUFFIX)) {
-        firsts.add(first(directory, name));
-      }
-    }
+    var firsts = firsts(files, directory);
     var acked = AckMarker.read(files, directory);
     if (firsts.isEmpty()) {
       // Every log that was opened once has a marker.
       return acked != null && acked == 0 ? WalTail.CLEAN : WalTail.LOST;
     }
     return new Reading(files, directory, acked, false, replay, damaged).run(firsts);
+  }
+
+  /// The first positions of the segments in `directory`, oldest first.
+  static List<Long> firsts(FileSystem files, String directory) {
+    return files.list(directory).stream()
+        .filter(name -> name.endsWith(WalFormat.SEGMENT_SUFFIX))
+        .map(name -> first(directory, name))
+        .toList();
   }
 
   /// Classifies the end of the log: the last segment has no complete group at position `end`.
@@ -114,7 +117,8 @@ record WalRecovery(
     if (behind(reader, end, acked) != null) {
       throw damaged(path, reader.header(), end, "there are whole groups behind it");
     }
-    if (acked == null ? !reader.isBlank(end) : acked > end) {
+    // The marker is durable before the first segment exists, so no crash leaves it unreadable.
+    if (acked == null || acked > end) {
       return WalTail.LOST;
     }
     boolean torn = reader.begins(end) || reader.find(end, WalRecovery::any) != null;
@@ -187,11 +191,25 @@ record WalRecovery(
     }
 
     private WalTail run(List<Long> firsts) {
+      requireStart(firsts.getFirst());
       chain.jump(firsts.getFirst());
       for (int i = 0; i < firsts.size() - 1; i++) {
         readSynced(firsts.get(i), firsts.get(i + 1));
       }
       return readLast(firsts.getLast());
+    }
+
+    /// The owner cannot tell which records a deleted oldest segment had, so the log does not open.
+    private void requireStart(long first) {
+      long start = StartMarker.read(files, directory).orElse(first);
+      if (start < first) {
+        var path = WalFormat.segmentPath(directory, start);
+        var damage = new WalDamage(path, 0, start, first, "this segment of the log is missing");
+        if (repairs) {
+          throw damage.error();
+        }
+        damaged.accept(damage);
+      }
     }
 
     /// Reads a segment that is not the last. All of it was synced before the next one began at

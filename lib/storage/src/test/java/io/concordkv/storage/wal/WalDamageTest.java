@@ -220,11 +220,30 @@ class WalDamageTest {
   }
 
   @Test
-  void a_missing_marker_alone_is_no_loss() {
+  void a_missing_marker_leaves_the_end_unverified() {
     acknowledged(1);
     world.simulation.env("n").files().delete("wal/acked");
-    assertThat(look()).isEqualTo(new Found(all(), WalTail.CLEAN, ""));
-    assertThat(look()).isEqualTo(new Found(all(), WalTail.CLEAN, ""));
+    assertThat(look()).isEqualTo(new Found(all(), WalTail.LOST, ""));
+    assertThat(look()).isEqualTo(new Found(all(), WalTail.LOST, ""));
+  }
+
+  @Test
+  void a_zeroed_end_is_a_loss_if_the_marker_is_zeroed_too() {
+    oneSegment(5);
+    var path = lastSegment();
+    int last = lastByte(path);
+    int start = lastMagic(path, last);
+    write(path, start, new byte[last + 1 - start]);
+    write("wal/acked", 0, new byte[8192]);
+    assertThat(look().tail()).isEqualTo(WalTail.LOST);
+  }
+
+  @Test
+  void a_missing_oldest_segment_is_not_taken_for_a_trimmed_one() {
+    acknowledged(1);
+    var oldest = segments().getFirst();
+    world.simulation.env("n").files().delete(oldest);
+    assertThat(look().error()).contains(oldest, "this segment of the log is missing");
   }
 
   @Test

@@ -32,6 +32,10 @@ class WalTest {
     world.settle();
   }
 
+  private List<String> spares() {
+    return paths("spare").stream().filter(path -> !path.contains("start")).toList();
+  }
+
   private List<String> paths(String part) {
     return world.disk().paths().stream().filter(path -> path.contains(part)).toList();
   }
@@ -104,7 +108,7 @@ class WalTest {
     world(WalWorld.small());
     fill(5, 600);
     assertThat(paths(".seg")).hasSize(1);
-    assertThat(paths("spare")).hasSize(1);
+    assertThat(spares()).hasSize(1);
     fill(5, 600);
     assertThat(paths(".seg")).hasSize(2);
     fill(40, 600);
@@ -173,7 +177,7 @@ class WalTest {
       fill(9, 380);
       world.trim(world.wal().durable());
       world.settle();
-      assertThat(paths("spare")).hasSize(1);
+      assertThat(spares()).hasSize(1);
     }
     var content = ByteBuffer.wrap(world.disk().content(paths(".seg").getLast()));
     assertThat(content.getLong(1500)).as("what it held before").isNotZero();
@@ -190,12 +194,12 @@ class WalTest {
       fill(round == 0 ? 17 : 10, 380);
       world.trim(world.wal().durable());
       world.settle();
-      assertThat(paths("spare").size()).isBetween(1, 2);
-      var content = ByteBuffer.wrap(world.disk().content(paths("spare").getLast()));
+      assertThat(spares().size()).isBetween(1, 2);
+      var content = ByteBuffer.wrap(world.disk().content(spares().getLast()));
       assertThat(content.getLong(1500)).as("what the latest spare held before").isNotZero();
     }
     world.simulation.runFor(Duration.ofMinutes(1));
-    assertThat(paths("spare")).hasSize(1);
+    assertThat(spares()).hasSize(1);
   }
 
   @Test
