@@ -63,7 +63,8 @@ import org.jspecify.annotations.Nullable;
 /// - A read takes no lock. It waits for a writer only if the engine is in memory, and at most until
 ///   the writes in progress end.
 /// - After a write returns, every reader sees it.
-/// - A failed write to disk stops the store: from then on every call throws a [StoppedException].
+/// - A failed write to disk stops the store, and so does the loss of a file or of the lock: from
+///   then on every call throws a [StoppedException].
 /// - A write to a key that a transaction has locked waits until that transaction ends. If the lock
 ///   keeps its owner for [LockOptions#timeout()], the write fails with a [LockTimeoutException] and
 ///   writes nothing.
@@ -112,7 +113,7 @@ public final class ConcordDb implements AutoCloseable {
   /// Opens the store in `directory`, or creates it, and recovers every write that was acknowledged
   /// as durable. The directory must hold nothing else. Throws a `FileException` with the kind
   /// `LOCKED` if the store is already open, here or in another process, and a [CorruptionError] if
-  /// files are damaged.
+  /// files are damaged or missing.
   public static ConcordDb open(Path directory, Options options) {
     Backups.checkPlaceOfStore(requireNonNull(directory, "directory"));
     requireNonNull(options, "options");
@@ -470,8 +471,9 @@ public final class ConcordDb implements AutoCloseable {
   /// is fast. That takes up to 5 seconds and is skipped on a full disk ([#replayBytes()]). Open
   /// snapshots, cursors and transactions become unusable. Does nothing if the store is closed.
   ///
-  /// @throws StoppedException if the store has failed and may have lost acknowledged writes that
-  ///   were not synced yet. The directory is released nevertheless
+  /// @throws StoppedException if files of the store were deleted or replaced, or if it has failed
+  ///   and may have lost acknowledged writes that were not synced yet. The directory is released
+  ///   nevertheless
   @Override
   public synchronized void close() {
     if (closing) {
@@ -481,6 +483,9 @@ public final class ConcordDb implements AutoCloseable {
     try {
       settle();
     } catch (StoppedException failed) {
+      if (failed.hasLostFiles()) {
+        throw failed.copy();
+      }
       // In the other modes, each acknowledged write is durable already.
       if (options.storeConfig().sync().interval() != null) {
         throw failed.unsaved();

@@ -1,5 +1,8 @@
 package io.concordkv.embedded;
 
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.base.env.FileException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +21,14 @@ public final class StoppedException extends RuntimeException {
   /// Returns the exception for a store that `cause` has stopped. The message names the plugin that
   /// threw it, if any.
   public static StoppedException failed(Throwable cause) {
+    if (isLossOfFiles(cause)) {
+      return new StoppedException(
+          "the store has stopped: "
+              + cause.getMessage()
+              + ". Acknowledged writes may be lost. Close it, put its files back or restore a"
+              + " backup, and keep other programs out of its directory",
+          cause);
+    }
     return new StoppedException(
         "the store has stopped after an error: "
             + pluginOf(cause)
@@ -28,6 +39,21 @@ public final class StoppedException extends RuntimeException {
             + ". Close it, remove the cause and open it again: every write acknowledged as durable"
             + " is there",
         cause);
+  }
+
+  /// Whether the store has stopped because another program deleted or replaced its files.
+  boolean hasLostFiles() {
+    return isLossOfFiles(getCause());
+  }
+
+  private static boolean isLossOfFiles(@Nullable Throwable cause) {
+    return (cause instanceof ConcordException loss && loss.code() == ErrorCode.FILES_LOST)
+        || (cause instanceof FileException file && file.kind() == FileException.Kind.NOT_FOUND);
+  }
+
+  /// An equal exception for a close. `try`-with-resources cannot add an exception to itself.
+  StoppedException copy() {
+    return new StoppedException(String.valueOf(getMessage()), getCause());
   }
 
   /// The exception of a close that could not sync the log.

@@ -7,6 +7,7 @@ import io.concordkv.base.env.FileSystem;
 import io.concordkv.embedded.files.CodecFile;
 import io.concordkv.embedded.files.DirectoryLock;
 import io.concordkv.embedded.files.FileSystemDirectory;
+import io.concordkv.embedded.files.StoreIdentity;
 import io.concordkv.embedded.store.OfflineStore;
 import io.concordkv.storage.engine.Findings;
 import io.concordkv.storage.engine.WriteBatch;
@@ -38,9 +39,15 @@ public record Verification(String engine, long mark, long commits, Findings find
 
   static Verification of(FileSystem files, @Nullable String engine, Findings findings) {
     var found = OfflineStore.find(files, engine, findings);
-    long mark = found.engine().check(files, found.directory(), findings);
+    if (found.hasLog() && !files.exists(StoreIdentity.NAME)) {
+      findings.damaged(
+          files.describe(StoreIdentity.NAME)
+              + " is missing: restore that file, or build a new store with concord engine repair");
+    }
+    long mark = found.checkEngine(findings);
     var log = new Log(mark, findings);
     found.readLog(findings, log);
+    found.reportMissing(log.last, findings);
     try {
       CodecFile.verify(new FileSystemDirectory(files, ""));
     } catch (CorruptionError damage) {

@@ -373,8 +373,9 @@ final class ConcordDbTest {
     var db = open("skiplist");
     db.put(bytes("a"), bytes("1"));
     var log = directory.resolve("db").resolve(StoreLayout.LOG);
-    var aside = directory.resolve("aside");
-    Files.move(log, aside);
+    // The file of the next segment cannot be created.
+    Files.createDirectory(log.resolve("spare-1"));
+    Files.createDirectory(log.resolve("spare-none"));
     var noise = new byte[100_000];
     new SplittableRandom(1).nextBytes(noise);
     assertThatThrownBy(
@@ -390,7 +391,6 @@ final class ConcordDbTest {
     assertThatThrownBy(db::flush).isInstanceOf(StoppedException.class);
     db.close();
 
-    Files.move(aside, log);
     try (var again = open("skiplist")) {
       assertThat(again.get(bytes("a"))).isEqualTo(bytes("1"));
     }

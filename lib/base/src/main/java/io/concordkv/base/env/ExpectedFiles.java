@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -15,8 +16,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Writes to an open file succeed after it has lost its name, but no restart finds them. So this
 /// class remembers each file that its owner has opened and not deleted, and [#findLoss] looks for
-/// it. A file that is open for writing, or locked, must also keep its identity, and must not
-/// shrink.
+/// it. No file may shrink. A file that is open for writing, or locked, must also keep its identity.
 ///
 /// Any thread may use it. The owner must rename and delete these files only through it.
 public final class ExpectedFiles implements FileSystem {
@@ -47,7 +47,12 @@ public final class ExpectedFiles implements FileSystem {
   }
 
   /// @param missing false: another file has its name
-  public record Loss(String path, boolean missing) {}
+  public record Loss(String path, boolean missing) {
+    /// What happened to the file, for messages.
+    public String how() {
+      return missing ? "deleted" : "replaced";
+    }
+  }
 
   /// @param matters selects the paths that no other program may change
   public ExpectedFiles(FileSystem files, Predicate<String> matters) {
@@ -68,12 +73,66 @@ public final class ExpectedFiles implements FileSystem {
         .findFirst();
   }
 
+  /// Checks all files. Waits for the owner's changes of names if the result depends on them.
+  /// Blocks.
+  public Optional<Loss> findAnyLoss() {
+    return expected.keySet().stream()
+        .map(path -> settled(() -> compare(path)))
+        .filter(Objects::nonNull)
+        .findFirst();
+  }
+
+  /// As [#findAnyLoss], for the identity of the locked and written files with this prefix. It costs
+  /// one system call for each.
+  public Optional<Loss> findLossInUse(String prefix) {
+    for (var path : below(prefix).keySet()) {
+      var loss = settled(() -> compareIdentity(path));
+      if (loss != null) {
+        return Optional.of(loss);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /// Repeats a failed `comparison` until the owner has changed no name during it.
+  private @Nullable Loss settled(Supplier<@Nullable Loss> comparison) {
+    while (true) {
+      long complete = ended.get();
+      var loss = comparison.get();
+      if (loss == null || begun.get() == complete) {
+        return loss;
+      }
+      Thread.yield();
+    }
+  }
+
+  /// Expects the files in `directory`, also those that the owner has not opened yet. Blocks.
+  public void expectAll(String directory) {
+    for (var name : files.exists(directory) ? files.list(directory) : List.<String>of()) {
+      var path = directory.isEmpty() ? name : directory + "/" + name;
+      if (matters.test(path) && !expected.containsKey(path)) {
+        var _ = expect(path, false);
+      }
+    }
+  }
+
+  /// Expects the file `path` to keep its identity, because the owner has locked it. Blocks.
+  public void expectLocked(String path) {
+    var _ = expect(path, true);
+  }
+
   private Map<String, Expected> below(String prefix) {
     return expected.subMap(prefix, prefix + Character.MAX_VALUE);
   }
 
   /// The result counts only if the owner has changed no name meanwhile.
   private @Nullable Loss check(String path) {
+    long complete = ended.get();
+    var loss = compare(path);
+    return begun.get() == complete ? loss : null;
+  }
+
+  private @Nullable Loss compare(String path) {
     long complete = ended.get();
     var file = expected.get(path);
     if (file == null) {
@@ -85,13 +144,13 @@ public final class ExpectedFiles implements FileSystem {
     long bytes;
     try {
       found = files.identity(path);
-      bytes = found == null || identity == null ? leastBytes : files.size(path);
+      bytes = found == null ? leastBytes : files.size(path);
     } catch (FileException _) {
       // Nothing is known. The next read or write of the file reports the error.
       return null;
     }
     if (found == null || bytes < leastBytes || (identity != null && !identity.equals(found))) {
-      return begun.get() == complete ? new Loss(path, found == null) : null;
+      return new Loss(path, found == null);
     }
     file.leastBytes = bytes;
     if (begun.get() != complete) {
@@ -99,6 +158,17 @@ public final class ExpectedFiles implements FileSystem {
       file.leastBytes = 0;
     }
     return null;
+  }
+
+  private @Nullable Loss compareIdentity(String path) {
+    var file = expected.get(path);
+    var identity = file == null ? null : file.identity;
+    if (file == null || identity == null) {
+      return null;
+    }
+    var found = files.identity(path);
+    boolean isClosed = file.identity == null;
+    return isClosed || identity.equals(found) ? null : new Loss(path, found == null);
   }
 
   private void change(Runnable change) {
@@ -120,9 +190,19 @@ public final class ExpectedFiles implements FileSystem {
         expected.remove(path, file);
       } else if (pinned) {
         file.identity = identity;
+      } else {
+        file.leastBytes = sizeOrZero(path);
       }
     });
     return file;
+  }
+
+  private long sizeOrZero(String path) {
+    try {
+      return files.size(path);
+    } catch (FileException _) {
+      return 0;
+    }
   }
 
   @Override
@@ -154,7 +234,7 @@ public final class ExpectedFiles implements FileSystem {
   public AutoCloseable lock(String path) {
     var lock = files.lock(path);
     if (matters.test(path)) {
-      var _ = expect(path, true);
+      expectLocked(path);
     }
     return () -> {
       change(() -> expected.remove(path));
@@ -309,6 +389,9 @@ public final class ExpectedFiles implements FileSystem {
       expected.identity = null;
       expected.writer = null;
       file.close();
+      if (expected.equals(owner.expected.get(file.path()))) {
+        expected.leastBytes = Math.max(expected.leastBytes, owner.sizeOrZero(file.path()));
+      }
     }
   }
 }

@@ -76,9 +76,7 @@ public final class BackupJob {
     name = at.name();
     writer = new BackupWriter(parent, name, pace, progress);
     store = StoreIdentity.read(env.files(), StoreIdentity.NAME);
-    history =
-        CommitHistory.read(
-            new FileSystemDirectory(env.files(), ""), CommitHistory.NAME, store.id());
+    history = CommitHistory.ofOpenStore(new FileSystemDirectory(env.files(), ""), store.id());
   }
 
   /// Makes the backup. Blocks.

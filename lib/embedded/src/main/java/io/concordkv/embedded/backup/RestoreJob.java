@@ -39,6 +39,8 @@ public final class RestoreJob {
           StoreLayout.ENGINE,
           CodecFile.NAME,
           CodecFile.NAME + FileSystemDirectory.UNFINISHED,
+          CommitHistory.NAME,
+          CommitHistory.NAME + FileSystemDirectory.UNFINISHED,
           StoreIdentity.NAME,
           StoreIdentity.NAME + FileSystemDirectory.UNFINISHED);
 
@@ -185,10 +187,13 @@ public final class RestoreJob {
       }
     }
     var result = restored;
+    long commit = current.engine.mark();
     current.flushNow(() -> {
       current.engine.close();
       var store = StoreIdentity.openOrCreate(env, "", directory.engine());
-      codecs.write(new FileSystemDirectory(env.files(), ""), store.id());
+      var root = new FileSystemDirectory(env.files(), "");
+      codecs.write(root, store.id());
+      CommitHistory.recordCommit(root, store.id(), commit);
       done.accept(result);
     });
   }

@@ -21,6 +21,9 @@ public record CommitHistory(List<Term> terms, long lastCommit) {
   /// The file in the directory of a store.
   public static final String NAME = "HISTORY";
 
+  /// In place of the id of a store whose file STORE cannot be read.
+  public static final long ANY_STORE = 0;
+
   /// The limit of a file with a history.
   public static final int MAX_BYTES = 32 << 10;
 
@@ -59,6 +62,25 @@ public record CommitHistory(List<Term> terms, long lastCommit) {
     return history;
   }
 
+  /// Records durably that the store in `directory` has `commit` on disk. A store that was never
+  /// opened gets a history without write sessions. Blocks.
+  public static void recordCommit(FileSystemDirectory directory, long store, long commit) {
+    new CommitHistory(read(directory, NAME, store).terms, commit).write(directory, NAME, store);
+  }
+
+  /// The history of the open store in `directory`, whose last write session has no end. Blocks.
+  public static CommitHistory ofOpenStore(FileSystemDirectory directory, long store) {
+    return new CommitHistory(read(directory, NAME, store).terms, Long.MAX_VALUE);
+  }
+
+  /// The last commit that the store with this history is known to have had on disk.
+  public long leastCommit() {
+    if (lastCommit != Long.MAX_VALUE) {
+      return lastCommit;
+    }
+    return terms.isEmpty() ? 0 : terms.getLast().firstCommit - 1;
+  }
+
   /// The history in the file `name`; [#UNKNOWN] if that is missing or belongs to another store.
   public static CommitHistory read(FileSystemDirectory directory, String name, long store) {
     if (!directory.contains(name)) {
@@ -68,7 +90,7 @@ public record CommitHistory(List<Term> terms, long lastCommit) {
     long owner = in.u64();
     var history = read(in);
     in.end();
-    return owner == store ? history : UNKNOWN;
+    return owner == store || store == ANY_STORE ? history : UNKNOWN;
   }
 
   public static CommitHistory read(ByteReader in) {

@@ -9,6 +9,7 @@ import io.concordkv.embedded.files.DirectoryLock;
 import io.concordkv.embedded.files.FileSystemDirectory;
 import io.concordkv.embedded.files.StoreIdentity;
 import io.concordkv.embedded.files.StoreLayout;
+import io.concordkv.embedded.log.CommitHistory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -65,9 +66,10 @@ public final class CheckpointJob {
   private void copy() {
     if (!closing.getAsBoolean()) {
       copying = true;
+      long commit = current.engine.mark();
       current.engine.checkpoint(
           DIRECTORY + "/" + StoreLayout.ENGINE,
-          () -> copyEnded(this::writeIdentity),
+          () -> copyEnded(() -> writeIdentity(commit)),
           failed ->
               copyEnded(() ->
                   onFailure.accept(
@@ -93,11 +95,13 @@ public final class CheckpointJob {
     }
   }
 
-  private void writeIdentity() {
+  private void writeIdentity(long commit) {
     runOnWorker(
         () -> {
           var copy = StoreIdentity.openOrCreate(env, DIRECTORY + "/", current.directory.engine());
-          codecs.copyTo(new FileSystemDirectory(env.files(), DIRECTORY), copy.id());
+          var directory = new FileSystemDirectory(env.files(), DIRECTORY);
+          codecs.copyTo(directory, copy.id());
+          CommitHistory.recordCommit(directory, copy.id(), commit);
         },
         done);
   }

@@ -1,5 +1,6 @@
 package io.concordkv.embedded.store;
 
+import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
@@ -7,6 +8,7 @@ import io.concordkv.base.env.FileSystem;
 import io.concordkv.embedded.files.StoreIdentity;
 import io.concordkv.embedded.files.StoreIdentity.EngineDirectory;
 import io.concordkv.embedded.files.StoreLayout;
+import io.concordkv.embedded.log.CommitHistory;
 import io.concordkv.embedded.log.CommitRecord;
 import io.concordkv.storage.engine.EngineProvider;
 import io.concordkv.storage.engine.Engines;
@@ -16,7 +18,9 @@ import io.concordkv.storage.wal.WalDamage;
 import io.concordkv.storage.wal.WalRecord;
 import io.concordkv.storage.wal.WalRescue;
 import io.concordkv.storage.wal.WalTail;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// The files of a store that is not open, or of an engine alone. They may be damaged, and are only
@@ -24,15 +28,18 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param directory of the engine
 /// @param hasLog whether this is a store, not an engine alone
+/// @param id of the store; [CommitHistory#ANY_STORE] if it is unknown
 public record OfflineStore(
-    FileSystem files, EngineProvider engine, String directory, boolean hasLog) {
+    FileSystem files, EngineProvider engine, String directory, boolean hasLog, long id) {
   /// Finds the engine by the file STORE. If that file is missing or damaged, `named` is the engine.
   /// Throws a [ConcordException] if the engine is still ambiguous.
   public static OfflineStore find(FileSystem files, @Nullable String named, Findings findings) {
     if (files.exists(StoreIdentity.NAME)) {
       try {
-        var directory = StoreIdentity.read(files, StoreIdentity.NAME).current();
-        return new OfflineStore(files, provider(directory.engine()), directory.path(), true);
+        var identity = StoreIdentity.read(files, StoreIdentity.NAME);
+        var directory = identity.current();
+        var engine = provider(directory.engine());
+        return new OfflineStore(files, engine, directory.path(), true, identity.id());
       } catch (CorruptionError damaged) {
         findings.damaged(damaged);
       }
@@ -53,12 +60,59 @@ public record OfflineStore(
               + ". Remove those that remain from a migration");
     }
     return directories.isEmpty()
-        ? new OfflineStore(files, provider(named), ".", false)
-        : new OfflineStore(files, provider(named), directories.getFirst(), true);
+        ? new OfflineStore(files, provider(named), ".", false, CommitHistory.ANY_STORE)
+        : new OfflineStore(
+            files, provider(named), directories.getFirst(), true, CommitHistory.ANY_STORE);
   }
 
   private static EngineProvider provider(String name) {
     return Engines.installed().provider(name);
+  }
+
+  /// Checks the files of the engine, and returns its last commit; -1 if damage hides it. A missing
+  /// directory counts as an empty engine, whose commits the log must then have.
+  public long checkEngine(Findings findings) {
+    return readEngine(findings, () -> engine.check(files, directory, findings));
+  }
+
+  /// As [#checkEngine], and passes the readable key-value pairs to `pairs`.
+  long rescueEngine(Findings findings, BiConsumer<Bytes, Bytes> pairs) {
+    return readEngine(findings, () -> engine.rescue(files, directory, findings, pairs));
+  }
+
+  private long readEngine(Findings findings, LongSupplier reading) {
+    long mark = files.exists(directory) ? reading.getAsLong() : 0;
+    if (mark < 0 && findings.damageCount() == 0) {
+      findings.damaged(
+          "the files in "
+              + files.describe(directory)
+              + " are empty, or do not name their last commit");
+    }
+    return mark;
+  }
+
+  /// The error for a log that ends with [WalTail#LOST].
+  static CorruptionError lostEnd(FileSystem files) {
+    return new CorruptionError(
+        "the end of the log in %s is damaged, or its file acked is, so acknowledged commits may be missing. %s"
+            .formatted(files.describe(StoreLayout.LOG), StoreInventory.ADVICE));
+  }
+
+  /// Reports a missing log, and missing commits that no other file shows.
+  ///
+  /// @param lastCommit the last one in the engine and the log; -1 if damage hides it
+  public void reportMissing(long lastCommit, Findings findings) {
+    if (hasLog) {
+      try {
+        var inventory = StoreInventory.read(files, id);
+        inventory.requireLog();
+        if (lastCommit >= 0) {
+          inventory.requireCommits(lastCommit);
+        }
+      } catch (CorruptionError missing) {
+        findings.damaged(missing);
+      }
+    }
   }
 
   /// Receives the content of the log, in order.
@@ -86,11 +140,7 @@ public record OfflineStore(
     try {
       var tail = WalRescue.read(files, StoreLayout.LOG, records, damages);
       if (tail == WalTail.LOST) {
-        reader.damaged(
-            new CorruptionError(
-                "the end of the log in "
-                    + files.describe(StoreLayout.LOG)
-                    + " is damaged although it was acknowledged"));
+        reader.damaged(lostEnd(files));
       }
     } catch (CorruptionError unreadable) {
       reader.damaged(unreadable);

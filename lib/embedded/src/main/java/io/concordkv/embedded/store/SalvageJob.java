@@ -3,8 +3,10 @@ package io.concordkv.embedded.store;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.Env;
+import io.concordkv.embedded.files.FileSystemDirectory;
 import io.concordkv.embedded.files.StoreIdentity;
 import io.concordkv.embedded.files.StoreLayout;
+import io.concordkv.embedded.log.CommitHistory;
 import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.engine.Engines;
 import io.concordkv.storage.engine.Findings;
@@ -65,14 +67,7 @@ public final class SalvageJob implements OfflineStore.LogVisitor {
     engine = made;
     EngineMemory.limitByDefault(env, made, settings);
     var replacement = made.replacement();
-    mark =
-        source
-            .engine()
-            .rescue(
-                source.files(),
-                source.directory(),
-                findings,
-                (key, value) -> add(replacement, key, value));
+    mark = source.rescueEngine(findings, (key, value) -> add(replacement, key, value));
     replacement.seal();
     made.replaceWith(replacement, Math.max(0, mark), this::replay);
   }
@@ -89,6 +84,7 @@ public final class SalvageJob implements OfflineStore.LogVisitor {
 
   private void replay() {
     source.readLog(findings, this);
+    source.reportMissing(stopped ? -1 : mark, findings);
     if (skipped > 0) {
       findings.note(
           skipped
@@ -142,7 +138,9 @@ public final class SalvageJob implements OfflineStore.LogVisitor {
 
   private void end() {
     if (source.hasLog()) {
-      StoreIdentity.openOrCreate(env, "", source.engine().name());
+      var store = StoreIdentity.openOrCreate(env, "", source.engine().name());
+      var root = new FileSystemDirectory(env.files(), "");
+      CommitHistory.recordCommit(root, store.id(), engine().mark());
     }
     engine().close();
     done.accept(new Result(pairs, commits, skipped, Math.max(0, mark)));

@@ -56,6 +56,7 @@ public final class Store {
   private static final int RECORDS_IN_MEMORY = 4;
 
   private final Env env;
+  private final WatchedStoreEnv watch;
   private final long id;
   private final StoreConfig config;
   private final ViewPublisher publisher;
@@ -78,7 +79,11 @@ public final class Store {
   private final ViewRenewal views;
   private OpenEngine current;
   private final ExclusiveTask exclusive = new ExclusiveTask();
+  private final CommitFloor floor;
   private long sequence;
+
+  /// The position of the newest log segment when the [CommitFloor] was last raised.
+  private long floorSegment;
 
   private boolean scheduled;
   private boolean syncing;
@@ -87,6 +92,7 @@ public final class Store {
 
   private Store(
       Env env,
+      WatchedStoreEnv watch,
       StoreConfig config,
       @Nullable LogArchive archive,
       ViewPublisher publisher,
@@ -94,6 +100,7 @@ public final class Store {
       OpenEngine current,
       StoreMemory memory) {
     this.env = env;
+    this.watch = watch;
     this.memory = memory;
     this.config = config;
     this.publisher = publisher;
@@ -123,6 +130,8 @@ public final class Store {
         new LogTrimmer(
             env, space, retention, config.logBytes(), current, this::syncLog, this::trimLog);
     sequence = current.engine.mark();
+    floor = new CommitFloor(env, id, sequence);
+    floorSegment = wal.newest();
     codecs = new CodecCatalog(env.files(), id, space);
     delayedSync = new DelayedSync(env, wal, log, this::trimLog);
     recent = new RecentWrites(config.recentKeys(), sequence);
@@ -131,7 +140,7 @@ public final class Store {
   }
 
   /// Opens the store in the directory of `env`, or creates it. Blocks. Throws a [CorruptionError]
-  /// if the log lost acknowledged commits, since there is no other copy of them.
+  /// if acknowledged commits may be missing, since there is no other copy of them.
   ///
   /// @param archive the directory to which the log is archived
   public static Store open(
@@ -142,15 +151,19 @@ public final class Store {
   /// As [#open(Env, StoreConfig, FileSystemDirectory, ViewPublisher)], for a store that shares its
   /// memory with others.
   public static Store open(
-      Env env,
+      Env host,
       StoreConfig config,
       @Nullable FileSystemDirectory archive,
       ViewPublisher publisher,
       SharedMemory shared) {
     OpenEngine.check(config.engine(), config.settings());
+    var watch = new WatchedStoreEnv(host instanceof ReadOnlyEnv readOnly ? readOnly.env() : host);
+    Env env = host instanceof ReadOnlyEnv ? new ReadOnlyEnv(watch) : watch;
     var files = env.files();
     boolean almostFull = DiskSpace.freeReserve(files, config.segmentBytes());
     var identity = StoreIdentity.open(env, config.engine());
+    var inventory = StoreInventory.read(files, identity.id());
+    inventory.requireLog();
     OpenEngine.discardInactive(files, identity);
     var archived = ArchiveLocation.open(new FileSystemDirectory(files, ""), archive, identity.id());
     var current = OpenEngine.open(env, identity.current(), config.settings());
@@ -161,14 +174,13 @@ public final class Store {
     var memory = new StoreMemory(env, shared, config.memoryBytes(), current);
     boolean opened = false;
     try {
-      var store = new Store(env, config, archived, publisher, identity, current, memory);
+      var store = new Store(env, watch, config, archived, publisher, identity, current, memory);
       if (store.wal.tail() == WalTail.LOST) {
-        throw new CorruptionError(
-            "the end of the log in "
-                + files.describe(StoreLayout.LOG)
-                + " is damaged although it was acknowledged: restore a checkpoint");
+        throw OfflineStore.lostEnd(files);
       }
+      inventory.requireCommits(store.sequence);
       store.retention.start(store.id, store.sequence);
+      watch.expectAll(identity.current().path());
       store.codecs.load(store.sequence);
       store.publish();
       store.views.start(store::tick);
@@ -357,6 +369,12 @@ public final class Store {
 
   private void tick() {
     memory.tick();
+    watch.tick();
+    if (floorSegment != wal.newest() && !closing && !retention.isFull()) {
+      floorSegment = wal.newest();
+      long commit = sequence;
+      log.sync(() -> floor.raise(commit, () -> {}));
+    }
     if (!syncing && !publisher.hasOpenTransactions()) {
       recent.forgetUpTo(sequence);
     }
@@ -403,9 +421,9 @@ public final class Store {
     env.loop().post(() -> log.sync(then));
   }
 
-  /// Runs `done` when every earlier commit is on disk.
+  /// Runs `done` when every earlier commit is on disk, in files that the next opening finds.
   public void flush(Runnable done) {
-    log.sync(done);
+    log.sync(() -> watch.checkAll(done));
   }
 
   /// Copies all commits so far to [CheckpointJob#DIRECTORY] in the background, then runs `done`.
@@ -459,6 +477,7 @@ public final class Store {
     public void ingested() {
       sequence++;
       trimmer.ingested(sequence);
+      floor.raise(sequence, () -> {});
       // The keys of the tables are unknown here, so every older transaction conflicts.
       recent.forgetUpTo(sequence);
       locks.applied(sequence);
@@ -523,7 +542,7 @@ public final class Store {
     exclusive.cancel();
     Runnable save =
         () -> FinalFlush.run(env, current, retention.savableBytes(), config.logBytes(), done);
-    onIdle = () -> log.sync(save);
+    onIdle = () -> flush(() -> floor.raise(sequence, save));
     schedule();
   }
 

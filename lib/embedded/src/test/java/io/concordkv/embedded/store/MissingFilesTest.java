@@ -12,6 +12,7 @@ import io.concordkv.embedded.Options;
 import io.concordkv.embedded.files.StoreIdentity;
 import io.concordkv.embedded.log.ArchiveLocation;
 import io.concordkv.storage.engine.WriteBatch;
+import io.concordkv.testkit.OtherProgram;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -47,6 +48,29 @@ final class MissingFilesTest {
     world.simulation.env("n").files().rename("elsewhere", StoreIdentity.NAME);
     assertThat(world.open(_ -> {})).isTrue();
     assertThat(world.content()).isEqualTo(world.contents.getLast());
+  }
+
+  @Test
+  void an_idle_store_stops_after_the_loss_of_a_file() {
+    var world = written(SMALL);
+    OtherProgram.erase(world.disk(), "engine/CURRENT");
+    world.simulation.runFor(Duration.ofSeconds(2));
+    assertThat(world.failures)
+        .singleElement()
+        .asString()
+        .contains("engine/CURRENT was deleted while the store was open");
+  }
+
+  @Test
+  void a_killed_store_notices_that_its_only_segment_with_commits_is_gone() {
+    var world =
+        written(SMALL.withBackup(BackupOptions.DEFAULT.withSegmentAge(Duration.ofSeconds(1))));
+    world.runFor(Duration.ofSeconds(5));
+    OtherProgram.erase(world.disk(), "log/00000000000000000000.seg");
+    OtherProgram.erase(world.disk(), "log/spare");
+    assertThatThrownBy(() -> world.open(_ -> {}))
+        .isInstanceOf(CorruptionError.class)
+        .hasMessageContaining("had commit 1, but its engine and its log end with commit 0");
   }
 
   @Test

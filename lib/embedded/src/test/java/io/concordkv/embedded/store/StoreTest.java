@@ -73,8 +73,7 @@ final class StoreTest {
     for (int i = 0; i < commits; i++) {
       world.submit(put("key-" + i, "value"));
     }
-    world.runFor(LONG);
-    assertThat(world.acknowledged).isEqualTo(commits);
+    assertThat(world.simulation.runUntil(() -> world.acknowledged == commits, LONG)).isTrue();
     return world.disk().operations() - before;
   }
 

@@ -1,0 +1,52 @@
+package io.concordkv.embedded.store;
+
+import io.concordkv.base.CorruptionError;
+import io.concordkv.base.env.FileSystem;
+import io.concordkv.embedded.files.FileSystemDirectory;
+import io.concordkv.embedded.files.StoreLayout;
+import io.concordkv.embedded.log.CommitHistory;
+import io.concordkv.storage.wal.WalRescue;
+
+/// The evidence, from outside the log and the engine, of what a closed store must contain. Without
+/// it, a deleted log would look like that of a checkpoint, and a deleted engine like a new one.
+///
+/// @param lacksLog whether the store was opened before, and has no segment of a log
+/// @param leastCommit the store had this commit on disk
+record StoreInventory(FileSystem files, boolean lacksLog, long leastCommit) {
+  static final String ADVICE =
+      "Put the missing files back, restore a backup, or build a new store from the rest with concord engine repair";
+
+  /// Reads the evidence. Blocks.
+  ///
+  /// @param store the id of the store, or [CommitHistory#ANY_STORE]
+  static StoreInventory read(FileSystem files, long store) {
+    var history = CommitHistory.read(new FileSystemDirectory(files, ""), CommitHistory.NAME, store);
+    // Both files are created after the log. Stores from before release 1.0 have only the reserve.
+    boolean wasOpened =
+        files.exists(CommitHistory.NAME)
+            ? !history.terms().isEmpty()
+            : files.exists(DiskSpace.RESERVE);
+    var logStart = WalRescue.start(files, StoreLayout.LOG);
+    boolean isTrimmed = logStart.orElse(0L) > 0;
+    return new StoreInventory(
+        files, wasOpened && logStart.isEmpty(), Math.max(history.leastCommit(), isTrimmed ? 1 : 0));
+  }
+
+  /// Throws a [CorruptionError] if the log is gone.
+  void requireLog() {
+    if (lacksLog) {
+      throw new CorruptionError(
+          "the write-ahead log in %s is missing, and with it the latest commits of the store. %s"
+              .formatted(files.describe(StoreLayout.LOG), ADVICE));
+    }
+  }
+
+  /// Throws a [CorruptionError] if the store had commits after `lastCommit`.
+  void requireCommits(long lastCommit) {
+    if (lastCommit < leastCommit) {
+      throw new CorruptionError(
+          "the store in %s had commit %d, but its engine and its log end with commit %d: files are missing, or are older copies. %s"
+              .formatted(files.describe(""), leastCommit, lastCommit, ADVICE));
+    }
+  }
+}
