@@ -2,12 +2,8 @@ package io.concordkv.plugins.schema;
 
 import com.networknt.schema.ExecutionContext;
 import com.networknt.schema.SchemaContext;
-import com.networknt.schema.dialect.DefaultDialectRegistry;
-import com.networknt.schema.dialect.Dialect;
-import com.networknt.schema.dialect.DialectRegistry;
 import com.networknt.schema.format.Format;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 
 /// A `format` of the drafts. No interrupt ends a check of the library, so texts have a limit.
@@ -17,17 +13,8 @@ record BoundedFormat(Format format) implements Format {
       Pattern.compile(
           "date|time|date-time|duration|(idn-)?(email|hostname)|ipv[46]|[ui]ri(-reference)?|uuid|uri-template|(relative-)?json-pointer|regex");
 
-  /// The drafts with these formats, for one schema.
-  static DialectRegistry dialects() {
-    var standard = new DefaultDialectRegistry();
-    var bounded = new ConcurrentHashMap<Dialect, Dialect>();
-    return (id, registry) ->
-        bounded.computeIfAbsent(
-            standard.getDialect(id, registry),
-            dialect -> Dialect.builder(dialect).formats(BoundedFormat::replace).build());
-  }
-
-  private static void replace(Map<String, Format> formats) {
+  /// Replaces the library's formats of a dialect.
+  static void replace(Map<String, Format> formats) {
     formats.keySet().removeIf(STANDARD.asMatchPredicate().negate());
     formats.replaceAll((_, format) -> new BoundedFormat(format));
   }

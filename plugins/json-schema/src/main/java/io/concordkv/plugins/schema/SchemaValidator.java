@@ -6,6 +6,9 @@ import com.networknt.schema.SchemaLocation;
 import com.networknt.schema.SchemaRegistry;
 import com.networknt.schema.SchemaRegistryConfig;
 import com.networknt.schema.SpecificationVersion;
+import com.networknt.schema.dialect.DefaultDialectRegistry;
+import com.networknt.schema.dialect.Dialect;
+import com.networknt.schema.dialect.DialectRegistry;
 import io.concordkv.plugin.WriteValidator;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -13,6 +16,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -27,7 +31,7 @@ final class SchemaValidator implements WriteValidator {
   /// Means "the latest draft", at the time when the schema was written.
   private static final Pattern ANY_DRAFT = Pattern.compile("https?://json-schema\\.org/schema#?");
 
-  private static final SchemaRegistry META = registry(new SchemaPatterns(), false, () -> {});
+  private static final SchemaRegistry META = registry(new SchemaPatterns(), () -> {});
 
   /// The heap of a compiled schema for each character of its text, and without them.
   private static final long CHAR_BYTES = 150;
@@ -61,7 +65,7 @@ final class SchemaValidator implements WriteValidator {
             "this $schema is not allowed; name a draft, or leave it out: " + draft);
       }
       checkDraft(draft, tree, text);
-      schema = registry(patterns, checksFormats, drafts::incrementAndGet).getSchema(tree);
+      schema = registry(patterns, drafts::incrementAndGet).getSchema(tree);
       schema.initializeValidators();
     } catch (SchemaException | IllegalArgumentException e) {
       var reason = e.getCause() instanceof IllegalArgumentException own ? own : e;
@@ -118,8 +122,21 @@ final class SchemaValidator implements WriteValidator {
     return BASE_BYTES + CHAR_BYTES * text.length() + SchemaPatterns.MAX_BYTES;
   }
 
-  private static SchemaRegistry registry(
-      SchemaPatterns patterns, boolean checksFormats, Runnable loading) {
+  /// The drafts with bounded formats and keywords, for one schema.
+  private static DialectRegistry dialects() {
+    var standard = new DefaultDialectRegistry();
+    var bounded = new ConcurrentHashMap<Dialect, Dialect>();
+    return (id, registry) ->
+        bounded.computeIfAbsent(
+            standard.getDialect(id, registry),
+            dialect ->
+                Dialect.builder(dialect)
+                    .formats(BoundedFormat::replace)
+                    .keywords(SortingKeyword.of(dialect))
+                    .build());
+  }
+
+  private static SchemaRegistry registry(SchemaPatterns patterns, Runnable loading) {
     var config =
         SchemaRegistryConfig.builder()
             .locale(Locale.ENGLISH)
@@ -128,7 +145,8 @@ final class SchemaValidator implements WriteValidator {
     return SchemaRegistry.withDefaultDialect(
         SpecificationVersion.DRAFT_2020_12,
         registry ->
-            (checksFormats ? registry.dialectRegistry(BoundedFormat.dialects()) : registry)
+            registry
+                .dialectRegistry(dialects())
                 .schemaRegistryConfig(config)
                 .schemaLoader(loader ->
                     loader.allow(iri -> {

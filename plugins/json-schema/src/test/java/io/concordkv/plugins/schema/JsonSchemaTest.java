@@ -13,10 +13,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CancellationException;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -33,6 +35,40 @@ class JsonSchemaTest {
         .orElse("accepted");
   }
 
+  /// Pairs with equal hash codes. A hash set needs minutes for 24,000 of them.
+  private static String collidingPairs(int count) {
+    return IntStream.range(0, count)
+        .mapToObj(i -> "[" + i + "," + 31 * (count - i) + "]")
+        .collect(Collectors.joining(",", "[", "]"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "http://json-schema.org/draft-04/schema#",
+    "http://json-schema.org/draft-07/schema#",
+    "https://json-schema.org/draft/2020-12/schema"
+  })
+  @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void items_with_equal_hash_codes_cost_no_more_than_others(String draft) throws Exception {
+    var start = "{\"$schema\":\"" + draft + "\",";
+    assertThat(verdict(start + "\"uniqueItems\":true}", collidingPairs(24_000)))
+        .isEqualTo("accepted");
+    var listed = collidingPairs(4000);
+    assertThat(verdict(start + "\"items\":{\"enum\":" + listed + "}}", listed))
+        .isEqualTo("accepted");
+  }
+
+  @Test
+  void the_comparison_of_values_ends_at_an_interrupt() {
+    var value = StrictJson.parse("[[1]]");
+    Thread.currentThread().interrupt();
+    try {
+      assertThatThrownBy(() -> CanonicalJson.of(value)).isInstanceOf(CancellationException.class);
+    } finally {
+      var _ = Thread.interrupted();
+    }
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = ';',
@@ -42,6 +78,14 @@ class JsonSchemaTest {
           {"multipleOf":0.01} ; 19.99 ; accepted
           {"multipleOf":3} ; 1e999999999 ; too large
           {"type":"integer"} ; 1.0 ; accepted
+          {"uniqueItems":true} ; [1,"1",true,"true",null,"null",[1],[[1]],[1,1],[11],{},[],["a","b"],["ab"]] ; accepted
+          {"uniqueItems":true} ; [100,1.0e2] ; unique
+          {"uniqueItems":true} ; [0,-0.0] ; unique
+          {"uniqueItems":true} ; [{"a":1,"b":[2]},{"b":[2.0],"a":1}] ; unique
+          {"uniqueItems":true} ; {"a":1,"b":1} ; accepted
+          {"uniqueItems":false} ; [1,1] ; accepted
+          {"enum":[1,"a",{"b":null,"c":2}]} ; {"c":2.0,"b":null} ; accepted
+          {"enum":[1,"a",null]} ; "1" ; enumeration [1, "a", null]
           {"anyOf":[{"type":"string"},{"type":"null"}]} ; null ; accepted
           {"not":{"oneOf":[{"const":1},{"const":2}]}} ; 2 ; must not
           {"allOf":[{"properties":{"a":{}}}],"unevaluatedProperties":false} ; {"a":1} ; accepted
