@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Another program removes or replaces each file and directory of a store. The store then has all
 /// its data, or reports the loss.
-@Tag("heavy")
+@Tag("long")
 final class LostFilesIT {
   private static final Options SMALL =
       Options.DEFAULT.withLog(64 << 10, 16 << 10).withBatchBytes(8 << 10);

@@ -93,7 +93,8 @@ final class LogWriter {
     if (lost) {
       marker.write(Math.max(marker.position(), end + 1));
       marker.sync();
-    } else if (!marker.known()) {
+    } else if (!marker.known() || end == 0) {
+      // The process that created the marker may have ended before its sync.
       marker.write(end);
       marker.sync();
     }
