@@ -66,7 +66,7 @@ public final class CodecGuard {
     try {
       var stored = db.codecs().recordOf(prefix).upTo(content.sequence).current();
       if (stored.conflictsWith(used)
-          && new SurvivingKeys(buffered.get(), false).last(content.view, prefix) != null) {
+          && new SurvivingKeys(buffered.get(), false).last(content.view(), prefix) != null) {
         throw new IllegalArgumentException(stored.describeConflict(prefix, used));
       }
     } finally {

@@ -3,6 +3,7 @@ package io.concordkv.embedded;
 import static java.util.Objects.requireNonNull;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.Env;
 import io.concordkv.embedded.access.CallMeters;
@@ -250,7 +251,7 @@ public final class ConcordDb implements AutoCloseable {
   /// The pairs in `range` at this moment, in `order`. The caller must close the cursor.
   public Cursor scan(KeyRange range, Order order) {
     long began = meters.scan().begin();
-    var cursor = ViewCursor.over(acquireView(), range, order);
+    var cursor = ViewCursor.over(acquireView().readBy("cursor"), range, order);
     meters.scan().end(began);
     return cursor;
   }
@@ -262,14 +263,24 @@ public final class ConcordDb implements AutoCloseable {
 
   /// The number of pairs in `range`. Scans them unless the engine keeps a count.
   public long count(KeyRange range) {
-    try (var snapshot = snapshot()) {
+    try (var snapshot = new Snapshot(acquireView(), this)) {
       return snapshot.count(range);
     }
   }
 
   /// The content at this moment, for any number of reads. The caller must close the snapshot.
+  ///
+  /// @throws ConcordException with `MEMORY_LIMIT` while old readers hold too much memory
   public Snapshot snapshot() {
-    return new Snapshot(acquireView(), this);
+    if (store.mayRefuseSnapshots()) {
+      var rejection =
+          calls.<Optional<ConcordException>>call(
+              env.loop(), answer -> answer.complete(store.snapshotRejection()));
+      if (rejection.isPresent()) {
+        throw rejection.get();
+      }
+    }
+    return new Snapshot(acquireView().readBy("snapshot"), this);
   }
 
   /// Begins an optimistic transaction. The caller must commit or close it.

@@ -72,7 +72,10 @@ final class TransactionRunner {
     boolean begun = false;
     try {
       var transaction =
-          new Transaction(db, new OptimisticControl(db, isolation, db.acquireView()), calls);
+          new Transaction(
+              db,
+              new OptimisticControl(db, isolation, db.acquireView().readBy("transaction")),
+              calls);
       begun = true;
       return transaction;
     } finally {

@@ -23,11 +23,18 @@ import org.jspecify.annotations.Nullable;
 /// The store closes its engine without waiting for readers. So a read that ends after the store has
 /// stopped throws the reason instead of its result.
 public final class SharedView {
-  public final View view;
   public final long sequence;
   final LoopCalls calls;
   private final Runnable closed;
   private final AtomicInteger references = new AtomicInteger(1);
+
+  /// Null after the close, so that a closed snapshot keeps no memtable reachable.
+  private @Nullable View view;
+
+  /// A long-lived reader of this view, for messages; null if there was none.
+  private volatile @Nullable Reader reader;
+
+  private record Reader(String kind, String thread) {}
 
   /// A view outside of a store.
   SharedView(View view, long sequence, Runnable closed) {
@@ -43,10 +50,35 @@ public final class SharedView {
     this.closed = closed;
   }
 
+  /// The view of the engine. The caller must hold a reference.
+  public View view() {
+    return requireNonNull(view, "the view is closed");
+  }
+
+  /// Records that this thread opens a reader of this `kind`, unless another one is recorded.
+  public SharedView readBy(String kind) {
+    if (reader == null) {
+      reader = new Reader(kind, Thread.currentThread().getName());
+    }
+    return this;
+  }
+
+  boolean isOpen() {
+    return references.get() > 0;
+  }
+
+  String describeReader() {
+    var first = reader;
+    return first == null
+        ? "a reader of commit " + sequence
+        : "a %s of commit %d, opened by the thread '%s'"
+            .formatted(first.kind, sequence, first.thread);
+  }
+
   public @Nullable Bytes get(Bytes key) {
     requireNonNull(key, "key");
     try {
-      return detached(view.get(key));
+      return detached(view().get(key));
     } finally {
       calls.ensureRunning();
     }
@@ -55,7 +87,7 @@ public final class SharedView {
   public List<@Nullable Bytes> getAll(List<Bytes> keys) {
     requireNonNull(keys, "keys").forEach(key -> requireNonNull(key, "a key in keys"));
     try {
-      var values = new ArrayList<>(view.getAll(keys));
+      var values = new ArrayList<>(view().getAll(keys));
       values.replaceAll(SharedView::detached);
       return values;
     } finally {
@@ -71,7 +103,7 @@ public final class SharedView {
   public long count(KeyRange range) {
     requireNonNull(range, "range");
     try {
-      return view.count(range);
+      return view().count(range);
     } finally {
       calls.ensureRunning();
     }
@@ -114,7 +146,8 @@ public final class SharedView {
   }
 
   private void close() {
-    view.close();
+    view().close();
+    view = null;
     closed.run();
   }
 

@@ -6,10 +6,12 @@ import io.concordkv.storage.engine.View;
 import java.util.ArrayDeque;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// The views that readers of a store use, and the number of transactions that may still commit.
 public final class SharedViews implements ViewPublisher {
   private static final int GENERATION_COMMITS = 256;
+  private static final int MIN_PRUNE_SIZE = 64;
 
   public final SharedView.Latest latest;
 
@@ -20,6 +22,15 @@ public final class SharedViews implements ViewPublisher {
 
   /// The groups of published views that may have an open one, oldest first.
   private final ArrayDeque<Generation> generations = new ArrayDeque<>();
+
+  /// The views that had readers when they were replaced, oldest first. Some may be closed since.
+  private final ArrayDeque<SharedView> replaced = new ArrayDeque<>();
+
+  /// The size of `replaced` at which its closed views are removed.
+  private int pruneSize = MIN_PRUNE_SIZE;
+
+  /// The view that was published last.
+  private @Nullable SharedView published;
 
   /// The views of up to [#GENERATION_COMMITS] commits from `sequence` on.
   private record Generation(long sequence, AtomicInteger openViews) {}
@@ -49,7 +60,28 @@ public final class SharedViews implements ViewPublisher {
           openViews.decrementAndGet();
           closed.run();
         };
-    latest.replace(new SharedView(view, sequence, calls, counted));
+    var before = published;
+    published = new SharedView(view, sequence, calls, counted);
+    latest.replace(published);
+    if (before != null && before.isOpen()) {
+      replaced.add(before);
+      if (replaced.size() >= pruneSize) {
+        prune();
+      }
+    }
+  }
+
+  private void prune() {
+    replaced.removeIf(view -> !view.isOpen());
+    pruneSize = Math.max(MIN_PRUNE_SIZE, 2 * replaced.size());
+  }
+
+  @Override
+  public String oldestReader() {
+    prune();
+    return replaced.isEmpty()
+        ? ViewPublisher.super.oldestReader()
+        : replaced.getFirst().describeReader();
   }
 
   @Override

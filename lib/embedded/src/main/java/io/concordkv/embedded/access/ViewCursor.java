@@ -58,7 +58,7 @@ public final class ViewCursor implements Cursor {
     boolean begun = false;
     try {
       var cursor =
-          content.view.scan(requireNonNull(range, "range"), requireNonNull(order, "order"));
+          content.view().scan(requireNonNull(range, "range"), requireNonNull(order, "order"));
       var held = new ViewCursor(cursor, order, content.calls, _ -> content.release());
       begun = true;
       return held;

@@ -41,6 +41,9 @@ public final class SharedMemory {
     /// Memory that the store cannot give back.
     private long heldBytes;
 
+    /// The size of the flushed memtables that old readers of the store hold.
+    private long retainedBytes;
+
     private Share(long limitBytes, long defaultBytes, Runnable shrunk) {
       this.limitBytes = limitBytes;
       this.defaultBytes = defaultBytes;
@@ -53,6 +56,12 @@ public final class SharedMemory {
 
     long cacheBytes() {
       return cache.bytes;
+    }
+
+    /// The limit of the memory that the old readers of all stores hold. A small memory limit does
+    /// not lower it, since it only protects the heap.
+    long readerLimitBytes() {
+      return Math.max(defaultBytes, totalBytes / 100 * BUFFER_PERCENT);
     }
 
     /// The limit of all stores together.
@@ -107,6 +116,14 @@ public final class SharedMemory {
   synchronized boolean hold(Share share, long bytes) {
     share.heldBytes = bytes;
     return heldBytes() <= share.totalBytes;
+  }
+
+  /// Records the memory that the old readers of a store hold, and returns the amount that counts
+  /// against its limit: that of all stores, unless this one holds less than the average.
+  synchronized long retain(Share share, long bytes) {
+    share.retainedBytes = bytes;
+    long all = shares.stream().mapToLong(each -> each.retainedBytes).sum();
+    return Math.min(all, bytes * shares.size());
   }
 
   private long heldBytes() {

@@ -26,6 +26,7 @@ import io.concordkv.storage.wal.WalTail;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -327,6 +328,10 @@ public final class Store {
     if (refused != null) {
       return refused;
     }
+    var overLimit = memory.writeRejection(publisher);
+    if (overLimit != null) {
+      return new Outcome.Rejected(overLimit);
+    }
     var conflict = recent.findConflict(commit.validation());
     return conflict == null ? null : new Outcome.Conflicted(conflict);
   }
@@ -352,6 +357,16 @@ public final class Store {
   /// that view first is cheaper. Not while locks are held: the new owner of a lock reads at once.
   private boolean copiesForViews() {
     return config.sync().buffers() && current.isInMemory() && locks.isIdle();
+  }
+
+  /// Whether [#snapshotRejection()] has to be asked. Any thread may call it.
+  public boolean mayRefuseSnapshots() {
+    return memory.mayRefuseSnapshots();
+  }
+
+  /// The reason to refuse a new snapshot: old readers hold too much memory.
+  public Optional<ConcordException> snapshotRejection() {
+    return Optional.ofNullable(memory.snapshotRejection(publisher));
   }
 
   public Engine engine() {

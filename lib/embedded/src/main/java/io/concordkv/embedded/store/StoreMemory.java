@@ -4,13 +4,17 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.storage.engine.WriteBatch;
+import org.jspecify.annotations.Nullable;
 
 /// Keeps a store within its share of the [SharedMemory], and states the store's demands.
 ///
 /// The demand for write buffers follows the rate of writes. That for the cache is twice its
 /// content, so a cache grows as long as others leave it room.
 ///
-/// Owned by the store's loop.
+/// Old readers hold flushed memtables. At their limit, new snapshots are refused, so that writes
+/// can continue. Cursors and transactions can exceed it; a quarter above it, writes are refused.
+///
+/// Owned by the store's loop, except for [#mayRefuseSnapshots()].
 final class StoreMemory {
   /// A store asks for buffers that hold the writes of this many seconds.
   private static final int BUFFERED_SECONDS = 8;
@@ -32,6 +36,9 @@ final class StoreMemory {
 
   private long durableCommit;
   private volatile boolean left;
+
+  /// The memory of old readers that counts for this store, as of the last flush or second.
+  private volatile long readerBytes;
 
   StoreMemory(Env env, SharedMemory shared, long limitBytes, OpenEngine current) {
     this.shared = shared;
@@ -98,6 +105,36 @@ final class StoreMemory {
     }
   }
 
+  /// Whether [#snapshotRejection] may return an error. Any thread may call it.
+  boolean mayRefuseSnapshots() {
+    return readerBytes >= share.readerLimitBytes();
+  }
+
+  /// The reason to refuse a new snapshot; null if there is none.
+  @Nullable ConcordException snapshotRejection(ViewPublisher readers) {
+    return rejection("snapshots", share.readerLimitBytes(), readers);
+  }
+
+  /// The reason to refuse a write; null if there is none.
+  @Nullable ConcordException writeRejection(ViewPublisher readers) {
+    long limit = share.readerLimitBytes();
+    return rejection("writes", limit + limit / 4, readers);
+  }
+
+  private @Nullable ConcordException rejection(String what, long limit, ViewPublisher readers) {
+    if (readerBytes >= limit) {
+      resize(); // readers may have closed since
+    }
+    if (readerBytes < limit) {
+      return null;
+    }
+    return new ConcordException(
+        ErrorCode.MEMORY_LIMIT,
+        ("open snapshots, cursors and transactions hold %d bytes of old write buffers, and the"
+                + " limit for new %s is %d. The oldest is %s. Close old readers, or raise -Xmx")
+            .formatted(readerBytes, what, limit, readers.oldestReader()));
+  }
+
   /// Returns the share to the other stores. The loop runs no other task meanwhile.
   void leave() {
     left = true;
@@ -111,6 +148,7 @@ final class StoreMemory {
   }
 
   private void resize() {
+    readerBytes = shared.retain(share, current.memory.retainedBytes());
     current.memory.limit(share.bufferBytes() - logBytes(), share.cacheBytes());
   }
 

@@ -15,6 +15,11 @@ public interface ViewPublisher {
   /// Whether open transactions read an older view and may commit later.
   boolean hasOpenTransactions();
 
+  /// The reader with the oldest view, for messages.
+  default String oldestReader() {
+    return "unknown";
+  }
+
   /// No open view is older than this commit.
   default long oldestSequence() {
     return 0;

@@ -84,7 +84,7 @@ final class SharedViewThreadsTest {
       content.release();
       assertThat(again.sequence).isGreaterThanOrEqualTo(last);
       last = again.sequence;
-      var _ = again.view.get(Bytes.EMPTY);
+      var _ = again.view().get(Bytes.EMPTY);
       again.release();
       reads++;
     } while (!over.get());

@@ -55,7 +55,7 @@ final class SharedViewStressTest {
             var content = latest.acquire();
             var again = content.retain();
             content.release();
-            var _ = again.view.get(Bytes.EMPTY);
+            var _ = again.view().get(Bytes.EMPTY);
             again.release();
           });
       latest.replace(null);

@@ -74,7 +74,7 @@ final class ViewsStressTest {
     public String get(@Param(name = "key") int key) {
       var content = latest.acquire();
       try {
-        var found = content.view.get(key(key));
+        var found = content.view().get(key(key));
         return found == null ? "none" : found.toString();
       } finally {
         content.release();
@@ -93,7 +93,7 @@ final class ViewsStressTest {
 
     private String walk(Order order) {
       var content = latest.acquire();
-      try (var cursor = content.view.scan(KeyRange.ALL, order)) {
+      try (var cursor = content.view().scan(KeyRange.ALL, order)) {
         var text = new StringBuilder();
         while (cursor.next()) {
           text.append(cursor.key()).append('=').append(cursor.value()).append(' ');
