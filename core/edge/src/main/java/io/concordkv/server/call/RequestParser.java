@@ -4,7 +4,10 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.ExtensionRegistryLite;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryAccount;
+import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.server.arrival.ReservedRequest;
 import io.concordkv.server.local.ParsedRequest;
 import io.concordkv.server.memory.KeyspaceMemory;
@@ -92,6 +95,11 @@ public final class RequestParser<Q> implements MethodDescriptor.Marshaller<Recei
       return weight <= KeyspaceMemory.CALL_BYTES
           ? parse(bytes, weight)
           : parseLarge(bytes, weight, stream);
+    } catch (MessageWeight.TooDeepException e) {
+      return new ReceivedMessage.Refused<>(
+          type.get().equals(TxnRequest.getDescriptor())
+              ? ErrorStatuses.of(new ConcordException(ErrorCode.TOO_MANY_OPERATIONS))
+              : Status.INVALID_ARGUMENT.withDescription("concordkv: " + e.getMessage()));
     } catch (IOException e) {
       return new ReceivedMessage.Refused<>(MALFORMED);
     }

@@ -25,7 +25,14 @@ public final class MessageWeight {
 
   private MessageWeight() {}
 
-  /// @throws IOException if the message is malformed
+  /// A message has more levels than [NetworkLimits#MESSAGE_DEPTH].
+  public static final class TooDeepException extends InvalidProtocolBufferException {
+    private TooDeepException() {
+      super("a request has at most " + NetworkLimits.MESSAGE_DEPTH + " levels of messages");
+    }
+  }
+
+  /// @throws IOException if the message is malformed or too deep
   public static long of(byte[] message, Descriptor type) throws IOException {
     return message.length
         + (message.length <= SMALL_BYTES
@@ -37,7 +44,7 @@ public final class MessageWeight {
   private static long fields(CodedInputStream input, @Nullable Descriptor type, int depth)
       throws IOException {
     if (depth > NetworkLimits.MESSAGE_DEPTH) {
-      throw new InvalidProtocolBufferException("too many levels");
+      throw new TooDeepException();
     }
     long bytes = 0;
     for (int tag = input.readTag(); tag != 0; tag = input.readTag()) {

@@ -57,11 +57,13 @@ public final class NetworkLimits {
   public static final int PING_HOURS = 2;
   public static final int PING_TIMEOUT_SECONDS = 20;
 
-  public static final int MESSAGE_DEPTH = 1_000;
-
   /// Maximum nesting of transactions. A transaction without inner ones has depth 1. The log accepts
   /// no deeper ones.
   public static final int TXN_DEPTH = 256;
+
+  /// Maximum nesting of the messages in a request. Each level of a transaction has two. Deeper
+  /// requests are refused before they are parsed, since the parser needs stack for each level.
+  public static final int MESSAGE_DEPTH = 2 * TXN_DEPTH + 4;
 
   private NetworkLimits() {}
 }
