@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.crypt.Encryption;
 import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.RealEnv;
 import io.concordkv.embedded.access.LoopCalls;
@@ -175,6 +176,11 @@ public final class Backups {
     var from = BackupLocation.of(backup);
     var to = BackupLocation.of(target);
     StoreLayout.checkOutsideStores(target);
+    var unfinished = target.resolveSibling(to.name() + FileSystemDirectory.UNFINISHED);
+    Encryption.checkCopy(Path.of(from.parent().describe()), unfinished);
+    if (archive != null) {
+      Encryption.checkCopy(archive, unfinished);
+    }
     if (Files.exists(target)) {
       throw new FileException(FileException.Kind.EXISTS, "restore to", target.toString(), null);
     }
@@ -192,8 +198,7 @@ public final class Backups {
     if (archive != null) {
       restore.compareFileTimes(name -> archive.resolve(name).toFile().lastModified());
     }
-    return restore(
-        restore, target.resolveSibling(to.name() + FileSystemDirectory.UNFINISHED), target);
+    return restore(restore, unfinished, target);
   }
 
   /// Restores to `unfinished` and renames that to `target`. The lock moves with the directory.

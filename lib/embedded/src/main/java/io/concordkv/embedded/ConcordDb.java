@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
+import io.concordkv.base.crypt.Encryption;
 import io.concordkv.base.env.Env;
 import io.concordkv.embedded.access.CallMeters;
 import io.concordkv.embedded.access.ExclusiveCalls;
@@ -121,6 +122,7 @@ public final class ConcordDb implements AutoCloseable {
     var archivePath = options.backup().archive();
     if (archivePath != null) {
       StoreLayout.checkOutside(directory, archivePath);
+      Encryption.checkCopy(directory, archivePath);
     }
     var archive = options.backup().archiveFolder();
     var chosen = options.forStoreIn(directory);
@@ -376,7 +378,9 @@ public final class ConcordDb implements AutoCloseable {
   /// name starts again.
   ///
   /// All files are copied, so `target` may be on another file system. Throws a [CorruptionError] if
-  /// a file to copy is damaged. [Backups] lists, verifies and restores backups.
+  /// a file to copy is damaged, and a `ConcordException` if this store is encrypted and the parent
+  /// of `target` has no keys ([Encryption#allowPlaintext]). [Backups] lists, verifies and restores
+  /// backups.
   public BackupInfo backup(Path target, Consumer<BackupProgress> progress) {
     return backup(locate(target), null, progress);
   }
@@ -392,7 +396,9 @@ public final class ConcordDb implements AutoCloseable {
 
   private BackupLocation locate(Path target) {
     StoreLayout.checkOutside(runtime.directory(), requireNonNull(target, "target"));
-    return BackupLocation.of(target);
+    var at = BackupLocation.of(target);
+    Encryption.checkCopy(runtime.directory(), Path.of(at.parent().describe()));
+    return at;
   }
 
   BackupInfo backup(BackupLocation at, @Nullable String base, Consumer<BackupProgress> progress) {

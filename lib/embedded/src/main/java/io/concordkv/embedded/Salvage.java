@@ -2,6 +2,7 @@ package io.concordkv.embedded;
 
 import static java.util.Objects.requireNonNull;
 
+import io.concordkv.base.crypt.Encryption;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.FileSystem;
@@ -58,6 +59,7 @@ public record Salvage(
     requireNonNull(order, "order");
     requireNonNull(progress, "progress");
     StoreLayout.checkOutsideStores(to);
+    Encryption.checkCopy(from, to);
     var source = DirectoryLock.filesOf(from);
     var target = RealEnv.filesUnder(to);
     if (!target.list("").isEmpty()) {

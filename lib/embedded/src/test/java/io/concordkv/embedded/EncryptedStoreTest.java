@@ -10,6 +10,7 @@ import io.concordkv.base.crypt.Encryption;
 import io.concordkv.base.crypt.EncryptionKeys;
 import io.concordkv.base.crypt.KeyUsage;
 import io.concordkv.base.env.RealEnv;
+import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.WriteBatch;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -19,8 +20,11 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.TreeMap;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -142,6 +146,64 @@ class EncryptedStoreTest {
       assertThat(db.get(Bytes.of("hidden-key-a499"))).isEqualTo(Bytes.of("hidden-value-a499"));
     }
     assertThat(revealing()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @Timeout(120)
+  @ValueSource(strings = {"lsm", "bplustree", "jsonfile", "skiplist"})
+  void old_files_are_encrypted_without_any_write(String engine) throws IOException {
+    var options = Options.DEFAULT.withEngine(engine);
+    var store = directory.resolve("store");
+    try (var db = ConcordDb.open(store, options)) {
+      fill(db, "a");
+      db.compact(_ -> {});
+      fill(db, "b");
+    }
+    use(OLD);
+    var raw = RealEnv.rawFilesIn(store);
+    try (var db = ConcordDb.open(store, options)) {
+      while (KeyUsage.of(raw, "", List.of("LOCK")).containsKey(KeyUsage.PLAIN)) {
+        assertThat(db.get(Bytes.of("hidden-key-a499"))).isEqualTo(Bytes.of("hidden-value-a499"));
+      }
+      assertThat(db.count(KeyRange.ALL)).isEqualTo(1000);
+    }
+    assertThat(revealing()).isEmpty();
+    assertThat(Verification.of(store, null, _ -> {}).isWhole()).isTrue();
+  }
+
+  @Test
+  void no_copy_is_plaintext_unless_the_program_allows_it(@TempDir Path plain) {
+    use(OLD);
+    var store = directory.resolve("store");
+    var backup = directory.resolve("backup");
+    var target = plain.resolve("copy");
+    var archived = Options.DEFAULT.withBackup(BackupOptions.DEFAULT.withArchive(target));
+    var order = new Salvage.Order(null, new TreeMap<>(), false);
+    try (var db = ConcordDb.open(store)) {
+      fill(db, "a");
+      db.backup(backup, _ -> {});
+      expectRefusal(() -> db.backup(target, _ -> {}));
+      expectRefusal(() -> db.backup(target, plain.resolve("base"), _ -> {}));
+      // A backup is written through its parent, so keys for the directory alone do not apply.
+      Encryption.use(plain.resolve("own"), EncryptionKeys.parse(OLD, "the test"));
+      expectRefusal(() -> db.backup(plain.resolve("own"), _ -> {}));
+    }
+    expectRefusal(() -> ConcordDb.open(store, archived));
+    expectRefusal(() -> Backups.restore(backup, target));
+    expectRefusal(() -> Salvage.run(store, target, order, _ -> {}));
+    assertThat(plain).isEmptyDirectory();
+
+    Encryption.allowPlaintext(plain);
+    try (var db = ConcordDb.open(store)) {
+      db.backup(target, _ -> {});
+    }
+    assertThat(KeyUsage.of(RealEnv.rawFilesIn(target), "")).containsOnlyKeys(KeyUsage.PLAIN);
+  }
+
+  private static void expectRefusal(ThrowingCallable copy) {
+    assertThatThrownBy(copy)
+        .isInstanceOf(ConcordException.class)
+        .hasMessageContainingAll("would be plaintext", "Encryption.allowPlaintext");
   }
 
   @Tag("long")

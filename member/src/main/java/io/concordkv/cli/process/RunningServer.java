@@ -227,6 +227,7 @@ public final class RunningServer implements AutoCloseable {
     var measured = new MeasuredEnv(env, options.server().httpRules().metrics());
     var node = onLoop(measured, config, bootstrap, dialer);
     this.node = node;
+    PlaintextRemoval.start(env);
     whenReady(() -> tookPart = true);
     if (joins != null) {
       joins.connect(node, options.advertisePeer());

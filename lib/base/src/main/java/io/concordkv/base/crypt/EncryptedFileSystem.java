@@ -6,6 +6,9 @@ import io.concordkv.base.env.FileSystem;
 import io.concordkv.base.env.StoredFile;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -19,10 +22,12 @@ import org.jspecify.annotations.Nullable;
 /// they are opened for writing. So are files of an older key. If a file has both names, the
 /// encrypted one counts, and the other one is a remainder of its replacement.
 ///
+/// [BackgroundEncryption] replaces the remaining plain files while their store is open.
+///
 /// Names, sizes and lock files are not encrypted.
 public final class EncryptedFileSystem implements FileSystem {
   /// The name of a copy that is not complete. Only this class sees such files.
-  private static final String UNFINISHED = EncryptedNames.SUFFIX + "-new";
+  static final String UNFINISHED = EncryptedNames.SUFFIX + "-new";
 
   private static final int COPY_BYTES = 1 << 20;
 
@@ -30,6 +35,13 @@ public final class EncryptedFileSystem implements FileSystem {
   private final EncryptionKeys keys;
   private final IntFunction<byte[]> entropy;
   private final CipherPool ciphers = new CipherPool();
+
+  /// Each operation that depends on the form of a file shares this lock. [#tryExclusively] changes
+  /// that form, and never waits for the lock, so that it delays no operation behind a slow one.
+  private final ReentrantReadWriteLock forms = new ReentrantReadWriteLock();
+
+  /// The plain files that are open for reading.
+  private final Set<PlainFile> plainReaders = ConcurrentHashMap.newKeySet();
 
   /// @param entropy draws unpredictable bytes, in any thread
   public EncryptedFileSystem(FileSystem files, EncryptionKeys keys, IntFunction<byte[]> entropy) {
@@ -107,6 +119,64 @@ public final class EncryptedFileSystem implements FileSystem {
     return changed;
   }
 
+  private <T extends @Nullable Object> T shared(Supplier<T> operation) {
+    forms.readLock().lock();
+    try {
+      return operation.get();
+    } finally {
+      forms.readLock().unlock();
+    }
+  }
+
+  private void runShared(Runnable operation) {
+    var _ =
+        shared(() -> {
+          operation.run();
+          return true;
+        });
+  }
+
+  /// Runs `change` unless another operation is in progress. Returns whether it ran.
+  boolean tryExclusively(Runnable change) {
+    if (!forms.writeLock().tryLock()) {
+      return false;
+    }
+    try {
+      change.run();
+      return true;
+    } finally {
+      forms.writeLock().unlock();
+    }
+  }
+
+  /// The files as they are on disk.
+  FileSystem raw() {
+    return files;
+  }
+
+  /// Creates the encrypted file `name` for the content of `path`.
+  StoredFile createCopy(String path, String name) {
+    return opened(path, name, Mode.CREATE);
+  }
+
+  /// Moves the readers of the plain file with this identity to its encrypted copy, so that the
+  /// plain file takes no more space after its deletion.
+  void moveReaders(String path, String identity) {
+    for (var reader : plainReaders) {
+      if (reader.reads(path, identity)) {
+        reader.switchTo(opened(path, sealed(path), Mode.READ));
+        plainReaders.remove(reader);
+      }
+    }
+  }
+
+  private StoredFile openPlain(String path) {
+    var file =
+        new PlainFile(files.open(path, Mode.READ), files.identity(path), plainReaders::remove);
+    plainReaders.add(file);
+    return file;
+  }
+
   EncryptionKeys keys() {
     return keys;
   }
@@ -123,7 +193,7 @@ public final class EncryptedFileSystem implements FileSystem {
     return FileHeader.create(keys.newest(), reused, entropy);
   }
 
-  private static String sealed(String path) {
+  static String sealed(String path) {
     return path + EncryptedNames.SUFFIX;
   }
 
@@ -131,16 +201,19 @@ public final class EncryptedFileSystem implements FileSystem {
     return files.exists(sealed(path));
   }
 
-  private static String parent(String path) {
+  static String parent(String path) {
     int slash = path.lastIndexOf('/');
     return slash < 0 ? "" : path.substring(0, slash);
   }
 
   @Override
   public StoredFile open(String path, Mode mode) {
+    return shared(() -> openInItsForm(path, mode));
+  }
+
+  private StoredFile openInItsForm(String path, Mode mode) {
     return switch (mode) {
-      case READ ->
-          isSealed(path) ? opened(path, sealed(path), Mode.READ) : files.open(path, Mode.READ);
+      case READ -> isSealed(path) ? opened(path, sealed(path), Mode.READ) : openPlain(path);
       case CREATE -> {
         if (files.exists(path)) {
           throw new FileException(FileException.Kind.EXISTS, "create", path, null);
@@ -236,18 +309,21 @@ public final class EncryptedFileSystem implements FileSystem {
 
   @Override
   public boolean exists(String path) {
-    return isSealed(path) || files.exists(path);
+    return shared(() -> isSealed(path) || files.exists(path));
   }
 
   @Override
   public @Nullable String identity(String path) {
-    var identity = files.identity(sealed(path));
-    return identity == null ? files.identity(path) : identity;
+    return this.<@Nullable String>shared(() -> {
+      var identity = files.identity(sealed(path));
+      return identity == null ? files.identity(path) : identity;
+    });
   }
 
   @Override
   public long size(String path) {
-    return isSealed(path) ? BlockLayout.contentSize(files.size(sealed(path))) : files.size(path);
+    return shared(() ->
+        isSealed(path) ? BlockLayout.contentSize(files.size(sealed(path))) : files.size(path));
   }
 
   @Override
@@ -257,7 +333,7 @@ public final class EncryptedFileSystem implements FileSystem {
 
   @Override
   public List<String> list(String directory) {
-    return files.list(directory).stream()
+    return shared(() -> files.list(directory)).stream()
         .filter(name -> !name.endsWith(UNFINISHED))
         .map(EncryptedNames::plain)
         .sorted()
@@ -267,6 +343,10 @@ public final class EncryptedFileSystem implements FileSystem {
 
   @Override
   public void rename(String from, String to) {
+    runShared(() -> renameInItsForm(from, to));
+  }
+
+  private void renameInItsForm(String from, String to) {
     if (!isSealed(from)) {
       if (!isSealed(to)) {
         files.rename(from, to);
@@ -285,6 +365,10 @@ public final class EncryptedFileSystem implements FileSystem {
   /// The new content gets a data key of its own, so that no block of the old content is valid.
   @Override
   public void recycle(String from, String to) {
+    runShared(() -> recycleInItsForm(from, to));
+  }
+
+  private void recycleInItsForm(String from, String to) {
     if (!isSealed(from)) {
       long size = files.size(from);
       files.delete(from);
@@ -304,6 +388,10 @@ public final class EncryptedFileSystem implements FileSystem {
   /// An old plain file is copied, so that its second name is encrypted.
   @Override
   public void link(String from, String to) {
+    runShared(() -> linkInItsForm(from, to));
+  }
+
+  private void linkInItsForm(String from, String to) {
     if (exists(to)) {
       throw new FileException(FileException.Kind.EXISTS, "link to", to, null);
     }
@@ -316,10 +404,24 @@ public final class EncryptedFileSystem implements FileSystem {
 
   @Override
   public void delete(String path) {
+    runShared(() -> deleteInItsForm(path));
+  }
+
+  private void deleteInItsForm(String path) {
     if (isSealed(path)) {
       deletePlain(path);
       files.delete(sealed(path));
-    } else {
+      return;
+    }
+    try {
+      files.delete(path);
+    } catch (FileException failed) {
+      if (failed.kind() != FileException.Kind.EXISTS || !list(path).isEmpty()) {
+        throw failed;
+      }
+      // The directory has only incomplete copies, which its owner cannot see.
+      files.list(path).forEach(name -> files.delete(path + "/" + name));
+      files.syncDirectory(path);
       files.delete(path);
     }
   }

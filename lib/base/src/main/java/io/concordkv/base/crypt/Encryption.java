@@ -1,11 +1,18 @@
 package io.concordkv.base.crypt;
 
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.RealEnv;
 import io.concordkv.base.env.RealSecrets;
 import java.nio.file.Path;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /// Encrypts the files of this process.
 public final class Encryption {
+  /// The directories in which the program accepts plain copies of encrypted data.
+  private static final Set<Path> PLAIN = ConcurrentHashMap.newKeySet();
+
   private Encryption() {}
 
   /// Reads the keys in a file; see [EncryptionKeys#parse].
@@ -25,5 +32,24 @@ public final class Encryption {
   public static void use(Path directory, EncryptionKeys keys) {
     RealEnv.layerFiles(
         directory, files -> new EncryptedFileSystem(files, keys, RealEnv::randomBytes));
+  }
+
+  /// Permits unencrypted backups, log archives, restores and repairs of encrypted data in and below
+  /// `directory`. It has no effect on a directory with keys.
+  public static void allowPlaintext(Path directory) {
+    PLAIN.add(directory.toAbsolutePath().normalize());
+  }
+
+  /// Throws a [ConcordException] if a copy of the encrypted directory `source` would be plaintext
+  /// in `target`, and the program has not permitted that.
+  public static void checkCopy(Path source, Path target) {
+    if (RealEnv.filesIn(source).encrypts()
+        && !RealEnv.filesIn(target).encrypts()
+        && PLAIN.stream().noneMatch(target.toAbsolutePath().normalize()::startsWith)) {
+      throw new ConcordException(
+          ErrorCode.BAD_SETTING,
+          "%s is encrypted, but its copy in %s would be plaintext. Call Encryption.use for a directory above the copy, or Encryption.allowPlaintext to accept that"
+              .formatted(source, target));
+    }
   }
 }

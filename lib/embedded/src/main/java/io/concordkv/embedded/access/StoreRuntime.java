@@ -1,10 +1,12 @@
 package io.concordkv.embedded.access;
 
+import io.concordkv.base.crypt.BackgroundEncryption;
 import io.concordkv.base.crypt.EncryptedFileSystem;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.RealEnv;
 import io.concordkv.embedded.files.DirectoryLock;
 import io.concordkv.embedded.files.FileSystemDirectory;
+import io.concordkv.embedded.files.StoreLayout;
 import io.concordkv.embedded.store.ReadOnlyEnv;
 import io.concordkv.embedded.store.SharedMemory;
 import io.concordkv.embedded.store.Store;
@@ -86,6 +88,9 @@ public record StoreRuntime(
                   LoopCalls.completeWith(
                       answer,
                       () -> Store.open(used, config, archive, views, SharedMemory.OF_PROCESS)));
+      if (!readOnly) {
+        BackgroundEncryption.start(env, StoreLayout::isStored, _ -> {});
+      }
       opened = true;
       Runnable stop =
           readOnly || config.sync().interval() == null

@@ -22,6 +22,13 @@ public final class StoreLayout {
 
   private StoreLayout() {}
 
+  /// Whether `name` is a lasting file or directory of a store, other than its lock.
+  public static boolean isStored(String name) {
+    return OWN.matcher(name).matches()
+        && !name.equals(DirectoryLock.NAME)
+        && !name.endsWith(".new");
+  }
+
   /// Throws a [ConcordException] if the store in `directory` may replace or delete `target`.
   public static void checkOutside(Path directory, Path target) {
     var root = real(directory);
