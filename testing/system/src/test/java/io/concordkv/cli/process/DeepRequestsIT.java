@@ -107,6 +107,7 @@ final class DeepRequestsIT {
     var request =
         HttpRequest.newBuilder(URI.create(cluster.url(member) + "/v3/kv/txn"))
             .header("concord-keyspace", keyspace)
+            .timeout(TestCluster.READY)
             .POST(HttpRequest.BodyPublishers.ofString(body));
     try (var client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
       return client.send(request.build(), HttpResponse.BodyHandlers.ofString());
