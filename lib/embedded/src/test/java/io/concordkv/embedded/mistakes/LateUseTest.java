@@ -248,7 +248,9 @@ final class LateUseTest {
   void close_throws_if_it_cannot_save_acknowledged_writes() throws IOException {
     var store = open("skiplist");
     var log = store.directory.resolve("log");
-    Files.move(log, directory.resolve("aside"));
+    // The file of the next segment cannot be created.
+    Files.createDirectory(log.resolve("spare-1"));
+    Files.createDirectory(log.resolve("spare-none"));
     var noise = new byte[100_000];
     var random = new SplittableRandom(1);
     assertThatThrownBy(
@@ -265,7 +267,6 @@ final class LateUseTest {
         .hasMessageContaining("may be lost")
         .hasRootCauseInstanceOf(IOException.class);
     store.db.close();
-    Files.move(directory.resolve("aside"), log);
     ConcordDb.open(store.directory, store.options).close();
   }
 }

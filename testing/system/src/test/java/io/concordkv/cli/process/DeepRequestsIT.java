@@ -117,7 +117,8 @@ final class DeepRequestsIT {
   @Test
   void the_deepest_request_is_served_and_deeper_ones_get_an_error(@TempDir Path directory)
       throws Exception {
-    try (var cluster = TestCluster.in(directory, 2).withProcesses().found()) {
+    try (var cluster =
+        TestCluster.in(directory, 2, "--max-txn-ops=" + 2 * DEEPEST).withProcesses().found()) {
       // One of the members forwards the calls to each of these keyspaces.
       cluster.ok("keyspace create single --replicas=1");
       cluster.ok("keyspace create sharded --replicas=1 --shards=1");

@@ -27,6 +27,7 @@ final class LaterEncryptionIT {
 
       cluster.settings(0, "--encryption-key-file=" + keys);
       cluster.restart(0);
+      cluster.server(0).awaitReady(TestCluster.READY);
       var raw = RealEnv.rawFilesIn(data);
       cluster
           .server(0)
