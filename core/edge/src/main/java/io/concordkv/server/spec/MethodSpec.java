@@ -5,8 +5,10 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import io.concordkv.server.auth.CallPermission;
+import io.concordkv.server.wire.NetworkLimits;
 import io.grpc.MethodDescriptor;
 import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
+import io.grpc.protobuf.ProtoUtils;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -49,9 +51,20 @@ public final class MethodSpec<Q extends Message, A> implements ProtoMethodDescri
   private Set<MethodTrait> traits = Set.of();
 
   private MethodSpec(MethodDescriptor<Q, A> method, CallPermission permission, Effect effect) {
-    this.method = method;
+    this.method = "Txn".equals(method.getBareMethodName()) ? withDeepResponses(method) : method;
     this.permission = permission;
     this.effect = effect;
+  }
+
+  /// The gateway and forwarding members parse responses, which are as deep as their transactions.
+  private static <Q, A> MethodDescriptor<Q, A> withDeepResponses(MethodDescriptor<Q, A> method) {
+    var responses = (MethodDescriptor.PrototypeMarshaller<A>) method.getResponseMarshaller();
+    var empty = (Message) Objects.requireNonNull(responses.getMessagePrototype());
+    @SuppressWarnings("unchecked") // It has the same prototype.
+    var deep =
+        (MethodDescriptor.Marshaller<A>)
+            ProtoUtils.marshallerWithRecursionLimit(empty, NetworkLimits.MESSAGE_DEPTH);
+    return method.toBuilder().setResponseMarshaller(deep).build();
   }
 
   /// A method that changes nothing. The server may refuse a call after its execution, and

@@ -102,7 +102,6 @@ public final class ExpectedFiles implements FileSystem {
       if (loss == null || begun.get() == complete) {
         return loss;
       }
-      Thread.yield();
     }
   }
 
