@@ -104,6 +104,7 @@ final class ReducedAccessTest {
     CHANGE_PASSWORD,
     RESET_ROOT,
     DISABLE_AND_ENABLE,
+    LOG_OUT,
     EXPIRE_SESSION,
     EXPIRE_SIGNED_TOKEN;
 
@@ -113,7 +114,7 @@ final class ReducedAccessTest {
         case REVOKE_ROLE_AND_PROVE_IT_AGAIN, LEAVE_GROUP, LEAVE_ROOT_GROUP, LEAVE_ALL_GROUPS ->
             login.is("EXTERNAL");
         case RECREATE_USER, CHANGE_PASSWORD, RESET_ROOT -> !login.is("CERTIFICATE");
-        case DISABLE_AND_ENABLE, EXPIRE_SESSION -> login.is("SESSION");
+        case DISABLE_AND_ENABLE, LOG_OUT, EXPIRE_SESSION -> login.is("SESSION");
         case EXPIRE_SIGNED_TOKEN -> login.is("EXTERNAL_SIGNED");
         default -> true;
       };
@@ -157,6 +158,7 @@ final class ReducedAccessTest {
             CHANGE_PASSWORD,
             RESET_ROOT,
             DISABLE_AND_ENABLE,
+            LOG_OUT,
             EXPIRE_SESSION,
             EXPIRE_SIGNED_TOKEN ->
             Set.of();
@@ -214,7 +216,7 @@ final class ReducedAccessTest {
         cluster.checkStreams(reduction, reduction.remaining());
         cluster.checkRequests(reduction, reduction.remaining());
         cluster.reloadUsers();
-        cluster.checkRequests(reduction, reduction.remaining());
+        cluster.checkRequests(reduction, login.is("SESSION") ? Set.of() : reduction.remaining());
       }
     }
   }
@@ -447,6 +449,7 @@ final class ReducedAccessTest {
           change(new AuthChange.Disable());
           change(new AuthChange.Enable());
         }
+        case LOG_OUT -> admin.<Header>call(caller, accounts()::logOut);
         case EXPIRE_SIGNED_TOKEN -> {
           signed.remove(user);
           admin.nodes().simulation.runFor(Duration.ofSeconds(2));

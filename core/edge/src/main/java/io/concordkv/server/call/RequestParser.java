@@ -28,10 +28,6 @@ import java.util.function.Supplier;
 ///
 /// Strings in the message share the received array: they are not copied.
 public final class RequestParser<Q> implements MethodDescriptor.Marshaller<ReceivedMessage<Q>> {
-  static final int HARD_LIMIT_FACTOR = 8;
-
-  private static final int MAX_EXCESS_BYTES = 14 << 20;
-
   private static final Status MALFORMED =
       Status.INTERNAL.withDescription(
           "grpc: error unmarshalling request: proto: cannot parse invalid wire-format data");
@@ -56,13 +52,6 @@ public final class RequestParser<Q> implements MethodDescriptor.Marshaller<Recei
     this.memory = memory;
     this.parser = parser;
     this.limitBytes = limitBytes;
-  }
-
-  /// A limit for a server of grpc-java, which leaves it to this parser to refuse most messages
-  /// above `limitBytes`.
-  public static int hardLimitBytes(int limitBytes) {
-    return (int)
-        Math.min((long) limitBytes * HARD_LIMIT_FACTOR, (long) limitBytes + MAX_EXCESS_BYTES);
   }
 
   @Override

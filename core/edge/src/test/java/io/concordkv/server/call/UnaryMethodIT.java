@@ -105,7 +105,7 @@ final class UnaryMethodIT {
 
   @Test
   void a_message_far_above_the_limit_is_cut_off_but_the_connection_lives() {
-    assertThatThrownBy(() -> stub().put(value(LIMIT * RequestParser.HARD_LIMIT_FACTOR)))
+    assertThatThrownBy(() -> stub().put(value(8 * LIMIT)))
         .isInstanceOf(StatusRuntimeException.class)
         .hasMessageStartingWith("RESOURCE_EXHAUSTED: ");
     assertThat(stub().put(value(1))).isNotNull();
@@ -224,7 +224,7 @@ final class UnaryMethodIT {
       return NettyServerBuilder.forPort(0)
           .directExecutor()
           .addService(service)
-          .maxInboundMessageSize(LIMIT * RequestParser.HARD_LIMIT_FACTOR)
+          .maxInboundMessageSize(8 * LIMIT)
           .fallbackHandlerRegistry(new UnknownMethods(Set.of(KVGrpc.SERVICE_NAME)))
           .build()
           .start();

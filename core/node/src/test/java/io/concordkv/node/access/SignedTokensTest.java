@@ -99,6 +99,30 @@ final class SignedTokensTest {
     assertThat(asUser(token(""))).isEqualTo(ErrorCode.INVALID_AUTH_TOKEN);
   }
 
+  @Test
+  void a_session_beside_signed_tokens_outlasts_other_changes_and_can_log_out() {
+    var tokens = new ArrayList<String>();
+    var accounts = shard.accounts();
+    accounts.account(
+        "ann",
+        Reply.from(
+            login ->
+                accounts.login(login, "s", Reply.from(each -> tokens.add(each.value()), _ -> {})),
+            _ -> {}));
+    nodes.until("ann has logged in", () -> !tokens.isEmpty());
+    var session = AsUser.token(tokens.getFirst());
+    Consumer<Reply<Answer<Result.Ranged>>> read =
+        reply -> shard.range(RangeQuery.of(Span.prefix(Bytes.EMPTY)), true, reply);
+    change(new AuthChange.AddRole("other"));
+    assertThat(refusal(session, read)).isNull();
+
+    assertThat(this.<Header>refusal(session, shard.accounts()::logOut)).isNull();
+
+    assertThat(refusal(session, read)).isEqualTo(ErrorCode.INVALID_AUTH_TOKEN);
+    assertThat(this.<Header>refusal(token("ann"), shard.accounts()::logOut))
+        .isEqualTo(ErrorCode.NO_SESSION);
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void a_token_and_its_streams_end_with_its_password_or_its_user(boolean createdAgain) {

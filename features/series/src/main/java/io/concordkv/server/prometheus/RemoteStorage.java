@@ -50,10 +50,6 @@ public final class RemoteStorage implements MetricSource {
       Collections.synchronizedMap(new WeakHashMap<>());
   private final DroppedData dropped;
 
-  public RemoteStorage() {
-    this(new DroppedData());
-  }
-
   public RemoteStorage(DroppedData dropped) {
     this.dropped = dropped;
   }
