@@ -52,15 +52,15 @@ public record Salvage(
   /// must be empty or missing. From an engine alone it creates an engine alone.
   ///
   /// Throws a [FileException] if a directory cannot be used, and a
-  /// [io.concordkv.base.ConcordException] if the content of `from` is unknown or the engine rejects
-  /// it.
+  /// [io.concordkv.base.ConcordException] if the content of `from` is unknown, if the engine
+  /// rejects it, or if it is encrypted and `to` has no keys ([Encryption#allowPlaintext]).
   public static Salvage run(Path from, Path to, Order order, LongConsumer progress) {
     requireNonNull(to, "to");
     requireNonNull(order, "order");
     requireNonNull(progress, "progress");
     StoreLayout.checkOutsideStores(to);
-    Encryption.checkCopy(from, to);
     var source = DirectoryLock.filesOf(from);
+    Encryption.checkCopy(from, to);
     var target = RealEnv.filesUnder(to);
     if (!target.list("").isEmpty()) {
       throw new FileException(FileException.Kind.EXISTS, "repair to", to.toString(), null);
