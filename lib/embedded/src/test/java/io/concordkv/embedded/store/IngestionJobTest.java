@@ -1,6 +1,7 @@
 package io.concordkv.embedded.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.embedded.Options;
@@ -11,6 +12,7 @@ import io.concordkv.embedded.lock.PendingCommit.ValidationSet;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.storage.engine.lsm.TableBuilder;
+import io.concordkv.testkit.OtherProgram;
 import io.concordkv.testkit.PowerCut;
 import io.concordkv.testkit.SimDisk;
 import java.time.Duration;
@@ -105,6 +107,15 @@ final class IngestionJobTest {
     assertThat(world.published).isEqualTo(31);
     assertThat(world.content()).isEqualTo(world.contents.getLast());
     assertThat(world.failures).isEmpty();
+  }
+
+  @Test
+  void a_killed_store_notices_that_its_ingested_tables_are_gone() {
+    var world = opened();
+    ingest(world, "a", 0, 10);
+    world.runFor(Duration.ofSeconds(1));
+    OtherProgram.erase(world.disk(), "engine/");
+    assertThatThrownBy(() -> world.open(_ -> {})).hasMessageContaining("had commit 1");
   }
 
   @Test
