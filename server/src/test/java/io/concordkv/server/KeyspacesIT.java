@@ -175,7 +175,8 @@ final class KeyspacesIT {
     assertThat(value(named("listening"))).isEqualTo("of listening");
     assertThat(value(channel(server.port(), "other.example"))).isEqualTo("of default");
     assertThat(value(named("default"))).isEqualTo("of default");
-    assertThat(value(with(key("concord-keyspace"), "a", listening))).isEqualTo("of a");
+    assertThatThrownBy(() -> value(with(key("concord-keyspace"), "a", listening)))
+        .hasMessageContaining("one keyspace only");
     assertThat(get(named("a")).getHeader().getRevision()).isEqualTo(2);
   }
 

@@ -197,19 +197,18 @@ final class UsersTest {
   }
 
   @Test
-  void a_session_from_before_a_new_password_ends_on_a_member_that_catches_up_by_snapshot() {
+  void sessions_end_on_a_member_that_catches_up_by_snapshot_because_it_may_hide_a_logout() {
     nodes = TestNodes.found(3, MembershipTest.SMALL_LOG);
     enable(nodes.leader());
     nodes.settle();
     var late = nodes.follower();
     var token = AsUser.token(login(nodes.leader(), "alice"));
-    var other = AsUser.token(login(nodes.leader(), "root"));
     assertThat(count(late, token, LETTER_A)).isZero();
-    assertThat(count(late, other, LETTER_A)).isZero();
     long known = late.node().defaultShard().stateMachine().applied().last().index();
     late.mute = true;
     late.deaf = true;
-    change(nodes.leader(), ROOT, new AuthChange.ChangePassword("alice", PasswordHash.NONE));
+    var accounts = nodes.leader().node().defaultShard().accounts();
+    new NodeCalls(nodes, nodes.leader().node()).<Header>call(token, accounts::logOut);
     for (int i = 0; i < 60; i++) {
       put(nodes.leader(), ALICE, "a" + i, 0);
     }
@@ -220,7 +219,7 @@ final class UsersTest {
     late.deaf = false;
     nodes.settle();
 
-    assertThat(count(late, other, LETTER_A)).isEqualTo(60);
+    assertThat(count(late, AsUser.token(login(late, "root")), LETTER_A)).isEqualTo(60);
     refused(ErrorCode.INVALID_AUTH_TOKEN, () -> count(late, token, LETTER_A));
   }
 

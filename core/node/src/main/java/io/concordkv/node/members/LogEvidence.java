@@ -34,6 +34,7 @@ public final class LogEvidence {
     try {
       if (!files.exists(FILE)) {
         files.open(FILE, FileSystem.Mode.CREATE).close();
+        files.syncDirectory("");
       }
     } catch (FileException failed) {
       if (failed.kind() != FileException.Kind.NO_SPACE) {

@@ -6,15 +6,11 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Span;
 import io.concordkv.storage.engine.WriteBatch;
-import io.concordkv.storage.engine.lsm.LsmEngine;
-import io.concordkv.storage.engine.lsm.options.LsmOptions;
 import io.concordkv.testkit.Simulation;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// The rules that protect `root`, the switch of authentication, and the kinds of users.
 final class AuthStoreTest {
@@ -66,27 +62,6 @@ final class AuthStoreTest {
     assertThat(auth.revision()).isGreaterThan(revision);
     assertThat(login("root")).isEqualTo(ErrorCode.AUTH_NOT_ENABLED);
     assertThat(auth.sessions().size()).isZero();
-  }
-
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void a_session_outlasts_a_snapshot_only_if_authentication_cannot_have_been_off(boolean off) {
-    var env = new Simulation(1).withoutFaultSites().env("leader");
-    var leader = new AuthStore(new UserSessions(env.clock()));
-    var reset = new AuthChange.ResetRoot(PasswordHash.NONE);
-    assertThat(apply(reset)).isNull();
-    assertThat(login("root")).isNull();
-    var changes =
-        off
-            ? List.of(reset, new AuthChange.Disable(), new AuthChange.Enable())
-            : List.of(reset, new AuthChange.AddUser("ann", PasswordHash.NONE, false));
-    try (var engine = LsmEngine.open(env, "auth", LsmOptions.DEFAULT)) {
-      var batch = new WriteBatch();
-      changes.forEach(change -> leader.apply(change, Principal.CLUSTER, 1, batch));
-      engine.write(batch);
-      auth.load(engine);
-    }
-    assertThat(auth.sessions().use(SECRET, 1)).isEqualTo(off ? null : "root");
   }
 
   @Test

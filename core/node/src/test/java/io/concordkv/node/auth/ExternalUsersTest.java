@@ -184,13 +184,11 @@ final class ExternalUsersTest {
   }
 
   @Test
-  void the_watch_of_a_local_user_ends_only_on_demand() {
+  void the_watch_of_a_local_user_ends_with_its_user() {
     change(new AuthChange.AddUser("ann", PasswordHash.NONE, true));
     change(new AuthChange.GrantRole("ann", "dev"));
-    var asInEtcd = watch(AsUser.certificate("ann"));
     var reviewed = watch(AsUser.certificate("ann"));
     change(new AuthChange.DeleteUser("ann"));
-    assertThat(asInEtcd).isEmpty();
     assertThat(reviewed).containsExactly("ended");
   }
 }

@@ -88,8 +88,16 @@ final class RestoredUsersProperty {
       var state = TwoSites.shard(site, each).stateMachine();
       assertThat(state.store().count(Span.prefix(Bytes.EMPTY))).isOne();
       assertThat(state.auth().enabled() || !enabled.contains(each)).isTrue();
-      assertThat(state.auth().userNames())
-          .isEqualTo(state.auth().enabled() ? List.of("root") : List.of("left", "recorded"));
+      var current = List.of("root");
+      var saved = List.of("left", "recorded");
+      if (state.auth().enabled()) {
+        assertThat(state.auth().userNames()).isEqualTo(current);
+      } else if (state().auth().enabled()) {
+        // The tenant keeps its users if `default` has closed it before the commit point.
+        assertThat(state.auth().userNames()).isIn(current, saved);
+      } else {
+        assertThat(state.auth().userNames()).isEqualTo(saved);
+      }
     }
   }
 

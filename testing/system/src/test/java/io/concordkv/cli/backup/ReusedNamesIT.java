@@ -105,7 +105,7 @@ final class ReusedNamesIT {
               team + "user add root --no-password",
               team + "user add bob --no-password",
               team + "auth enable")
-          .forEach(each -> member.ok(each.startsWith(team) ? each : ROOT + each));
+          .forEach(each -> member.ok(ROOT + each));
       assertThat(member.refused(restore(team + "--replace")))
           .contains("another owner", "the user bob", "--users=saved", "--users=target");
     }
@@ -268,7 +268,7 @@ final class ReusedNamesIT {
             "backup schedule t --upload-every=1s --yes",
             "backup status --wait=1m")) {
       assertThat(member.run(restore("--keyspace=team --as=copy --dry-run")).err())
-          .contains("Access to copy: everyone");
+          .contains("Access to copy: only the cluster's root");
       Stream.of(
               "--keyspace=team user add ann:p",
               "--keyspace=team user delete left",

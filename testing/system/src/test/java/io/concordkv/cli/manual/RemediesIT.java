@@ -230,7 +230,7 @@ final class RemediesIT {
   @Test
   @Ends("open-to-web-pages")
   void authentication_closes_the_gateway() throws IOException {
-    var doctor = new PrintedRemedies(started(1, "--bcrypt-cost=4"), ended);
+    var doctor = new PrintedRemedies(started(1, "--bcrypt-cost=4", "--cors=*"), ended);
     doctor.follow("open-to-web-pages");
     doctor.logIn(TestCluster.PASSWORD);
     doctor.awaitEnd("open-to-web-pages");

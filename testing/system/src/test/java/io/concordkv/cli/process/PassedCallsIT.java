@@ -214,7 +214,7 @@ final class PassedCallsIT {
     try (var client =
         client(options ->
             options
-                .withKeyspace("shut")
+                .withKeyspace("one")
                 .withUserOf("one", "ann", "secret")
                 .withUserOf("two", "root", "second"))) {
       client.transact(
@@ -225,9 +225,14 @@ final class PassedCallsIT {
             return true;
           });
     }
-    var commit = "'rpc':'v1.Store/Commit','selected':'shut'";
+    var commit = "'rpc':'v1.Store/Commit'";
     entry(0, "'user':'ann'", "'keyspace':'one'," + commit, "'keys':[{'key':'in-one'}]");
-    entry(0, "'user':'root'", "'keyspace':'two'," + commit, "'keys':[{'key':'in-two'}]");
+    entry(
+        0,
+        "'user':'root'",
+        "'keyspace':'two'," + commit,
+        "'selected':'one'",
+        "'keys':[{'key':'in-two'}]");
     assertThat(Stream.concat(audit(0), audit(1)))
         .noneMatch(line -> line.contains("tenant") || line.contains("secret"));
   }

@@ -35,9 +35,9 @@ final class ProductionIT {
       var ran = cluster.run("doctor --production");
       assertThat(ran.exit()).isOne();
       assertThat(ran.out())
-          .startsWith("Not ready for production: 3 passed, 10 failed, 0 could not be checked")
+          .startsWith("Not ready for production: 4 passed, 9 failed, 0 could not be checked")
           .contains("passed   memory ", "passed   web-pages ");
-      assertThat(ran.out().split("next: ", -1)).hasSize(11);
+      assertThat(ran.out().split("next: ", -1)).hasSize(10);
 
       var allButMemory =
           "--waive=Health,replicas,zones,client-tls, peer_tls,users,web-pages,compaction,quota,safeguards,backup,standby";

@@ -25,6 +25,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -65,7 +66,7 @@ final class BoundCertificatesIT {
     NODES.ok("keyspace alter a --members=n2");
     NODES.ok("keyspace alter a --transactions --root-password=tenant");
     NODES.ok("tenant create b --certificate-name=api-b");
-    NODES.ok("keyspace create open --transactions");
+    NODES.ok("keyspace create bare --transactions");
     NODES.ok("put owner cluster");
     client(0, "api-a").ok("put owner a");
     client(0, "api-b").ok("put owner b");
@@ -96,7 +97,7 @@ final class BoundCertificatesIT {
     a.ok("compact " + revision);
     var _ = client.store().commit(commit("a", member));
     assertThat(client.kv().get("committed")).isPresent();
-    for (var other : List.of("open", "default", "b")) {
+    for (var other : List.of("bare", "default", "b")) {
       assertThatThrownBy(() -> client.store().commit(commit(other, member)))
           .hasMessageContaining(CONFINED);
     }
@@ -200,12 +201,12 @@ final class BoundCertificatesIT {
   @ValueSource(ints = {0, 1})
   void no_header_host_or_login_leads_it_elsewhere(int member) {
     var a = client(member, "api-a");
-    for (var other : List.of("open", "default", "b", "unknown")) {
+    for (var other : List.of("bare", "default", "b", "unknown")) {
       assertThat(a.put(HOST, "escaped", KEYSPACE, other)).contains(CONFINED);
       assertThat(a.put(HOST, "escaped", KEYSPACE, other, "concord-passed-on", ""))
           .contains(CONFINED);
     }
-    assertThat(a.put("open.kv.example", "escaped")).contains(CONFINED);
+    assertThat(a.put("bare.kv.example", "escaped")).contains(CONFINED);
     assertThat(a.put("a.kv.example", "by-host")).isEqualTo("OK");
     assertThat(a.put(HOST, "escaped", "concord-passed-on", "")).contains("user name is empty");
     assertThat(a.put(HOST, "escaped", "grpcgateway-accept", "")).contains("user name is empty");
@@ -216,7 +217,7 @@ final class BoundCertificatesIT {
     for (var line : List.of("keyspace list", "tenant list", "member remove 1")) {
       assertThat(a.run(line).err()).as(line).contains(CONFINED);
     }
-    assertThat(client(member, "stranger").ok("--keyspace=open get escaped")).isEmpty();
+    assertThat(NODES.ok("--keyspace=bare get escaped")).isEmpty();
     assertThat(NODES.ok("get escaped")).isEmpty();
   }
 
@@ -242,8 +243,8 @@ final class BoundCertificatesIT {
       assertThat(a.request(version, "/health", "")).startsWith("200");
       assertThat(a.request(version, "/metrics", "")).startsWith("403");
       assertThat(a.request(version, "/v3/kv/range", range)).contains("user name is empty");
-      assertThat(a.request(version, "/v3/kv/range", range, KEYSPACE, "open")).contains(CONFINED);
-      assertThat(a.request(version, "/v3/kv/range?keyspace=open", range)).contains(CONFINED);
+      assertThat(a.request(version, "/v3/kv/range", range, KEYSPACE, "bare")).contains(CONFINED);
+      assertThat(a.request(version, "/v3/kv/range?keyspace=bare", range)).contains(CONFINED);
     }
     var http = HttpClient.Version.HTTP_1_1;
     var read = "{'ranges':[{'keyspace':'open','key':'aw=='}]}";
@@ -257,7 +258,7 @@ final class BoundCertificatesIT {
         .contains("\"value\":\"YQ==\"");
     var client = a.http(http);
     try {
-      assertThat(watchByWebSocket(client, member, "open").poll(60, TimeUnit.SECONDS))
+      assertThat(watchByWebSocket(client, member, "bare").poll(60, TimeUnit.SECONDS))
           .contains(CONFINED);
     } finally {
       client.shutdownNow();
@@ -266,7 +267,7 @@ final class BoundCertificatesIT {
 
   /// Returns the received messages, and then `closed`.
   private static BlockingQueue<String> watchByWebSocket(
-      HttpClient client, int member, String keyspace) {
+      HttpClient client, int member, String keyspace, String... tokens) {
     var received = new LinkedBlockingQueue<String>();
     var listener =
         new WebSocket.Listener() {
@@ -290,7 +291,9 @@ final class BoundCertificatesIT {
           }
         };
     var uri = URI.create("wss://" + NODES.address(member) + "/v3/watch?keyspace=" + keyspace);
-    var socket = client.newWebSocketBuilder().buildAsync(uri, listener).join();
+    var builder = client.newWebSocketBuilder();
+    Stream.of(tokens).forEach(token -> builder.header("Authorization", token));
+    var socket = builder.buildAsync(uri, listener).join();
     var _ = socket.sendText("{\"create_request\":{\"key\":\"aw==\"}}", true);
     return received;
   }
@@ -299,7 +302,8 @@ final class BoundCertificatesIT {
   void a_first_binding_ends_the_streams_in_other_keyspaces() throws Exception {
     var client = client(0, "late").http(HttpClient.Version.HTTP_1_1);
     try {
-      var received = watchByWebSocket(client, 0, "open");
+      var token = NODES.client().auth().login("root", TestCluster.PASSWORD);
+      var received = watchByWebSocket(client, 0, "bare", token);
       assertThat(received.poll(60, TimeUnit.SECONDS)).contains("\"created\":true");
       NODES.ok("tenant bind b --certificate-name=late");
       assertThat(received.poll(60, TimeUnit.SECONDS)).isEqualTo("closed");
@@ -336,12 +340,12 @@ final class BoundCertificatesIT {
       channels.forEach(ManagedChannel::shutdownNow);
     }
     Eventually.until(leaving::owner, error -> error.contains(BLOCKED));
-    assertThat(leaving.put(HOST, "escaped", KEYSPACE, "open")).contains(BLOCKED);
+    assertThat(leaving.put(HOST, "escaped", KEYSPACE, "bare")).contains(BLOCKED);
     assertThat(leaving.request(HttpClient.Version.HTTP_2, "/metrics", "")).startsWith("403");
     assertThat(NODES.ok("tenant list")).contains(name + ", (blocked), -", "api-a, a, root");
 
     NODES.ok("tenant unbind --forget --certificate-name=" + name);
-    assertThat(leaving.put(HOST, "forgotten", KEYSPACE, "open")).isEqualTo("OK");
+    assertThat(leaving.put(HOST, "forgotten", KEYSPACE, "bare")).contains("the keyspace is closed");
   }
 
   @Test
