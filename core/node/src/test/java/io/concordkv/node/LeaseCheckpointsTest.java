@@ -1,14 +1,13 @@
 package io.concordkv.node;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import io.concordkv.node.api.Header;
-import io.concordkv.node.api.LeaseState;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Result;
+import io.concordkv.node.api.Header;
+import io.concordkv.node.api.LeaseState;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import java.time.Duration;
@@ -17,6 +16,9 @@ import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// The remaining time of leases across restarts and elections.
 @Tag("heavy")
@@ -148,6 +150,19 @@ final class LeaseCheckpointsTest {
     run(2);
     nodes.leader().node().defaultShard().stateMachine().restartLeases();
     assertThat(remainingSeconds()).isBetween(1079L, 1115L);
+  }
+
+  @Test
+  @SuppressWarnings("deprecation")
+  void the_time_without_service_is_not_recorded() {
+    grant();
+    var state = nodes.leader().node().defaultShard().stateMachine();
+    state.obey(() -> new ConcordException(ErrorCode.NOT_PRIMARY));
+    run(2);
+    state.obey(() -> null);
+    nodes.simulation.runFor(Duration.ofSeconds(2));
+    replaceLeader();
+    assertThat(remainingSeconds()).isGreaterThan(1190);
   }
 
   @Test
