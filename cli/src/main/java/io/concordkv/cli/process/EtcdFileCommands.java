@@ -53,7 +53,7 @@ final class EtcdFileCommands {
 
   static SnapshotRestoration.Done restore(
       Path file, Path target, Bootstrap bootstrap, RestoreFlags flags) {
-    var revision = flags.revision(bootstrap.initialCluster().size());
+    var revision = flags.revision();
     try (var snapshot = open(file)) {
       if (!flags.skipsHashCheck()) {
         snapshot.verify();

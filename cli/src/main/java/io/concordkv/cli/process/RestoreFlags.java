@@ -9,13 +9,10 @@ import io.concordkv.node.RestoredRevision;
 import io.concordkv.node.shard.OmittedData;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /// The flags of `concord snapshot restore` that are no settings of a server.
-///
-/// @param chosen the revision that the flags choose, or null for the default
 record RestoreFlags(
-    @Nullable RestoredRevision chosen, boolean allowsMissingWrites, boolean skipsHashCheck) {
+    RestoredRevision revision, boolean allowsMissingWrites, boolean skipsHashCheck) {
   static final String COMPACTED = "mark-compacted";
   static final String KEEP = "keep-revision";
   static final String ALLOW_MISSING = "allow-missing-writes";
@@ -35,7 +32,8 @@ record RestoreFlags(
     } else if (!keeps && namesCompaction && !compacts) {
       throw bad("a raised revision is always compacted: use --" + KEEP + " to keep the history");
     }
-    var raised = bump == null ? null : new RestoredRevision(revisions(bump), 0);
+    var raised =
+        bump == null ? RestoredRevision.RAISED : RestoredRevision.bumpedBy(revisions(bump));
     return new RestoreFlags(
         keeps ? RestoredRevision.KEPT : raised,
         takeSwitch(flags, ALLOW_MISSING),
@@ -60,10 +58,6 @@ record RestoreFlags(
               .formatted(BUMP, text, KEEP));
     }
     return bump;
-  }
-
-  RestoredRevision revision(int founders) {
-    return chosen == null ? RestoredRevision.raised(founders, System.currentTimeMillis()) : chosen;
   }
 
   /// Fails if the snapshot has intents, unless the flags accept their loss.

@@ -1,6 +1,5 @@
 package io.concordkv.cli.process;
 
-import io.concordkv.node.maintenance.NodeSnapshots;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.FileException;
@@ -24,6 +23,7 @@ import io.concordkv.node.EtcdDirectoryImport;
 import io.concordkv.node.SnapshotRestoration;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.maintenance.NodeSnapshots;
 import io.concordkv.node.shard.OmittedData;
 import io.concordkv.storage.engine.lsm.transfer.LsmCheckpoint;
 import java.io.IOException;
@@ -60,9 +60,9 @@ public final class SnapshotFiles {
       the members with those settings and --initial-cluster-state new. If the peer URLs are unchanged,
       the token must differ from the old cluster's.
 
-      restore raises the revision by at least 1,000,000,000 and compacts the history, so that clients of
+      The new cluster raises the revision at its first start and compacts the history, so that clients of
       the old cluster reread their keys. Give all members the same options:
-        --bump-revision=N        raise it by N instead, to exceed the revision of an earlier restore
+        --bump-revision=N        raise it by exactly N instead
         --keep-revision          keep revision and history, if all clients stopped before the snapshot
         --allow-missing-writes   restore a snapshot that is known to lack acknowledged writes
       """;
@@ -242,7 +242,7 @@ public final class SnapshotFiles {
 
   private static SnapshotRestoration.Done restore(
       Path snapshot, Path target, Bootstrap bootstrap, RestoreFlags flags) {
-    var revision = flags.revision(bootstrap.initialCluster().size());
+    var revision = flags.revision();
     if (!isComplete(snapshot) && !flags.allowsMissingWrites()) {
       flags.confirmIntents(VerifiedSnapshot.read(snapshot).omitted());
     }

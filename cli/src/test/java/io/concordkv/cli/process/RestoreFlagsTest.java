@@ -18,15 +18,14 @@ final class RestoreFlagsTest {
   }
 
   @Test
-  void only_a_sole_founder_raises_the_revision_by_its_clock() {
-    assertThat(of(Map.of()).revision(3)).isEqualTo(new RestoredRevision(1_000_000_000, 0));
-    assertThat(of(Map.of()).revision(1).floor()).isGreaterThan(1_000_000_000_000_000L);
+  void the_first_leader_raises_the_revision_by_default() {
+    assertThat(of(Map.of()).revision()).isEqualTo(RestoredRevision.RAISED);
   }
 
   @Test
   void the_flags_of_etcd_choose_the_bump() {
-    assertThat(of(Map.of("bump-revision", "5", "mark-compacted", "true")).revision(1))
-        .isEqualTo(new RestoredRevision(5, 0));
+    assertThat(of(Map.of("bump-revision", "5", "mark-compacted", "true")).revision())
+        .isEqualTo(RestoredRevision.bumpedBy(5));
     assertThatThrownBy(() -> of(Map.of("bump-revision", "0")))
         .hasMessageContaining("--keep-revision");
     assertThatThrownBy(() -> of(Map.of("mark-compacted", "false")))

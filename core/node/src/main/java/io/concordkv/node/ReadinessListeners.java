@@ -19,7 +19,8 @@ final class ReadinessListeners implements ShardComponent {
   private final List<LongConsumer> leaderObservers = new ArrayList<>();
   private long leader;
 
-  /// @param published whether this member has published itself, if it has to
+  /// @param published whether this member has published itself, if it has to, and has applied a due
+  ///   [FirstRevisionBump]
   ReadinessListeners(MemberType first, BooleanSupplier published) {
     this.published = published;
     memberType = first;

@@ -81,7 +81,7 @@ final class ShardAssembly {
       ShardEvents.Observer observer) {
 
     var identity = node.identity();
-    readiness = new ReadinessListeners(site.firstType(), this::isPublished);
+    readiness = new ReadinessListeners(site.firstType(), this::mayBeReady);
     events = new ShardEvents(env.loop(), site, identity, readiness, observer);
     var start = new SnapshotMark(LogPosition.START, site.first().next());
     var stored = StoredShard.open(env, config, node, site, engine, start, events);
@@ -179,7 +179,7 @@ final class ShardAssembly {
     components.add(List.of(leadershipTransfer, repair, readiness));
     journal = new JournalKeeper(context, quota, repair::stateDamaged);
     conditions = new ShardConditions(context, node.disk());
-    components.add(List.of(journal, conditions, retention));
+    components.add(List.of(journal, conditions, retention, new FirstRevisionBump(context)));
     events.connect(context, components, repair::stateDamaged);
   }
 
@@ -225,8 +225,8 @@ final class ShardAssembly {
         readiness::isWitness);
   }
 
-  private boolean isPublished() {
-    return members.maintenance().isPublished();
+  private boolean mayBeReady() {
+    return members.maintenance().isPublished() && !context.state().journal().awaitsFirstBump();
   }
 
   /// The present name of a keyspace; after its drop, one in which no role has a permission.

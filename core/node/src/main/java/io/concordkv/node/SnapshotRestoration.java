@@ -1,18 +1,19 @@
 package io.concordkv.node;
 
-import io.concordkv.storage.engine.WriteBatch;
-import io.concordkv.mvcc.store.KeyspaceImport;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
+import io.concordkv.mvcc.store.KeyspaceImport;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.journal.ShardJournal;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.shard.OmittedData;
 import io.concordkv.node.table.MembershipReset;
 import io.concordkv.raft.SnapshotMark;
 import io.concordkv.replica.ReplicaHost;
+import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.storage.engine.lsm.LsmEngine;
 import io.concordkv.storage.engine.lsm.transfer.LsmCheckpoint;
 import io.concordkv.transport.SilentTransport;
@@ -69,7 +70,11 @@ public final class SnapshotRestoration {
     var mark = MembershipReset.refound(env.clock(), engine, identity.first(), leaseTimes);
     if (!revision.isKept()) {
       var batch = new WriteBatch();
-      KeyspaceImport.bump(engine, config.mvcc(), revision::after, batch);
+      if (revision.raisedByLeader()) {
+        ShardJournal.requireFirstBump(engine, batch);
+      } else {
+        KeyspaceImport.bump(engine, config.mvcc(), saved -> saved + revision.bump(), batch);
+      }
       engine.write(batch.mark(mark.last().index()));
     }
     var done = new Done(identity.cluster(), identity.member(), mark.last().index(), omitted);

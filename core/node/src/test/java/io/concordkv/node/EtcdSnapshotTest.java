@@ -1,6 +1,5 @@
 package io.concordkv.node;
 
-import io.concordkv.node.maintenance.SnapshotScope;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -24,6 +23,7 @@ import io.concordkv.node.auth.RolePermission;
 import io.concordkv.node.etcdfile.EtcdExport;
 import io.concordkv.node.etcdfile.EtcdSnapshotFile;
 import io.concordkv.node.maintenance.EtcdSnapshots;
+import io.concordkv.node.maintenance.SnapshotScope;
 import io.concordkv.node.shard.OmittedData;
 import io.concordkv.node.table.Member;
 import io.concordkv.testkit.SimEnv;
@@ -117,7 +117,7 @@ public final class EtcdSnapshotTest {
                 NodeConfig.DEFAULT,
                 bootstrap,
                 snapshot,
-                new RestoredRevision(revisionBump, 0),
+                RestoredRevision.bumpedBy(revisionBump),
                 done::add));
     assertThat(simulation.runUntil(() -> !done.isEmpty(), PATIENCE)).isTrue();
     snapshot.close();

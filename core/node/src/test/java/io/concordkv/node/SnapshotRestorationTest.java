@@ -68,7 +68,7 @@ final class SnapshotRestorationTest {
                   env,
                   NodeConfig.DEFAULT,
                   bootstrap,
-                  RestoredRevision.raised(3, Integer.MAX_VALUE + (long) name.hashCode()),
+                  RestoredRevision.RAISED,
                   each -> done.put(name, each)));
     }
     assertThat(simulation.runUntil(() -> done.size() == 3, PATIENCE)).isTrue();
@@ -158,7 +158,7 @@ final class SnapshotRestorationTest {
     assertThat(answers).containsExactly("UNHEALTHY");
   }
 
-  private static void copy(FileSystem from, String source, FileSystem to, String target) {
+  static void copy(FileSystem from, String source, FileSystem to, String target) {
     to.createDirectories(target);
     for (var name : from.list(source)) {
       try (var file = from.open(source + "/" + name, FileSystem.Mode.READ);

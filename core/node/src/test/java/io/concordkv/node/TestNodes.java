@@ -161,6 +161,9 @@ public final class TestNodes {
     }
   }
 
+  /// The cluster token with which [#start] opens a member.
+  String token = "t";
+
   private TestNodes(NodeConfig config) {
     this.config = config;
     simulation = new Simulation(7).withoutFaultSites();
@@ -207,7 +210,7 @@ public final class TestNodes {
   public One start(String name) {
     var cluster = new TreeMap<>(founders);
     boolean founding = cluster.putIfAbsent(name, List.of(url(name))) != null;
-    return open(name, new Bootstrap(name, "t", cluster, clients(name), founding, null));
+    return open(name, new Bootstrap(name, token, cluster, clients(name), founding, null));
   }
 
   /// Starts a node that was added, as `asked` knows the cluster.

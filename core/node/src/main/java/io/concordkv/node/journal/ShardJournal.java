@@ -111,6 +111,20 @@ public final class ShardJournal {
     return role;
   }
 
+  /// Makes the state of a restored snapshot a standby of no job, until its first leader promotes
+  /// it.
+  public static void requireFirstBump(Engine engine, WriteBatch batch) {
+    var stored = new ShardJournal();
+    stored.load(engine);
+    stored.setRole(ShardRole.STANDBY, 0, batch);
+    stored.save(batch);
+  }
+
+  /// Whether the shard is in the state of [#requireFirstBump]. Each job has a positive stamp.
+  public boolean awaitsFirstBump() {
+    return role == ShardRole.STANDBY && stamp == 0;
+  }
+
   /// The highest stamp of a command for the role or the staged items.
   public long stamp() {
     return stamp;

@@ -270,8 +270,10 @@ final class CopyHandler implements BatchHandler<ApplyBatch.Copy> {
 
   private void setRole(JournalCommand.SetRole set, WriteBatch rows) {
     var before = journal.role();
+    // A restored snapshot keeps its keys, so the copy of a shadow must stay closed.
+    boolean keepsKeys = journal.awaitsFirstBump();
     journal.setRole(set.role(), set.stamp(), rows);
-    if ((before == ShardRole.STANDBY) != (set.role() == ShardRole.STANDBY)) {
+    if (!keepsKeys && (before == ShardRole.STANDBY) != (set.role() == ShardRole.STANDBY)) {
       // The transaction records name shards of the other cluster, and no intent needs them.
       shard.transactions().removeRecords(rows);
       // A restore or another cluster replaces the keys that followed etcd.
