@@ -36,7 +36,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Keyspaces in a cluster that gets its users later, or never.
 final class LateUsersIT {
-  private static final String REFUSED = ".*(is closed|user name is empty|stopped|login of this stream).*";
+  private static final String REFUSED =
+      ".*(is closed|user name is empty|stopped|login of this stream).*";
 
   @Test
   void without_users_in_the_cluster_nobody_saves_or_resets_a_keyspace_with_users(

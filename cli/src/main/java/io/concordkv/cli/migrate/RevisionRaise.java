@@ -1,23 +1,22 @@
 package io.concordkv.cli.migrate;
 
-import io.concordkv.cli.source.MigrationLog;
-import io.concordkv.node.command.ShadowMode;
-import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.outcome.CommandFailure;
-import io.concordkv.cli.outcome.ServerErrors;
-import org.jspecify.annotations.Nullable;
-import io.concordkv.proto.etcdserverpb.RangeRequest;
-import io.concordkv.proto.etcdserverpb.CompactionRequest;
-import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
-import io.concordkv.proto.etcdserverpb.PutResponse;
-import io.concordkv.proto.etcdserverpb.PutRequest;
 import com.google.protobuf.ByteString;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.cli.outcome.CommandFailure;
+import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.cli.outcome.ServerErrors;
+import io.concordkv.cli.source.MigrationLog;
 import io.concordkv.client.ClientException;
 import io.concordkv.node.command.ShadowCommand;
+import io.concordkv.node.command.ShadowMode;
 import io.concordkv.node.journal.ShardJournal;
+import io.concordkv.proto.etcdserverpb.CompactionRequest;
+import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
+import io.concordkv.proto.etcdserverpb.PutRequest;
+import io.concordkv.proto.etcdserverpb.PutResponse;
+import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.v1.ShadowReport;
 import io.concordkv.proto.v1.ShadowStatus;
 import java.util.ArrayList;
@@ -25,6 +24,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
 
 /// Raises the revision of the target above that of the source, and compacts to it.
 ///

@@ -1,6 +1,5 @@
 package io.concordkv.cli.shadow;
 
-import io.concordkv.shadow.ShadowReports;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.cli.source.EtcdCluster;
 import io.concordkv.cli.source.UserListing;
@@ -10,6 +9,7 @@ import io.concordkv.proto.v1.ShadowReport.Phase;
 import io.concordkv.proto.v1.ShadowStatus;
 import io.concordkv.shadow.EtcdAccess;
 import io.concordkv.shadow.ShadowOperator;
+import io.concordkv.shadow.ShadowReports;
 import java.util.List;
 import java.util.Set;
 import picocli.CommandLine.Command;

@@ -1,6 +1,5 @@
 package io.concordkv.node;
 
-import io.concordkv.node.maintenance.SnapshotScope;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.Bytes;
@@ -24,6 +23,7 @@ import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.command.Alarm;
+import io.concordkv.node.maintenance.SnapshotScope;
 import io.concordkv.storage.engine.lsm.options.LsmOptions;
 import io.concordkv.storage.wal.WalOptions;
 import io.concordkv.testkit.Simulation;

@@ -1,11 +1,9 @@
 package io.concordkv.tls;
 
-import java.security.spec.PSSParameterSpec;
-import java.security.AlgorithmParameters;
-import java.io.IOException;
-import java.util.regex.Pattern;
 import static io.concordkv.tls.CertificateNames.describe;
 
+import java.io.IOException;
+import java.security.AlgorithmParameters;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertPathValidator;
 import java.security.cert.CertPathValidatorException;
@@ -17,10 +15,12 @@ import java.security.cert.TrustAnchor;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.DSAPublicKey;
 import java.security.interfaces.RSAPublicKey;
+import java.security.spec.PSSParameterSpec;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /// The rules for the certificates of a path.
 ///

@@ -1,18 +1,18 @@
 package io.concordkv.server.rpc;
 
-import io.concordkv.server.keyspace.SelectedKeyspace;
-import io.concordkv.node.maintenance.SnapshotScope;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.EtcdStore;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.maintenance.EtcdSnapshots;
+import io.concordkv.node.maintenance.SnapshotScope;
 import io.concordkv.proto.etcdserverpb.SnapshotRequest;
 import io.concordkv.proto.etcdserverpb.SnapshotResponse;
 import io.concordkv.server.call.LongCall;
 import io.concordkv.server.call.OpenStreams;
 import io.concordkv.server.call.ReceivedMessage;
+import io.concordkv.server.keyspace.SelectedKeyspace;
 import io.concordkv.server.wire.ApiLevel;
 import io.concordkv.server.wire.ByteStrings;
 import io.concordkv.server.wire.ErrorStatuses;

@@ -1,6 +1,5 @@
 package io.concordkv.server.rpc;
 
-import io.concordkv.server.keyspace.SelectedKeyspace;
 import static io.concordkv.server.auth.CallPermission.ROOT;
 import static io.concordkv.server.spec.MethodScope.CLUSTER;
 import static io.concordkv.server.spec.ServingMembers.WITH_DATA;
@@ -12,6 +11,7 @@ import io.concordkv.proto.v1.SaveSnapshotResponse;
 import io.concordkv.proto.v1.SnapshotsGrpc;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.keyspace.SelectedKeyspace;
 import io.concordkv.server.spec.MethodSpec;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;

@@ -1,6 +1,7 @@
 package io.concordkv.server.recorded;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;

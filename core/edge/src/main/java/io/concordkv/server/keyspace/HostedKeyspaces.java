@@ -1,6 +1,5 @@
 package io.concordkv.server.keyspace;
 
-import io.concordkv.node.journal.PairRole;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Span;
@@ -17,6 +16,7 @@ import io.concordkv.node.cluster.ShardRouter;
 import io.concordkv.node.cluster.SplitPlans;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.cut.ConsistentCuts;
+import io.concordkv.node.journal.PairRole;
 import io.concordkv.server.auth.TokenKeyspace;
 import io.concordkv.server.forward.ReplicaChoice;
 import io.concordkv.server.metrics.MetricSamples;

@@ -1,13 +1,12 @@
 package io.concordkv.node.journal;
 
-import org.jspecify.annotations.Nullable;
-import io.concordkv.node.cluster.ShardMap;
-import io.concordkv.node.cluster.PortableKeyspace;
 import io.concordkv.backup.journal.ClusterCatalog;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
+import io.concordkv.node.cluster.PortableKeyspace;
+import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardMapUpdate.Row;
 import io.concordkv.node.command.UpdateCopies;
 import io.concordkv.storage.engine.Engine;
@@ -22,6 +21,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /// The rows of the default shard about copies: the readers of this cluster, the copy that it
 /// receives, and its role as primary or standby. On the loop.

@@ -1,6 +1,5 @@
 package io.concordkv.node.leases;
 
-import io.concordkv.node.requests.ShardContext;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
@@ -17,6 +16,7 @@ import io.concordkv.node.requests.NodeFrames;
 import io.concordkv.node.requests.NodeFrames.Ask;
 import io.concordkv.node.requests.NodeFrames.Question;
 import io.concordkv.node.requests.ShardComponent;
+import io.concordkv.node.requests.ShardContext;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.replica.Replica;
 import io.concordkv.transport.Frame;

@@ -1,11 +1,11 @@
 package io.concordkv.node.maintenance;
 
-import io.concordkv.base.env.FileSystem;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileException;
+import io.concordkv.base.env.FileSystem;
 import io.concordkv.base.env.Workers.Lane;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.requests.ShardComponent;

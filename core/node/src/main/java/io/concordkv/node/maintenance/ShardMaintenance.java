@@ -1,7 +1,7 @@
 package io.concordkv.node.maintenance;
 
-import io.concordkv.node.requests.KeyspaceReads;
 import io.concordkv.node.requests.CompactionWaiters;
+import io.concordkv.node.requests.KeyspaceReads;
 import io.concordkv.node.requests.ShardComponent;
 import io.concordkv.node.requests.ShardContext;
 import io.concordkv.replica.ReplicaHost;

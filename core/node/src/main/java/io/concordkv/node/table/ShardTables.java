@@ -1,6 +1,5 @@
 package io.concordkv.node.table;
 
-import io.concordkv.node.auth.Principal;
 import io.concordkv.backup.journal.SourceIdentity;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.InvariantError;
@@ -8,6 +7,7 @@ import io.concordkv.base.env.Clock;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.node.auth.AuthChange;
 import io.concordkv.node.auth.AuthStore;
+import io.concordkv.node.auth.Principal;
 import io.concordkv.node.auth.UserSessions;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.ShardMap;

@@ -1,9 +1,5 @@
 package io.concordkv.node.shadow;
 
-import io.concordkv.node.api.Caller;
-import io.concordkv.mvcc.watch.WatchRequest;
-import io.concordkv.mvcc.watch.WatchSink;
-import io.concordkv.mvcc.watch.WatchAnswer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -19,9 +15,13 @@ import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.Span;
 import io.concordkv.mvcc.lease.StoredLease;
+import io.concordkv.mvcc.watch.WatchAnswer;
+import io.concordkv.mvcc.watch.WatchRequest;
+import io.concordkv.mvcc.watch.WatchSink;
 import io.concordkv.node.HostedShard;
 import io.concordkv.node.TestNodes;
 import io.concordkv.node.api.Answer;
+import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.ComparisonRules;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;

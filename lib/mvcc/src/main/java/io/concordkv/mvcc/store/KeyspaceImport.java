@@ -1,7 +1,5 @@
 package io.concordkv.mvcc.store;
 
-import java.util.function.LongUnaryOperator;
-import io.concordkv.storage.engine.Engine;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
 import io.concordkv.base.CorruptionError;
@@ -14,11 +12,13 @@ import io.concordkv.mvcc.lease.LeaseTable;
 import io.concordkv.mvcc.lease.StoredLease;
 import io.concordkv.mvcc.store.KeyspaceFormat.Meta;
 import io.concordkv.mvcc.store.KeyspaceFormat.Version;
+import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.View;
 import io.concordkv.storage.engine.WriteBatch;
 import java.util.List;
 import java.util.TreeSet;
+import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 

@@ -1,7 +1,5 @@
 package io.concordkv.mvcc.watch;
 
-import org.jspecify.annotations.Nullable;
-import java.util.function.Supplier;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryUse;
@@ -17,7 +15,9 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /// All watches of a keyspace.
 ///

@@ -1,7 +1,5 @@
 package io.concordkv.sim.operator;
 
-import java.util.Set;
-import java.util.Map;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.InvariantError;
 import io.concordkv.node.api.BackgroundLimits;
@@ -15,6 +13,8 @@ import io.concordkv.sim.violation.Violation;
 import io.concordkv.testkit.Simulation;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;

@@ -1,6 +1,5 @@
 package io.concordkv.sim.snapshot;
 
-import io.concordkv.node.RestoredRevision;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
@@ -15,6 +14,7 @@ import io.concordkv.mvcc.watch.WatchAnswer;
 import io.concordkv.mvcc.watch.WatchRequest;
 import io.concordkv.mvcc.watch.WatchSink;
 import io.concordkv.node.Node;
+import io.concordkv.node.RestoredRevision;
 import io.concordkv.node.SnapshotRestoration;
 import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.Bootstrap;

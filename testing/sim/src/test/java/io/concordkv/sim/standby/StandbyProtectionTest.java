@@ -13,8 +13,8 @@ import io.concordkv.node.journal.PairState;
 import io.concordkv.node.standby.Standby;
 import io.concordkv.node.standby.Standby.Consent;
 import io.concordkv.testkit.SimEncryption;
-import java.util.Set;
 import java.time.Duration;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class StandbyProtectionTest {

@@ -1,14 +1,11 @@
 package io.concordkv.cli.migrate;
 
-import io.concordkv.node.command.ShadowMode;
-import io.concordkv.proto.v1.ShadowReport;
-import io.concordkv.node.command.ShadowCommand;
-import io.concordkv.base.Bytes;
-import io.concordkv.base.ByteWriter;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.base.ByteWriter;
+import io.concordkv.base.Bytes;
 import io.concordkv.cli.LocalCommand;
 import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.TestCluster;
@@ -19,6 +16,8 @@ import io.concordkv.cli.source.KeySpan;
 import io.concordkv.cli.source.MigrationLog;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
+import io.concordkv.node.command.ShadowCommand;
+import io.concordkv.node.command.ShadowMode;
 import io.concordkv.proto.authpb.Permission;
 import io.concordkv.proto.etcdserverpb.CompactionRequest;
 import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
@@ -28,6 +27,7 @@ import io.concordkv.proto.etcdserverpb.RequestOp;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.proto.v1.KeyspaceSettings;
+import io.concordkv.proto.v1.ShadowReport;
 import io.concordkv.transport.LoopbackPorts;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;

@@ -1,16 +1,6 @@
 package io.concordkv.cli.restoration;
 
-import io.concordkv.proto.etcdserverpb.SnapshotRequest;
-import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
-import io.grpc.InsecureChannelCredentials;
-import io.grpc.Grpc;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.net.InetAddress;
-import java.net.Socket;
 import static java.nio.charset.StandardCharsets.UTF_8;
-import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.cli.LocalCommand;
@@ -18,19 +8,29 @@ import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.cli.programs.Ran;
 import io.concordkv.cli.programs.ServerUnderTest;
+import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
+import io.concordkv.proto.etcdserverpb.SnapshotRequest;
 import io.concordkv.transport.LoopbackPorts;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Snapshots of a cluster with keyspaces, restored as the manuals of etcd and Kubernetes say.
 final class RestorationIT {

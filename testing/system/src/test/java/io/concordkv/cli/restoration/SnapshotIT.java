@@ -1,13 +1,13 @@
 package io.concordkv.cli.restoration;
 
-import io.concordkv.proto.etcdserverpb.RangeRequest;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.cli.programs.Ran;
 import io.concordkv.cli.programs.ServerUnderTest;
 import io.concordkv.client.ConcordClient;
+import io.concordkv.proto.etcdserverpb.RangeRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
