@@ -15,7 +15,10 @@ public record Endpoint(String host, int port, String text) {
   /// etcdctl. Any host name is accepted, even with underscores.
   ///
   /// @throws IllegalArgumentException if the host is missing or the port is invalid
-  public static Endpoint parse(String text) {
+  public static Endpoint parse(String given) {
+    // Errors and logs show the text, so it must not have a password.
+    var text =
+        scheme(given).startsWith("unix") ? given : given.replaceFirst("^([^/]*://)?[^/?#]*@", "$1");
     var url = text.strip();
     int mark = url.indexOf("://");
     var scheme = scheme(url);
@@ -33,7 +36,6 @@ public record Endpoint(String host, int port, String text) {
               "endpoint \"" + text + "\" does not begin with http:// or https://");
     }
     var place = url.substring(mark < 0 ? 0 : mark + 3).replaceFirst("[/?#].*", "");
-    place = place.substring(place.lastIndexOf('@') + 1);
     int colon = place.lastIndexOf(':');
     boolean bare = !place.startsWith("[") && place.indexOf(':') < colon;
     boolean portGiven = colon > place.lastIndexOf(']') && !bare;

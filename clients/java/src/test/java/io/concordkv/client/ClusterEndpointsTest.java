@@ -53,6 +53,14 @@ class ClusterEndpointsTest {
   }
 
   @Test
+  void an_endpoint_keeps_no_password() {
+    assertThat(Endpoint.parse("https://ann:p@ss@a.example:1/x@y"))
+        .isEqualTo(new Endpoint("a.example", 1, "https://a.example:1/x@y"));
+    assertThat(Endpoint.parse("ann:secret@a.example").text()).isEqualTo("a.example");
+    assertThat(Endpoint.parse("unix:///run/a@b").host()).isEqualTo("/run/a@b");
+  }
+
+  @Test
   void random_changes_rotate_the_endpoints_as_a_ring() {
     var urls = List.of("http://a.example:1", "http://b.example:1", "http://c.example:1");
     for (int seed = 1; seed <= 50; seed++) {

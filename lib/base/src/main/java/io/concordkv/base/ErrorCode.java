@@ -144,9 +144,8 @@ public enum ErrorCode {
       Kind.RESOURCE_EXHAUSTED,
       "concordkv: the member's disk has no room for the snapshot, and nothing is left of it: make"
           + " room, then save it again"),
-  SNAPSHOT_FAILED(
-      Kind.FAILED_PRECONDITION,
-      "concordkv: the snapshot cannot be written: correct the cause, then save it again"),
+  /// The message includes the cause. Correct it, and save again.
+  SNAPSHOT_FAILED(Kind.FAILED_PRECONDITION, "concordkv: cannot save the snapshot"),
   /// The message includes the cause. Correct it, and repeat the command.
   BACKUP_FAILED(Kind.FAILED_PRECONDITION, "concordkv: the backup is not possible"),
   SCHEDULE_NOT_FOUND(

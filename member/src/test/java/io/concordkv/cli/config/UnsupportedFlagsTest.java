@@ -72,6 +72,14 @@ final class UnsupportedFlagsTest {
     assertThat(notes(flag)).isEmpty();
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"--initial-advertise-peer-urls", "--listen-client-urls", "--discovery"})
+  void an_error_shows_no_password_of_a_url(String flag) {
+    assertThatThrownBy(() -> notes(flag + "=http://ann:secret@127.0.0.1:1/x"))
+        .hasMessageContaining("http://127.0.0.1:1/x")
+        .hasMessageNotContaining("secret");
+  }
+
   @Test
   void tuning_flags_are_accepted_with_a_note() {
     assertThat(notes("--backend-batch-limit=5", "--unsafe-no-fsync"))

@@ -31,7 +31,7 @@ record SnapshotAdmission(ShardStateMachine shard, LinearizableReads reads, Keysp
           failure(
               "the cluster has several keyspaces, but a snapshot holds only one. Save all with"
                   + " `concord backup save`, or select one, as in"
-                  + " `concord --keyspace=default snapshot save`"));
+                  + " `concord --keyspace=default snapshot save FILE`"));
     }
   }
 
