@@ -15,6 +15,7 @@ import io.concordkv.proto.etcdserverpb.AuthUserGrantRoleRequest;
 import io.concordkv.proto.etcdserverpb.AuthenticateRequest;
 import io.concordkv.proto.etcdserverpb.CompactionRequest;
 import io.concordkv.proto.etcdserverpb.Compare;
+import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.LeaseGrantRequest;
 import io.concordkv.proto.etcdserverpb.LeaseGrpc;
@@ -273,6 +274,25 @@ final class ShardedKeyspaceIT {
             .setRevision(2)
             .build();
     assertThat(kv(to).range(scan).getCount()).isEqualTo(10);
+  }
+
+  @Test
+  void a_repeated_deletion_says_that_all_shards_have_applied_it() {
+    create("emptied", 3, Partitioning.Input.KEY);
+    var to = in("emptied");
+    var keyed = with("idempotency-key", "once", to);
+    var delete =
+        DeleteRangeRequest.newBuilder().setKey(ALL).setRangeEnd(ALL).setPrevKv(true).build();
+    for (int i = 0; i < 9; i++) {
+      var _ = kv(to).put(put("k" + i, "v"));
+    }
+    assertThat(kv(keyed).deleteRange(delete).getDeleted()).isEqualTo(9);
+    var compact = CompactKeyspaceRequest.newBuilder().setName("emptied").build();
+    var _ = KeyspacesGrpc.newBlockingStub(channel).compact(compact);
+
+    assertThatThrownBy(() -> kv(keyed).deleteRange(delete))
+        .hasMessageContaining("the write was applied")
+        .hasMessageNotContaining("repeat the call");
   }
 
   @Test

@@ -28,14 +28,18 @@ final class CallProgress extends ClientStreamTracer.Factory {
   }
 
   /// Returns the status for the client. If the call was not sent, for example after a failed TLS
-  /// handshake, the status says so, and the reason is logged.
+  /// handshake, the status says so, and the reason is logged. A sent call without a status of the
+  /// other member is `UNAVAILABLE` with a cause, which marks a lost connection.
   Status explain(Status failure, String address) {
     var code = failure.getCode();
-    if (sent && !responded && failure.getCause() == null) {
-      // A cause marks a lost connection, but gRPC gives none after a failed keepalive.
-      return failure.withCause(failure.asException());
-    } else if (sent || code == Status.Code.CANCELLED || code == Status.Code.DEADLINE_EXCEEDED) {
+    if (responded || code == Status.Code.CANCELLED || code == Status.Code.DEADLINE_EXCEEDED) {
       return failure;
+    } else if (sent) {
+      // gRPC makes up a status from the code of RST_STREAM or GOAWAY, which can look like a
+      // refusal.
+      return Status.UNAVAILABLE
+          .withDescription(failure.getDescription())
+          .withCause(failure.asException());
     }
     var cause = failure.getCause();
     var reason = cause == null ? failure.getDescription() : TlsFailure.reason(cause);

@@ -4,54 +4,56 @@ import com.google.protobuf.ByteString;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
 import io.concordkv.proto.etcdserverpb.DeleteRangeResponse;
-import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.server.memory.AssembledAnswer;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import io.grpc.StatusException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 
-/// Deletes a range in several shards at once. The deletion is atomic in each shard only. After an
-/// error, some shards may have deleted their keys. With an idempotency key, a repetition reaches
-/// only the others.
-public final class MergedDelete {
+/// Deletes a range in several shards at once. The deletion is atomic in each shard only.
+///
+/// | the shards | the call |
+/// |---|---|
+/// | all apply it, but a response is missing | `RESPONSE_LOST` or `ANSWER_LEFT_OUT` |
+/// | all reject it | that rejection |
+/// | any other failure | `PARTLY_DELETED`. With its key, a repetition reaches only the other shards |
+final class MergedDelete {
   private static final Comparator<KeyValue> BY_KEY =
       Comparator.comparing(KeyValue::getKey, ByteString.unsignedLexicographicalComparator());
 
   /// These errors say all about the outcome, and a repetition of the call would not help.
   private static final Set<ErrorCode> OF_THE_KEY =
-      Set.of(
-          ErrorCode.INVALID_IDEMPOTENCY_KEY,
-          ErrorCode.IDEMPOTENCY_KEY_REUSED,
-          ErrorCode.UPGRADE_NOT_FINALIZED,
-          ErrorCode.OUTCOME_FORGOTTEN);
+      EnumSet.of(ErrorCode.IDEMPOTENCY_KEY_REUSED, ErrorCode.OUTCOME_FORGOTTEN);
+
+  /// After these errors, a shard has deleted its keys.
+  private static final Set<ErrorCode> APPLIED =
+      EnumSet.of(ErrorCode.RESPONSE_LOST, ErrorCode.ANSWER_LEFT_OUT);
+
+  /// After these statuses, a shard may still delete its keys.
+  private static final Set<Status.Code> UNCLEAR =
+      EnumSet.of(
+          Status.Code.UNAVAILABLE,
+          Status.Code.CANCELLED,
+          Status.Code.UNKNOWN,
+          Status.Code.INTERNAL,
+          Status.Code.DEADLINE_EXCEEDED);
+
+  /// The errors of the shards that have deleted their keys without a response.
+  private final List<Status> applied = new ArrayList<>();
+
+  private final List<Status> rejections = new ArrayList<>();
 
   private MergedDelete() {}
 
-  /// With a budget of its own, for the whole heap. Blocks.
-  ///
-  /// @deprecated use the overload with an [AssembledAnswer]
-  @Deprecated
-  public static DeleteRangeResponse run(
-      ShardRequests requests, List<Long> shards, DeleteRangeRequest request)
-      throws StatusException {
-    try (var memory = AssembledAnswer.ofHeap()) {
-      return run(requests, shards, request, memory);
-    }
-  }
-
   /// Blocks, so use it on a virtual thread.
-  public static DeleteRangeResponse run(
-      ShardRequests requests, List<Long> shards, DeleteRangeRequest request, AssembledAnswer memory)
-      throws StatusException {
-    return run(requests, shards, KVGrpc.getDeleteRangeMethod(), request, memory);
-  }
-
+  ///
   /// @param method the one that the client has called
   static DeleteRangeResponse run(
       ShardRequests requests,
@@ -60,18 +62,20 @@ public final class MergedDelete {
       DeleteRangeRequest request,
       AssembledAnswer memory)
       throws StatusException {
+    var failures = new MergedDelete();
     List<DeleteRangeResponse> answers;
     try {
-      answers = requests.each(shards, method, request, memory);
+      answers = requests.each(shards, method, request, memory, failures::note);
     } catch (StatusException e) {
-      var status = e.getStatus();
-      var code = ErrorStatuses.codeOf(status);
-      if (code != null && OF_THE_KEY.contains(code)) {
-        throw e;
-      }
-      throw status
-          .withDescription(status.getDescription() + ErrorCode.PARTLY_DELETED.message())
-          .asException();
+      throw OF_THE_KEY.contains(ErrorStatuses.codeOf(e.getStatus())) ? e : partly(e.getStatus());
+    }
+    if (!failures.rejections.isEmpty()) {
+      var rejection = failures.rejections.getFirst();
+      throw answers.isEmpty() && failures.applied.isEmpty()
+          ? rejection.asException()
+          : partly(rejection);
+    } else if (!failures.applied.isEmpty()) {
+      throw failures.applied.getFirst().asException();
     }
     var previous = new ArrayList<KeyValue>();
     answers.forEach(answer -> previous.addAll(answer.getPrevKvsList()));
@@ -81,5 +85,26 @@ public final class MergedDelete {
         .setDeleted(answers.stream().mapToLong(DeleteRangeResponse::getDeleted).sum())
         .addAllPrevKvs(previous)
         .build();
+  }
+
+  /// Keeps the failure of a shard, or throws it if the other shards cannot change the result.
+  private void note(StatusException failure) throws StatusException {
+    var status = failure.getStatus();
+    var code = ErrorStatuses.codeOf(status);
+    if (failure instanceof ShardRequests.ResponseDropped) {
+      applied.add(ErrorStatuses.of(ErrorCode.ANSWER_LEFT_OUT));
+    } else if (APPLIED.contains(code)) {
+      applied.add(status);
+    } else if (OF_THE_KEY.contains(code) || UNCLEAR.contains(status.getCode())) {
+      throw failure;
+    } else {
+      rejections.add(status);
+    }
+  }
+
+  private static StatusException partly(Status ofShard) {
+    return ofShard
+        .withDescription(ofShard.getDescription() + ErrorCode.PARTLY_DELETED.message())
+        .asException();
   }
 }

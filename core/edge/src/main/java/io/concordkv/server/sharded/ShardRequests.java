@@ -46,6 +46,18 @@ public final class ShardRequests {
   private final CallGroup calls = new CallGroup(Context.current());
   private final @Nullable Deadline deadline = Context.current().getDeadline();
 
+  /// A shard has executed its request, but this member has no memory for the response.
+  static final class ResponseDropped extends StatusException {
+    private ResponseDropped(Status lack) {
+      super(lack);
+    }
+  }
+
+  /// Takes the failure of one shard. The other requests continue unless it throws.
+  interface ShardFailures {
+    void note(StatusException failure) throws StatusException;
+  }
+
   /// The open request of a shard. Its methods block, so use them on a virtual thread.
   public static final class Answers<A> implements AutoCloseable {
     private final MethodDescriptor<?, A> method;
@@ -66,7 +78,7 @@ public final class ShardRequests {
         try {
           part.keep(next);
         } catch (ConcordException e) {
-          throw ErrorStatuses.of(e).asException();
+          throw new ResponseDropped(ErrorStatuses.of(e));
         }
       }
       return next;
@@ -233,6 +245,25 @@ public final class ShardRequests {
   <A> List<A> each(
       List<Long> shards, MethodDescriptor<?, A> method, MessageLite request, AssembledAnswer memory)
       throws StatusException {
+    return each(
+        shards,
+        method,
+        request,
+        memory,
+        failure -> {
+          throw failure;
+        });
+  }
+
+  /// As [#each(List, MethodDescriptor, MessageLite, AssembledAnswer)], without the answers of the
+  /// shards whose failures `failures` has taken.
+  <A> List<A> each(
+      List<Long> shards,
+      MethodDescriptor<?, A> method,
+      MessageLite request,
+      AssembledAnswer memory,
+      ShardFailures failures)
+      throws StatusException {
     var answers = new ArrayList<A>();
     var retries = new SplitRetries(this);
     var left = shards;
@@ -243,7 +274,8 @@ public final class ShardRequests {
               method,
               request,
               memory,
-              answers);
+              answers,
+              failures);
       if (refused.isEmpty()) {
         return answers;
       }
@@ -258,7 +290,8 @@ public final class ShardRequests {
       MethodDescriptor<?, A> method,
       MessageLite request,
       AssembledAnswer memory,
-      List<A> answers)
+      List<A> answers,
+      ShardFailures failures)
       throws StatusException {
     var sent = new LinkedHashMap<Long, Answers<A>>();
     var refused = new LinkedHashMap<Long, Status>();
@@ -267,10 +300,11 @@ public final class ShardRequests {
         noteRefusal(
             shard,
             refused,
+            failures,
             () -> sent.put(shard, start(shard, method, request, memory.part())) == null);
       }
       for (var each : sent.entrySet()) {
-        noteRefusal(each.getKey(), refused, () -> answers.add(each.getValue().next()));
+        noteRefusal(each.getKey(), refused, failures, () -> answers.add(each.getValue().next()));
       }
       return refused;
     } finally {
@@ -278,15 +312,17 @@ public final class ShardRequests {
     }
   }
 
-  private static void noteRefusal(long shard, Map<Long, Status> refused, Attempt<Boolean> attempt)
+  private static void noteRefusal(
+      long shard, Map<Long, Status> refused, ShardFailures failures, Attempt<Boolean> attempt)
       throws StatusException {
     try {
       var _ = attempt.run();
     } catch (StatusException e) {
-      if (!SplitRetries.isRefusal(e.getStatus())) {
-        throw e;
+      if (SplitRetries.isRefusal(e.getStatus())) {
+        refused.put(shard, e.getStatus());
+      } else {
+        failures.note(e);
       }
-      refused.put(shard, e.getStatus());
     }
   }
 

@@ -28,13 +28,17 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
+import io.netty.handler.codec.http2.Http2FrameTypes;
 import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -44,6 +48,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Calls to two members on real connections. Member 1 is preferred, and fails in different ways.
 final class ReplicaCallIT {
@@ -205,6 +211,57 @@ final class ReplicaCallIT {
         .streamCreated(Attributes.EMPTY, new Metadata());
 
     assertThat(progress.explain(Status.UNAVAILABLE, "member").getCause()).isNotNull();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"RST_STREAM", "GOAWAY"})
+  void no_error_of_http2_rejects_a_sent_write(String frame) throws IOException {
+    for (int code = 0; code < 15; code++) {
+      try (var member = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+        var channel =
+            NettyChannelBuilder.forAddress(member.getLocalSocketAddress())
+                .usePlaintext()
+                .disableRetry()
+                .build();
+        try {
+          var write =
+              start(
+                  new ReplicaCalls(new MemberLiveness(), _ -> channel, null),
+                  EtcdMethods.TXN,
+                  WRITING);
+          try (var connection = member.accept()) {
+            endFirstRequest(connection, frame, code);
+            assertThat(write.join())
+                .as("code %d", code)
+                .isIn(Status.Code.UNAVAILABLE, Status.Code.CANCELLED);
+          }
+        } finally {
+          channel.shutdownNow();
+        }
+      }
+    }
+  }
+
+  /// Responds to the first message with an error of HTTP/2, and ends the connection.
+  private static void endFirstRequest(Socket connection, String frame, int code)
+      throws IOException {
+    var in = new DataInputStream(connection.getInputStream());
+    var out = connection.getOutputStream();
+    var settings = "000000040000000000";
+    out.write(HexFormat.of().parseHex(settings));
+    in.skipNBytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".length());
+    int type;
+    int stream;
+    do {
+      int lengthAndType = in.readInt();
+      type = lengthAndType & 0xff;
+      in.skipNBytes(1);
+      stream = in.readInt();
+      in.skipNBytes(lengthAndType >>> 8);
+    } while (type != Http2FrameTypes.DATA);
+    var head = frame.equals("RST_STREAM") ? "0000040300" : "000008070000000000";
+    out.write(HexFormat.of().parseHex("%s%08x%08x".formatted(head, stream, code)));
+    connection.shutdownOutput();
   }
 
   @Test

@@ -1,0 +1,91 @@
+package io.concordkv.server.sharded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import com.google.protobuf.ByteString;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.base.budget.MemoryBudget;
+import io.concordkv.base.budget.MemoryUse;
+import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
+import io.concordkv.proto.etcdserverpb.DeleteRangeResponse;
+import io.concordkv.proto.etcdserverpb.KVGrpc;
+import io.concordkv.proto.mvccpb.KeyValue;
+import io.concordkv.server.keyspace.KeyspaceMethods;
+import io.concordkv.server.keyspace.ShardName;
+import io.concordkv.server.local.LocalMethods;
+import io.concordkv.server.memory.AssembledAnswer;
+import io.concordkv.server.wire.ErrorStatuses;
+import io.grpc.Attributes;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import java.util.Collections;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// The error of a deletion in two shards. Each responds with `ok`, with more than the member can
+/// hold (`large`), or with an error.
+final class MergedDeleteTest {
+  private static final long BUDGET_BYTES = 256 << 20;
+
+  private static LocalMethods shard(String fate) {
+    var pair = KeyValue.newBuilder().setValue(ByteString.copyFrom(new byte[1 << 20])).build();
+    var pairs = Collections.nCopies(fate.equals("large") ? (int) (BUDGET_BYTES >> 20) : 0, pair);
+    var service =
+        ServerServiceDefinition.builder(KVGrpc.SERVICE_NAME)
+            .addMethod(
+                KVGrpc.getDeleteRangeMethod(),
+                (call, _) -> {
+                  if (fate.equals("ok") || fate.equals("large")) {
+                    call.sendHeaders(new Metadata());
+                    call.sendMessage(DeleteRangeResponse.newBuilder().addAllPrevKvs(pairs).build());
+                    call.close(Status.OK, new Metadata());
+                  } else {
+                    call.close(ErrorStatuses.of(ErrorCode.valueOf(fate)), new Metadata());
+                  }
+                  return new ServerCall.Listener<>() {};
+                });
+    return new LocalMethods(List.of(service.build()));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "RESPONSE_LOST, RESPONSE_LOST, RESPONSE_LOST",
+    "RESPONSE_LOST, ok, RESPONSE_LOST",
+    "ANSWER_LEFT_OUT, ok, ANSWER_LEFT_OUT",
+    "large, ok, ANSWER_LEFT_OUT",
+    "RESPONSE_LOST, NO_LEADER, PARTLY_DELETED",
+    "large, TOO_MANY_REQUESTS, PARTLY_DELETED",
+    "TOO_MANY_REQUESTS, ok, PARTLY_DELETED",
+    "UPGRADE_NOT_FINALIZED, ok, PARTLY_DELETED",
+    "TIMEOUT, PERMISSION_DENIED, PARTLY_DELETED",
+    "PERMISSION_DENIED, PERMISSION_DENIED, PERMISSION_DENIED",
+    "INVALID_AUTH_TOKEN, INVALID_AUTH_TOKEN, INVALID_AUTH_TOKEN",
+    "OUTCOME_FORGOTTEN, ok, OUTCOME_FORGOTTEN",
+    "IDEMPOTENCY_KEY_REUSED, IDEMPOTENCY_KEY_REUSED, IDEMPOTENCY_KEY_REUSED"
+  })
+  void the_error_holds_for_all_shards_in_any_order(String one, String other, ErrorCode expected) {
+    var methods = new KeyspaceMethods();
+    methods.searchWith(
+        (name, found, _) -> found.accept(shard(name.equals(ShardName.of("s", 1)) ? one : other)));
+    for (var shards : List.of(List.of(1L, 2L), List.of(2L, 1L))) {
+      var requests = new ShardRequests(methods, "s", new Metadata(), Attributes.EMPTY);
+      try (var memory =
+          new AssembledAnswer(MemoryBudget.ofHeap(BUDGET_BYTES).account(MemoryUse.ANSWERS, ""))) {
+        var request = DeleteRangeRequest.getDefaultInstance();
+        var failure =
+            catchThrowableOfType(
+                StatusException.class,
+                () ->
+                    MergedDelete.run(
+                        requests, shards, KVGrpc.getDeleteRangeMethod(), request, memory));
+
+        assertThat(ErrorStatuses.codeOf(failure.getStatus())).isEqualTo(expected);
+      }
+    }
+  }
+}
