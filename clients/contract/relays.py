@@ -133,6 +133,51 @@ class CuttingRelay(Relay):
         _shut(source)
 
 
+class ResettingRelay(Relay):
+    """Replaces the first response message of the next call with `marker` in its request by an error of HTTP/2.
+
+    The frame is `RST_STREAM`, or a `GOAWAY` that includes the stream and ends the connection.
+    """
+
+    def __init__(self, target: str, frame: str, passes_headers: bool) -> None:
+        self._frame, self._passes_headers = frame, passes_headers
+        self.marker: bytes | None = None
+        self.code = 0
+        self.resets = 0
+        self._streams: dict[socket.socket, bytes] = {}
+        super().__init__(target)
+
+    def _error(self, stream: bytes) -> bytes:
+        rst_stream, goaway, code = 3, 7, self.code.to_bytes(4)
+        if self._frame == "RST_STREAM":
+            return bytes([0, 0, 4, rst_stream, 0]) + stream + code
+        return bytes([0, 0, 8, goaway, 0, 0, 0, 0, 0]) + stream + code
+
+    def _copy(self, source: socket.socket, sink: socket.socket, answers: bool) -> None:
+        data, settings, preface_bytes, ended = 0, 4, 24, False
+        with suppress(OSError), source.makefile("rb") as frames:
+            sink.sendall(b"" if answers else frames.read(preface_bytes))
+            while len(head := frames.read(9)) == 9:
+                payload, kind, stream = frames.read(int.from_bytes(head[:3], "big")), head[3], head[5:]
+                if not answers and kind == settings and payload:
+                    # Without a table of HPACK, the headers of one response can be dropped.
+                    payload += bytes([0, 1, 0, 0, 0, 0])
+                    head = len(payload).to_bytes(3) + head[3:]
+                elif not answers and kind == data and self.marker and self.marker in payload:
+                    self.marker, self._streams[source] = None, stream
+                elif answers and stream == self._streams.get(sink):
+                    if kind == data and not ended:
+                        self.resets, ended = self.resets + 1, True
+                        sink.sendall(self._error(stream))
+                        if self._frame == "GOAWAY":
+                            sink.shutdown(socket.SHUT_WR)  # a closed socket could discard the frame
+                            return
+                    if ended or not self._passes_headers:
+                        continue
+                sink.sendall(head + payload)
+        _shut(sink)
+
+
 class HttpProxy(Relay):
     """Accepts `CONNECT` for its target only."""
 

@@ -227,7 +227,8 @@ def test_an_invalid_key_writes_nothing(do, keyspace, name, kind):
     generated = [f"concord.{'0' * 32}.1"] if kind in TRANSACTIONS else []
     for key in ("-", "x" * 256, "é" * 128, *generated):
         assert do.failure("keyed", key, *write.on(client)).kind == "invalid", key
-    assert do.failure("keyed", "concord.mine", *write.on(client)).kind in ("invalid", "refused")
+    # Only ConcordKV knows that no error has had this key.
+    assert do.failure("keyed", "concord.mine", *write.on(client)).kind in ("invalid", "unknown" if ETCD else "refused")
     assert write.stored() == write.before
 
 
@@ -269,6 +270,38 @@ def test_the_key_of_an_unknown_outcome_asks_for_the_result(do, keyspace, stop_la
     assert write.stored() == write.after
 
 
+def key_of_an_error(minutes_ago=0):
+    return f"concord.{secrets.token_hex(16)}.{int((time.time() - 60 * minutes_ago) * 1e6)}"
+
+
+@only_concordkv
+@pytest.mark.parametrize(
+    ("kind", "status", "failure"),
+    [
+        *((kind, "PERMISSION_DENIED", "PERMISSION_DENIED") for kind in SINGLE),
+        ("put", "RESOURCE_EXHAUSTED", "TOO_MANY_REQUESTS"),
+        ("add", "UNAVAILABLE", "NO_LEADER"),
+    ],
+)
+def test_the_outcome_stays_unknown_while_asking_again_fails(do, server, stop_later, name, kind, status, failure):
+    write, member, key = Write(kind, server, name), stop_later(PassingMember(server.endpoint)), key_of_an_error()
+    client = do.open(member.endpoint, timeout=3000)
+    member.on_request = lambda method, call: method.endswith("/Check") or reject(call, status, failure)
+    error = do.failure("keyed", key, *write.on(client))
+    assert (error.kind, do("last_key"), key in error.message) == ("unknown", [key], True), error
+
+
+@only_concordkv
+def test_the_key_of_a_failed_add_says_that_it_was_not_applied(do, keyspace, name):
+    add = "keyed", key_of_an_error(), "add", connect(do, keyspace.endpoint, keyspace), name, -1, 0
+    error = do.failure(*add)
+    assert (error.kind, error.code) == ("refused", "OUT_OF_BOUNDS"), error
+    keyspace.put(name, 1)
+    error = do.failure(*add)
+    assert (error.kind != "unknown", "without the key" in error.message) == (True, True), error
+    assert do("get", add[3], name) == ["1"]
+
+
 @only_concordkv
 @pytest.mark.parametrize("kind", ["put", "add"])
 @pytest.mark.parametrize("minutes", [1, 20])
@@ -282,7 +315,7 @@ def test_the_key_of_an_error_executes_its_write_only_while_it_is_young(do, keysp
             reject(context, "UNAVAILABLE", "TIMEOUT")
 
     member.on_request = lose_the_first_request
-    key = f"concord.{secrets.token_hex(16)}.{int((time.time() - 60 * minutes) * 1e6)}"
+    key = key_of_an_error(minutes)
     if minutes == 1:
         assert (do("keyed", key, *write.on(client)), write.stored()) == (write.results, write.after)
     else:
@@ -326,3 +359,29 @@ def test_a_failed_block_has_an_unknown_outcome_if_the_lookup_of_its_key_fails(do
     )
     assert do.failure("keyed", name, "transact", connect(do, member.endpoint, keyspace), "fail").kind == "unknown"
     assert do("last_key") == [name]
+
+
+@only_concordkv
+@pytest.mark.parametrize("cause", ["LOGIN_FAILED", "USER_EMPTY", "KEYSPACE_NOT_FOUND"])
+def test_a_key_hides_no_error_of_the_login_or_the_keyspace(do, server, name, cause):
+    # Some clients connect at once, so the cause follows later.
+    keyspace = server.create_keyspace(name)
+    client = connect(
+        do, server.endpoint, keyspace, **({"user": "root", "password": "wrong"} if cause == "LOGIN_FAILED" else {})
+    )
+    if cause == "KEYSPACE_NOT_FOUND":
+        server.drop_keyspace(name)
+        eventually(lambda: do.failure("get", client, "k").code, cause)
+    else:
+        with_a_user(keyspace)
+    for steps in (["get:k", "put:k=1"], ["fail"]):
+        error = do.failure("keyed", name, "transact", client, *steps)
+        assert (error.kind, error.code) == ("refused", cause), error
+
+
+@pytest.mark.parametrize("failure", ["RESPONSE_LOST", "ANSWER_LEFT_OUT", "OUTCOME_FORGOTTEN"])
+def test_an_error_advises_no_repetition_that_cannot_succeed(do, server, stop_later, name, failure):
+    member = stop_later(PassingMember(server.endpoint))
+    member.on_request = lambda method, call: method.endswith("/Put") and reject(call, "UNKNOWN", failure)
+    error = do.failure("put", do.open(member.endpoint), name, 1)
+    assert (error.kind, error.code, "retry" in error.message) == ("unknown", failure, False), error

@@ -118,7 +118,7 @@ Result<PutResult> Client::put(std::string_view key, std::string_view value, cons
   }
   const auto lease = detail::request_lease(*core_, detail::whole_seconds(*options.ttl), limit);
   if (!lease) {
-    return unexpected(lease.error());
+    return unexpected(detail::keep_unknown(lease.error(), options.idempotency_key));
   }
   auto result =
       send_put(*core_, key, value,

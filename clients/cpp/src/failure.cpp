@@ -73,10 +73,6 @@ constexpr std::array remedies{
     Remedy{"KEY_EMPTY", "use a key with at least one byte"},
 };
 
-bool is_one_of(std::string_view name, std::initializer_list<std::string_view> names) {
-  return std::ranges::find(names, name) != names.end();
-}
-
 Error describe(ErrorKind kind, const std::string& call, const Member& member, const Status& status) {
   Error error{.kind = kind,
               .call = call,
@@ -114,6 +110,10 @@ Error describe(ErrorKind kind, const std::string& call, const Member& member, co
 }
 
 }  // namespace
+
+bool is_one_of(std::string_view name, std::initializer_list<std::string_view> names) {
+  return std::ranges::find(names, name) != names.end();
+}
 
 bool says_no_leader(const Status& status) { return status.name == "NO_LEADER"; }
 
@@ -185,9 +185,13 @@ Error rejected(const std::string& call, const Member& member, const Status& stat
 
 Error outcome_unknown(const std::string& call, const Member& member, const Status& status) {
   Error error = describe(ErrorKind::outcome_unknown, call, member, status);
-  error.next_step = status.name == "RESPONSE_LOST"
-                        ? "do not repeat the write"
-                        : "the change may have been applied: retry with its idempotency key or a condition";
+  if (is_one_of(status.name, {"RESPONSE_LOST", "ANSWER_LEFT_OUT"})) {
+    error.next_step = "do not repeat the write";
+  } else if (status.name == "OUTCOME_FORGOTTEN") {
+    error.next_step = read_the_data;
+  } else {
+    error.next_step = "the change may have been applied: retry with its idempotency key or a condition";
+  }
   return error;
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <initializer_list>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,6 +15,11 @@ namespace concordkv::detail {
 /// The advice for a watch that cannot continue.
 inline constexpr std::string_view start_over =
     "take a snapshot, read its pages, and watch after it; with etcd, watch from the revision after a read";
+
+/// The advice for an outcome that no member can tell.
+inline constexpr std::string_view read_the_data = "read the data to learn the outcome";
+
+[[nodiscard]] bool is_one_of(std::string_view name, std::initializer_list<std::string_view> names);
 
 [[nodiscard]] bool says_no_leader(const Status& status);
 /// Whether the member cannot serve the call at present. It has not executed the call.

@@ -2,6 +2,7 @@
 
 #include "backoff.hpp"
 #include "failure.hpp"
+#include "key_slots.hpp"
 
 namespace concordkv::detail {
 
@@ -53,6 +54,25 @@ Error with_key(Error error, const ChosenKey& key) {
   return error;
 }
 
+bool asks_again(const ChosenKey& key) { return key && key->starts_with(generated_prefix); }
+
+Error keep_unknown(Error error, const ChosenKey& key) {
+  const bool definite =
+      !error.may_be_applied() && is_one_of(error.name, {"INVALID_IDEMPOTENCY_KEY", "IDEMPOTENCY_KEY_REUSED",
+                                                        "NOT_AN_INTEGER", "INTEGER_OVERFLOW", "OUT_OF_BOUNDS"});
+  if (!asks_again(key) || definite) {
+    return error;
+  }
+  if (!error.may_be_applied()) {
+    error.kind = ErrorKind::outcome_unknown;
+    error.cause = "an earlier request may have been applied, and asking again failed: " + error.cause;
+    if (error.code == Code::unimplemented || error.name == "UPGRADE_NOT_FINALIZED") {
+      error.next_step = read_the_data;
+    }
+  }
+  return with_key(std::move(error), key);
+}
+
 Result<void> deliver(const Core& core, KeyedWrite& write, const Limit& limit,
                      const std::function<Result<void>(const Limit&)>& send) {
   auto result = send(limit);
@@ -77,6 +97,9 @@ Result<void> deliver(const Core& core, KeyedWrite& write, const Limit& limit,
     }
     if (ends_resends(write, error)) {
       unknown.cause += "; it cannot be resent: " + error.cause;
+      if (error.code == Code::unimplemented) {
+        unknown.next_step = "the change may have been applied: retry with a condition";
+      }
       break;
     }
     if (names_shard(error)) {
@@ -102,7 +125,7 @@ Result<void> write_once(Core& core, Method method, const ChosenKey& chosen, cons
   if (slot && (result || !result.error().may_be_applied())) {
     core.key_slots().release(std::move(*slot));
   }
-  return result ? result : unexpected(with_key(std::move(result).error(), write.key));
+  return result ? result : unexpected(with_key(keep_unknown(std::move(result).error(), chosen), write.key));
 }
 
 }  // namespace concordkv::detail

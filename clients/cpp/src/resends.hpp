@@ -19,6 +19,11 @@ using ChosenKey = std::optional<std::string>;
 /// Adds the key to an unknown outcome. Other errors stay as they are.
 [[nodiscard]] Error with_key(Error error, const ChosenKey& key);
 
+/// Whether the application has passed the key of an error, which proves an earlier request.
+[[nodiscard]] bool asks_again(const ChosenKey& key);
+/// Turns the failure of a call that asks again into an unknown outcome, unless it holds for all requests with the key.
+[[nodiscard]] Error keep_unknown(Error error, const ChosenKey& key);
+
 /// Calls `send` until the outcome of a write is known, or cannot become known within the limit. After a request that
 /// may have been executed, it sets `write.resent`.
 [[nodiscard]] Result<void> deliver(const Core& core, KeyedWrite& write, const Limit& limit,

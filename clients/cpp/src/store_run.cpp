@@ -140,9 +140,15 @@ Result<std::int64_t> StoreRun::commit_alone(const Addition& addition) {
     if (!answer) {
       const auto next = Clock::now() + backoff(conflicts++, deadline_);
       if (!is_conflict(answer.error()) || next + last_attempt > deadline_) {
-        return unexpected(with_key(caused_by(answer.error(), shard_down_), key_.value_or(slot.key())));
+        return unexpected(
+            with_key(keep_unknown(caused_by(answer.error(), shard_down_), key_), key_.value_or(slot.key())));
       }
       std::this_thread::sleep_until(next);
+    } else if (!answer->committed() && asks_again(key_)) {
+      return unexpected(Error{.kind = ErrorKind::conflict,
+                              .call = "add",
+                              .cause = "the add was not applied, and never will be with this key",
+                              .next_step = "repeat it without the key"});
     } else if (!answer->committed()) {
       failures++;
     } else if (answer->has_sum()) {

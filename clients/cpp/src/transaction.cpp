@@ -387,10 +387,12 @@ namespace detail {
 
 namespace {
 
-/// Whether the error of a commit leaves nothing to learn from a lookup of its chosen key.
+/// Whether an error leaves nothing to learn from a lookup of the chosen key: it is the result of the lookup, or fails
+/// each call of the client.
 bool settles_key(const Error& error) {
-  return error.name == "ALREADY_COMMITTED" || error.name == "IDEMPOTENCY_KEY_REUSED" ||
-         error.name == "UPGRADE_NOT_FINALIZED";
+  return is_one_of(error.name, {"ALREADY_COMMITTED", "IDEMPOTENCY_KEY_REUSED", "UPGRADE_NOT_FINALIZED", "LOGIN_FAILED",
+                                "LOGIN_WITHOUT_PASSWORD", "USER_EMPTY", "INVALID_AUTH_TOKEN", "KEYSPACE_NOT_FOUND",
+                                "KEYSPACE_CLOSING"});
 }
 
 /// Runs a transaction with a chosen key. A repeated block sees its own earlier writes, so it may fail or write nothing.
@@ -428,9 +430,10 @@ Result<void> run_keyed(Core& core, std::chrono::milliseconds timeout, const Tran
   }
   auto error = std::move(found).error();
   if (!settles_key(error) && error.code != Code::unimplemented) {
+    error.next_step =
+        (is_lasting(error) ? error.next_step + ", and " : "") + "repeat the transaction with its idempotency key";
     error.kind = ErrorKind::outcome_unknown;
     error.cause = cause + "; the lookup of an earlier commit has failed: " + error.cause;
-    error.next_step = "repeat the transaction with its idempotency key";
   }
   return unexpected(std::move(error));
 }

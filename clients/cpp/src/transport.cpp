@@ -72,10 +72,20 @@ bool sent_by_server(const grpc::Status& status) {
     case grpc::UNAVAILABLE:
       return is_server_text(text);
     case grpc::UNKNOWN:
-      return !text.empty() && text != "Stream removed";
+      return !text.empty() && !text.starts_with("Stream removed");
     default:
       return true;
   }
+}
+
+/// Whether gRPC may have made up a refusal, as it does from the code of `RST_STREAM` or `GOAWAY`. It does not tell
+/// whether a status came in trailers.
+bool is_made_up_refusal(const grpc::Status& status) {
+  const auto& text = status.error_message();
+  const bool refusal =
+      status.error_code() == grpc::RESOURCE_EXHAUSTED || status.error_code() == grpc::PERMISSION_DENIED;
+  return refusal && !is_server_text(text) && !text.starts_with("grpc: received message") &&
+         !text.contains("Received http2 header with status");
 }
 
 std::string value_in(const std::multimap<grpc::string_ref, grpc::string_ref>& metadata, const char* key) {
@@ -102,6 +112,9 @@ Status convert(const grpc::Status& status, const grpc::ClientContext& context) {
   }
   const auto& text = status.error_message();
   const auto trailer = value_in(context.GetServerTrailingMetadata(), "concord-error");
+  if (trailer.empty() && is_made_up_refusal(status)) {
+    return {.code = Code::unavailable, .text = text};
+  }
   return {.code = status.error_code(),
           .text = text,
           .name = error_name(trailer, text),

@@ -69,14 +69,14 @@ struct FailingPuts {
 
 TEST(Resends, each_row_of_the_table_holds) {
   for_each_row("resends.tsv", [](const Words& row) {
-    ASSERT_TRUE(row.at(0) == "given" || row.at(0) == "generated");
+    ASSERT_TRUE(row.at(0) == "given" || row.at(0) == "asked" || row.at(0) == "generated");
     FailingPuts puts{.failures = split(row.at(1), ' ')};
     const ScriptedMember member([&](const grpc::GenericServerContext& call) { return puts.serve(call); });
     const auto client = member.client();
     const auto limit = std::chrono::seconds(lasts_until_the_deadline(puts.failures.back()) ? 2 : 600);
     PutOptions options;
-    if (row.at(0) == "given") {
-      options.idempotency_key = "订单 1";
+    if (row.at(0) != "generated") {
+      options.idempotency_key = row.at(0) == "given" ? "订单 1" : "concord." + std::string(32, '7') + ".1";
     }
     const auto result = client.with_timeout(limit).put("k", "v", options);
     std::unique_lock lock(puts.mutex);

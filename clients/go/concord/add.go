@@ -152,13 +152,17 @@ func (c *Client) Add(ctx context.Context, key string, delta int64, options ...Ad
 	}
 	ctx, cancel := c.withDeadline(ctx)
 	defer cancel()
-	op, failures := a.op(), 0
+	op, failures, failed := a.op(), 0, false
 	err = c.untilCommitted(ctx, op, nil, func() (bool, error) {
 		commit := &storepb.CommitRequest{Writes: []*storepb.Write{a.toWire("")}}
 		answer, key, err := c.commitOnce(ctx, op, a.expiry.key, commit)
 		switch {
 		case err != nil:
 			return false, rerunAfterConflict(withKey(err, key))
+		case !answer.Committed && asksAgain(a.expiry.key):
+			failed = true
+			cause := errors.New("the add was not applied, and never will be with this key")
+			return false, &Error{Op: op, Err: cause, Next: "repeat it without the key"}
 		case !answer.Committed:
 			if failures++; failures == maxAddCommits {
 				return false, &Error{Op: op, Err: fmt.Errorf("%w: %d commits have failed", ErrUnavailable, failures), Next: "retry"}
@@ -171,7 +175,10 @@ func (c *Client) Add(ctx context.Context, key string, delta int64, options ...Ad
 		sum = *answer.Sum
 		return true, nil
 	})
-	return sum, err
+	if failed {
+		return 0, err
+	}
+	return sum, keepUnknown(err, a.expiry.key)
 }
 
 // explainUnsupportedAdd rewrites the refusal of a commit by a server that does not know its adds.

@@ -531,8 +531,10 @@ func (c *Client) failure(ctx context.Context, r request, m *member, cause error,
 		e.Endpoint = m.endpoint
 	}
 	switch {
-	case name == "RESPONSE_LOST":
+	case name == "RESPONSE_LOST" || name == "ANSWER_LEFT_OUT":
 		e.Next = "do not repeat the write"
+	case name == "OUTCOME_FORGOTTEN":
+		e.Next = readTheData
 	case unclear && r.write != nil:
 		e.Next = "retry with its idempotency key or a condition"
 	case unclear:

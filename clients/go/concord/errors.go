@@ -56,8 +56,9 @@ var errMisplacedKey = errors.New("an idempotency key names one whole write")
 
 var errTTLInTxn = errors.New("WithTTL works only in Client.Put and in adds")
 
-// The advice for a watch that cannot continue, and for a call that cannot span shards.
+// The advice for an outcome that no member can tell, a watch that cannot continue, and a call that cannot span shards.
 const (
+	readTheData  = "read the data to learn the outcome"
 	startOver    = "take a Snapshot, scan it, and watch after it; with etcd, scan and watch at one Revision"
 	acrossShards = "across shards, use Snapshot to scan and watch, GetMany to read keys, and Transact to change them"
 )

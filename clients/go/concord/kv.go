@@ -1,6 +1,7 @@
 package concord
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -67,12 +68,12 @@ func (c *Client) Put(ctx context.Context, key string, value []byte, options ...P
 	if s.ttl != nil {
 		if s.lease != 0 || s.keepLease {
 			return 0, localError(r.op, errTwoLeases)
-		} else if err := checkKey(r.op, s.key); err != nil {
+		} else if err := cmp.Or(checkKey(r.op, s.key), checkTTL(r.op, *s.ttl)); err != nil {
 			return 0, err
 		}
 		granted, err := c.grant(ctx, *s.ttl)
 		if err != nil {
-			return 0, err
+			return 0, keepUnknown(err, s.key)
 		}
 		s.lease = LeaseID(granted.ID)
 	}

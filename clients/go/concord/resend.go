@@ -121,7 +121,7 @@ func attachKey(
 	if t, _ := ctx.Value(traceKey{}).(*trace); t != nil && t.write != nil && t.write.key != "" {
 		ctx = metadata.AppendToOutgoingContext(ctx, "idempotency-key-bin", t.write.key)
 		// The key of an error is older than this call, and a member takes the age from that key.
-		if asksAgain := t.write.chosen && strings.HasPrefix(t.write.key, generatedPrefix); t.write.resent && !asksAgain {
+		if t.write.resent && !(t.write.chosen && asksAgain(&t.write.key)) {
 			ctx = metadata.AppendToOutgoingContext(ctx, "concord-resent-after", strconv.FormatInt(t.write.ageMillis(), 10))
 		}
 		if t.write.needsKeys() {
@@ -146,6 +146,26 @@ func withKey(err error, key string) error {
 	return err
 }
 
+// asksAgain tells whether the application has passed the key of an error, which proves an earlier request.
+func asksAgain(chosen *string) bool {
+	return chosen != nil && strings.HasPrefix(*chosen, generatedPrefix)
+}
+
+// keepUnknown turns the failure of a call that asks again into an unknown outcome, unless it holds for all requests with
+// the key.
+func keepUnknown(err error, chosen *string) error {
+	e, ok := err.(*Error)
+	if !ok || !asksAgain(chosen) ||
+		!e.MayHaveApplied && isNamed(e, "INVALID_IDEMPOTENCY_KEY", "IDEMPOTENCY_KEY_REUSED", "NOT_AN_INTEGER", "INTEGER_OVERFLOW", "OUT_OF_BOUNDS") {
+		return err
+	}
+	if codeOf(e) == codes.Unimplemented || e.Name == "UPGRADE_NOT_FINALIZED" {
+		e.Next = readTheData
+	}
+	e.MayHaveApplied = true
+	return withKey(e, *chosen)
+}
+
 // writeOnce delivers a write of KV with the chosen key, or else with a generated one.
 func writeOnce[T any](
 	ctx context.Context, c *Client, r request, send func(context.Context, request) (T, error),
@@ -156,7 +176,7 @@ func writeOnce[T any](
 	if r.chosenKey != nil {
 		r.repeatable = false
 		value, err = deliver(ctx, c, r, *r.chosenKey, send)
-		return value, withKey(err, *r.chosenKey)
+		return value, withKey(keepUnknown(err, r.chosenKey), *r.chosenKey)
 	}
 	s := c.slots.acquire()
 	key := s.key()
@@ -200,6 +220,9 @@ func deliver[T any](
 			unknown.Endpoint, unknown.Name, unknown.Err = e.Endpoint, e.Name, e.Err
 		} else if ok && r.endsResends(e) && ctx.Err() == nil {
 			unknown.Err = fmt.Errorf("%w; it cannot be resent: %s", plainError{unknown.Err}, plain(e.Err))
+			if codeOf(e) == codes.Unimplemented {
+				unknown.Next = "retry with a condition"
+			}
 			return value, unknown
 		}
 		backoff.Wait(ctx, retries)

@@ -35,6 +35,7 @@ var namesOfTexts = map[string]*regexp.Regexp{
 	"LEASE_EXISTS":              starts("etcdserver: lease already exists"),
 	"LEASE_NOT_FOUND":           starts("etcdserver: requested lease not found"),
 	"PERMISSION_DENIED":         starts("etcdserver: permission denied"),
+	"LOGIN_FAILED":              starts("etcdserver: authentication failed"),
 	"INVALID_AUTH_TOKEN":        starts("etcdserver: invalid auth token"),
 	"AUTH_REVISION_OLD":         starts("etcdserver: revision of auth store is old"),
 	"USER_EMPTY":                starts("etcdserver: user name is empty"),
@@ -119,6 +120,10 @@ func responded(status error, name string) error {
 }
 
 func (t *trace) named(err error) error {
+	if wasReset(err) && t != nil {
+		t.answered.Store(false) // as after a lost connection
+		return status.Error(codes.Unavailable, plain(err))
+	}
 	if _, done := err.(*statusError); done || err == nil || t == nil || !t.answered.Load() {
 		return err
 	}
@@ -211,6 +216,11 @@ func refusedWatch(reason string) error {
 // lacksStatus tells whether a call has ended without trailers, which a proxy can lose.
 func lacksStatus(err error) bool {
 	return status.Code(err) == codes.Internal && plain(err) == "server closed the stream without sending trailers"
+}
+
+// wasReset tells whether gRPC has made up the status from the code of an RST_STREAM frame. No member has sent it.
+func wasReset(err error) bool {
+	return err != nil && strings.HasPrefix(plain(err), "stream terminated by RST_STREAM") && codeOf(err) != codes.DeadlineExceeded
 }
 
 func refusedStream(err error) bool { return err != nil && plain(err) == plain(errRefusedStream) }

@@ -126,8 +126,10 @@ func (c *Client) transactKeyed(ctx context.Context, key string, f func(*Keyspace
 		last, own = all, f(all)
 		return own
 	})
+	// These errors answer the lookup, or fail each call of this client.
 	settles := func(err error) bool {
-		return isNamed(err, "ALREADY_COMMITTED", "IDEMPOTENCY_KEY_REUSED", "UPGRADE_NOT_FINALIZED")
+		return isNamed(err, "ALREADY_COMMITTED", "IDEMPOTENCY_KEY_REUSED", "UPGRADE_NOT_FINALIZED",
+			"LOGIN_FAILED", "LOGIN_WITHOUT_PASSWORD", "USER_EMPTY", "INVALID_AUTH_TOKEN", "KEYSPACE_NOT_FOUND", "KEYSPACE_CLOSING")
 	}
 	if err == nil && last.wrote || own == nil && (settles(err) || errors.Is(err, ErrOutcomeUnknown)) {
 		return withKey(err, key)
@@ -142,7 +144,11 @@ func (c *Client) transactKeyed(ctx context.Context, key string, f func(*Keyspace
 	if err != nil {
 		cause = fmt.Errorf("%w; %w", err, cause)
 	}
-	return &Error{Op: op, MayHaveApplied: true, IdempotencyKey: key, Err: cause, Next: "repeat it with this key"}
+	next := "repeat it with this key"
+	if codeOf(found) == codes.PermissionDenied {
+		next = "grant the user access to the keyspace, and " + next
+	}
+	return &Error{Op: op, Name: nameOf(found), MayHaveApplied: true, IdempotencyKey: key, Err: cause, Next: next}
 }
 
 // transact runs f until it commits. It uses the calls of etcd, unless across is set or the keyspace is sharded.

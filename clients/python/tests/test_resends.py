@@ -127,7 +127,7 @@ def run(monkeypatch: pytest.MonkeyPatch) -> Iterator[Run]:
 @pytest.mark.parametrize("row", table("resends"), ids=" ".join)
 def test_a_row_of_resends(members: Members, run: Run, row: list[str]) -> None:
     key, failures, requests, outcome, slot = row
-    chosen, fates = {"generated": None, "given": "订单 7"}[key], failures.split()
+    chosen, fates = {"generated": None, "given": "订单 7", "asked": f"concord.{'7' * 32}.1"}[key], failures.split()
     result = run(members.expect(*fates).put("k", "v", idempotency_key=chosen))
     sent = members.sent
     found = "unknown" if isinstance(result, OutcomeUnknownError) else "refused" if result else "done"
@@ -139,6 +139,7 @@ def test_a_row_of_resends(members: Members, run: Run, row: list[str]) -> None:
         assert used in str(result)
         assert fates[0] in str(result)
         assert "first" not in [each.kind for each in sent[1:]]
+        assert not chosen or result.temporary == (fates[-1] in ("cut", "unsent", "NO_LEADER"))
     if fates[-1] in ("UNIMPLEMENTED", "ANSWER_LEFT_OUT", "RESPONSE_LOST", "OUTCOME_FORGOTTEN"):
         assert len(sent) == len(fates)
     run(members.expect("ok").put("k", "v"))

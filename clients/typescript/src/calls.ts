@@ -18,7 +18,7 @@ import { Store } from "./proto/concord/store_pb.js";
 import { Auth, Cluster, Lease, Watch } from "./proto/etcd/rpc_pb.js";
 import { selectProxies } from "./proxy.js";
 import { Renewals } from "./renewals.js";
-import { KeyedWrite, type KeyOptions, KeySlots, needsKey } from "./resend.js";
+import { KeyedWrite, type KeyOptions, KeySlots, keepUnknown, needsKey } from "./resend.js";
 import { type CallKind, Router } from "./router.js";
 import { ShardRoutes, type Target } from "./shards.js";
 import { SharedWatches } from "./shared-watches.js";
@@ -161,7 +161,8 @@ export class Calls {
     if (!write) return await attempt(limits);
     const deadline = limits.deadline + (options.resendMillis ?? 0);
     const next = () => ({ ...limits, deadline: Math.min(this.#limits(options, limits.signal).deadline, deadline) });
-    return await write.run(() => attempt(next()), { ...limits, deadline });
+    const written = write.run(() => attempt(next()), { ...limits, deadline });
+    return await written.catch((error) => Promise.reject(keepUnknown(error, options.idempotencyKey)));
   }
 
   /** Starts a watch on a shared stream. `check` may turn its first message into a refusal. */

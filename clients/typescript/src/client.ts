@@ -25,7 +25,7 @@ import { type CallOptions, type ClientOptions, checkCall, type WriteOptions } fr
 import { type Keyspace, Keyspaces } from "./proto/concord/keyspaces_pb.js";
 import { Series as SeriesService } from "./proto/concord/series_pb.js";
 import { KV, RangeRequest_SortOrder as Order } from "./proto/etcd/rpc_pb.js";
-import { checkKey } from "./resend.js";
+import { checkKey, keepUnknown } from "./resend.js";
 import { Index } from "./search.js";
 import { Series } from "./series.js";
 import { StoreProtocol, type TransactOptions } from "./store.js";
@@ -99,7 +99,8 @@ export class Client implements Disposable {
     if (options.lease) throw new TypeError("give either a lease or ttlSeconds");
     // The caller may reuse its buffers during the grant.
     [request.key, request.value] = [Buffer.from(request.key), Buffer.from(request.value)];
-    const { ID } = await grantOnce(this.#calls, { ...options, ttlSeconds: positive("ttlSeconds", options.ttlSeconds) });
+    const granted = grantOnce(this.#calls, { ...options, ttlSeconds: positive("ttlSeconds", options.ttlSeconds) });
+    const { ID } = await granted.catch((error) => Promise.reject(keepUnknown(error, options.idempotencyKey)));
     request.lease = ID;
     return send().catch(async (error) => {
       if (error instanceof RejectedError) await revoke(this.#calls, ID, { timeoutMillis: options.timeoutMillis });

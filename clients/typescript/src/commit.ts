@@ -7,7 +7,7 @@ import type { Addition } from "./addition.js";
 import type { Calls, RequestOptions } from "./calls.js";
 import { ConflictError, isNamed, KeysUnsupportedError, OutcomeUnknownError, RejectedError } from "./errors.js";
 import { type CommitRequest, CommitRequestSchema, type CommitResponse, Store } from "./proto/concord/store_pb.js";
-import { commitKey, GENERATED_PREFIX } from "./resend.js";
+import { asksAgain, commitKey } from "./resend.js";
 
 /** Members remember the key of a commit for 15 minutes. */
 const RESEND_MILLIS = 120_000;
@@ -54,7 +54,7 @@ export async function commitAdd(calls: Calls, add: Addition, options: RequestOpt
         idempotencyKey: options.idempotencyKey ?? commitKey(request.idempotencyKey),
       });
     }
-    if (options.idempotencyKey?.startsWith(GENERATED_PREFIX)) {
+    if (asksAgain(options.idempotencyKey)) {
       throw new ConflictError("the add was not applied, and never will be with this key: repeat it without the key");
     }
   }

@@ -8,7 +8,7 @@ import { isExcludedByGoaway } from "./goaway.js";
 import { security } from "./options.js";
 import { type HttpProxy, route } from "./proxy.js";
 import { StreamSlots } from "./slots.js";
-import { EXCLUDED, isOfMember, isTooLarge, lostConnection, NOT_SENT, REFUSED } from "./texts.js";
+import { EXCLUDED, isHttpStatus, isOfMember, isTooLarge, lostConnection, NOT_SENT, REFUSED } from "./texts.js";
 import { type Limits, onAbort, Scope, settles } from "./waiting.js";
 
 export const NEEDS_LEADER = { hasleader: "true" };
@@ -201,9 +201,13 @@ export class Member {
     }
     const [limit, name] = ["concord-limit", "concord-error"].map((trailer) => error.metadata.get(trailer).join());
     let reason = error.details || error.message;
+    // gRPC also makes up these codes from errors of HTTP/2. Such a status has no trailers.
+    const refusal = error.code === grpc.status.RESOURCE_EXHAUSTED || error.code === grpc.status.PERMISSION_DENIED;
+    const sent = Object.keys(error.metadata.getMap()).length > 0 || isOfMember(reason) || isHttpStatus(reason);
+    const code = refusal && !sent ? grpc.status.UNAVAILABLE : error.code;
     // gRPC keeps no reason for a failure of the proxy.
     if (this.via && !name && !isOfMember(reason)) reason = reason.replace(/\. Last error: undefined.*/s, "") + this.via;
-    return new RejectedError(reason, error.code, this.endpoint.text, limit, name);
+    return new RejectedError(reason, code, this.endpoint.text, limit, name);
   }
 
   /** Returns why the member cannot serve. Concurrent callers share one check. */

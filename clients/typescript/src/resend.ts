@@ -73,6 +73,7 @@ export class KeyedWrite {
   readonly #isCommit: boolean;
   readonly #slot?: Slot;
   readonly #headers?: Headers;
+  readonly #chosen?: string;
   readonly #reported?: string;
   #firstSent = 0;
   #firstFailure?: RejectedError;
@@ -84,6 +85,7 @@ export class KeyedWrite {
     { idempotencyKey: chosen, canAsk }: KeyOptions,
   ) {
     this.#isCommit = isMessage(message, CommitRequestSchema);
+    this.#chosen = chosen;
     let key = chosen;
     if (chosen) {
       this.#headers = { "idempotency-key-bin": chosen };
@@ -145,8 +147,7 @@ export class KeyedWrite {
     if (!resent) return sent;
     const ageMillis = Math.max(1, Math.ceil(performance.now() - this.#firstSent));
     // The key of an error is older than this call, and a member takes the age from that key.
-    const asksAgain = this.#headers?.["idempotency-key-bin"]?.startsWith(GENERATED_PREFIX);
-    if (this.#headers && !asksAgain) sent.headers["concord-resent-after"] = String(ageMillis);
+    if (this.#headers && !asksAgain(this.#chosen)) sent.headers["concord-resent-after"] = String(ageMillis);
     if (this.#isCommit) {
       const fields = create(CommitRequestSchema, { resent, ageMillis });
       sent.body = Buffer.concat([request.body, toBinary(CommitRequestSchema, fields)]); // Protobuf merges the two
@@ -159,8 +160,27 @@ export class KeyedWrite {
     const reasons = first && first.message !== reason ? `${first.message}. The last attempt failed: ${reason}` : reason;
     const text = `${this.name}${first ? ` at ${first.endpoint}` : ""} may or may not have been applied: ${reasons}`;
     const errorName = (isNamed(last, ...FINAL) ? (last as RejectedError) : first)?.errorName;
-    return new OutcomeUnknownError(text, { cause, errorName, idempotencyKey: this.#reported });
+    const temporary = !this.#chosen || !(last instanceof RejectedError) || isWorthResending(last);
+    return new OutcomeUnknownError(text, { cause, errorName, temporary, idempotencyKey: this.#reported });
   }
+}
+
+/** Whether the application has passed the key of an error, which proves an earlier request. */
+export function asksAgain(key: string | undefined): boolean {
+  return key?.startsWith(GENERATED_PREFIX) ?? false;
+}
+
+/** Turns the failure of a call that asks again into an unknown outcome, unless it holds for all requests with the key. */
+export function keepUnknown(error: unknown, key: string | undefined): unknown {
+  const known = isDefinite(error) || isNamed(error, "INVALID_IDEMPOTENCY_KEY");
+  if (!asksAgain(key) || known || (error instanceof OutcomeUnknownError && error.idempotencyKey === key)) return error;
+  const text = `an earlier request may have been applied, and asking again failed: ${messageOf(error)}`;
+  return new OutcomeUnknownError(text, { ...traitsOf(error), cause: error, idempotencyKey: key });
+}
+
+/** Returns the name and the permanence of a failure that keeps an outcome unknown. */
+export function traitsOf(error: unknown): { errorName?: string; temporary?: boolean } {
+  return error instanceof ConcordError ? { errorName: error.errorName, temporary: error.temporary } : {};
 }
 
 /** Returns the key that names the random bytes of a commit. With the default, it only looks the result up. */

@@ -13,11 +13,19 @@ import {
 } from "./errors.js";
 import { identify, type KeyRange, KeyValue, toRange } from "./keys.js";
 import * as pb from "./proto/concord/store_pb.js";
-import { checkKey, GENERATED_PREFIX, messageOf } from "./resend.js";
+import { checkKey, GENERATED_PREFIX, messageOf, traitsOf } from "./resend.js";
 import { type Found, MAX_SCANNED_KEYS, type Protocol, type TransactionOptions, type Write } from "./transaction.js";
 import type { ScopedKey } from "./turns.js";
 
 const MAX_REPEATED_RANGES = 1000;
+const NO_ACCESS = [
+  "LOGIN_FAILED",
+  "LOGIN_WITHOUT_PASSWORD",
+  "USER_EMPTY",
+  "INVALID_AUTH_TOKEN",
+  "KEYSPACE_NOT_FOUND",
+  "KEYSPACE_CLOSING",
+];
 const PRIORITIES = { low: pb.Priority.LOW, normal: pb.Priority.NORMAL, high: pb.Priority.HIGH };
 const { read, lock, release } = pb.Store.method;
 
@@ -127,7 +135,7 @@ export class StoreProtocol implements Protocol {
       if (settlesKey(error)) throw error;
       const reason = messageOf(error instanceof OutcomeUnknownError ? error.cause : error);
       const text = "this call has written nothing, but an earlier one may have committed the transaction";
-      const options = { cause: failure ?? error, idempotencyKey };
+      const options = { ...traitsOf(error), cause: failure ?? error, idempotencyKey };
       throw new OutcomeUnknownError(`${text}, and the lookup failed: ${reason}`, options);
     }
   }
@@ -170,9 +178,9 @@ function toWrite({ keyspace, key, value, lease, ignoreLease, add }: Write): pb.W
   });
 }
 
-/** Whether the error says that a commit has used the idempotency key, or that none can have. */
+/** Whether the error says that a commit has used the key or that none can have, or fails each call of the client. */
 function settlesKey(error: unknown): boolean {
-  const names = ["ALREADY_COMMITTED", "IDEMPOTENCY_KEY_REUSED", "UPGRADE_NOT_FINALIZED"];
+  const names = ["ALREADY_COMMITTED", "IDEMPOTENCY_KEY_REUSED", "UPGRADE_NOT_FINALIZED", ...NO_ACCESS];
   return error instanceof KeysUnsupportedError || isNamed(error, ...names);
 }
 

@@ -17,6 +17,7 @@ const NAMES: [string, RegExp][] = Object.entries({
   LEASE_EXISTS: "etcdserver: lease already exists",
   LEASE_NOT_FOUND: "etcdserver: requested lease not found",
   PERMISSION_DENIED: "etcdserver: permission denied",
+  LOGIN_FAILED: "etcdserver: authentication failed",
   INVALID_AUTH_TOKEN: "etcdserver: invalid auth token",
   AUTH_REVISION_OLD: "etcdserver: revision of auth store is old",
   USER_EMPTY: "etcdserver: user name is empty",
@@ -65,6 +66,11 @@ export function wasNotSent(text: string): boolean {
 /** Whether a connection was established, and then ended or refused the call. */
 export function lostConnection(text: string): boolean {
   return ![NOT_SENT, NO_STREAM].some((start) => text.startsWith(start));
+}
+
+/** Whether a proxy has responded with a status of HTTP, and not with one of gRPC. */
+export function isHttpStatus(text: string): boolean {
+  return text.startsWith("Received HTTP status code ");
 }
 
 export function isTooLarge(text: string): boolean {

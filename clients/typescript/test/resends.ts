@@ -107,8 +107,9 @@ describe("the rows of resends.tsv", { concurrency: true }, () => {
   for (const line of lines.filter((each) => each && !each.startsWith("#"))) {
     test(line, async () => {
       const [key = "", failures = "", requests = "", outcome, slot] = line.split("\t");
-      assert.match(key, /^(generated|given)$/);
-      const [idempotencyKey, fates] = [key === "given" ? "订单 7" : undefined, failures.split(" ")];
+      assert.match(key, /^(generated|given|asked)$/);
+      const idempotencyKey = { given: "订单 7", asked: `concord.${"7".repeat(32)}.1` }[key];
+      const fates = failures.split(" ");
       using members = await scripted();
       await members.expect("ok").get("connected");
       const endless = /(cut|unsent|NO_LEADER)$/.test(failures);
@@ -127,10 +128,12 @@ describe("the rows of resends.tsv", { concurrency: true }, () => {
       if (outcome === "unknown") {
         assert.equal(error.idempotencyKey, used);
         assert(
-          error.message.includes(used) && error.message.includes(fates[0] === "cut" ? "refused" : fates[0]),
+          error.message.includes(used) &&
+            error.message.includes({ cut: "refused", unsent: "GOAWAY" }[fates[0] as string] ?? fates[0]),
           error,
         );
         assert(!kinds.includes("first", 1));
+        if (idempotencyKey) assert.equal(error.temporary, endless);
       }
       await members.expect("ok").put("k", "v");
       const next = String(members.sent[0]?.key);

@@ -99,8 +99,12 @@ func replayResends(t *testing.T, cut func(net.Conn)) {
 			p := &failingPuts{t: t, cut: cut, failures: strings.Split(row[1], " ")}
 			var client *concord.Client
 			client, p.member = script{"Put": unary(p.serve)}.connectWith(t, false, grpc.WithChainUnaryInterceptor(p.intercept))
-			options, known := map[string][]concord.PutOption{"generated": nil, "given": {concord.WithIdempotencyKey("订单 1")}}[row[0]]
+			given, known := map[string]string{"generated": "", "given": "订单 1", "asked": "concord." + strings.Repeat("7", 32) + ".1"}[row[0]]
 			check(t, "the kind of key is known", known, true)
+			var options []concord.PutOption
+			if given != "" {
+				options = append(options, concord.WithIdempotencyKey(given))
+			}
 			start := time.Now()
 			_, err := client.Put(t.Context(), "k", nil, options...)
 
@@ -110,7 +114,7 @@ func replayResends(t *testing.T, cut func(net.Conn)) {
 				check(t, "before the deadline", time.Since(start) < 4*time.Second, true)
 			}
 			check(t, "requests", strings.Join(p.requests[:min(len(p.requests), len(p.failures))], " "), row[2])
-			check(t, "the given key", key == "订单 1", row[0] == "given")
+			check(t, "the given key", key == given, given != "")
 			for _, each := range p.keys {
 				check(t, "key", each, key)
 			}
@@ -126,7 +130,7 @@ func replayResends(t *testing.T, cut func(net.Conn)) {
 			must(t, err)
 			slot, prefix := p.keys[len(p.keys)-1], strings.TrimRight(key, "0123456789")
 			switch {
-			case row[0] == "given":
+			case given != "":
 				slot = "-"
 			case strings.HasPrefix(slot, prefix) && slot > key:
 				slot = "reuses"

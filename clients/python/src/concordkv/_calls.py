@@ -23,7 +23,7 @@ from ._method import Method
 from ._options import Options, Password, check_options, parse_endpoints
 from ._process import in_thread
 from ._renewals import Renewals
-from ._resend import KeyedWrite, KeySlots, needs_key
+from ._resend import KeyedWrite, KeySlots, keeping_unknown, needs_key
 from ._router import Route, Router
 from ._shards import ShardRoutes
 from ._shared_watches import SharedWatches
@@ -162,11 +162,11 @@ class Calls:
 
         A `pinned` request goes to the member of its transaction rank, if it has one.
         """
-        router = self._begin()
         self.require_time()
-        write = KeyedWrite(method, request, self._slots[router], key, can_ask)
-        call = partial(self._unary, method, request, True, pinned=pinned, write=write)
-        with self._timing() as deadline:
+        with keeping_unknown(key), self._timing() as deadline:
+            router = self._begin()
+            write = KeyedWrite(method, request, self._slots[router], key, can_ask)
+            call = partial(self._unary, method, request, True, pinned=pinned, write=write)
             end = min(deadline + extra_seconds, self.deadline)
 
             def attempt() -> Awaitable[tuple[A, dict[str, str]]]:

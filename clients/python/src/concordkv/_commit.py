@@ -9,7 +9,7 @@ from ._addition import Addition
 from ._batch import Delete, Put, to_request
 from ._calls import Calls
 from ._errors import ConflictError, KeysUnsupportedError, RejectedError
-from ._resend import GENERATED_PREFIX, commit_key, unknown_outcome
+from ._resend import asks_again, commit_key, unknown_outcome
 from .proto.concord import store_pb2 as pb
 from .proto.concord.store import Store
 
@@ -52,7 +52,7 @@ async def commit_add(calls: Calls, add: Addition, key: str | None = None) -> int
         if response.committed:
             text = "the add was applied, but its result is no longer known: do not repeat it"
             raise unknown_outcome(text, key or commit_key(request))
-        if key and key.startswith(GENERATED_PREFIX):
+        if asks_again(key):
             raise ConflictError("the add was not applied, and never will be with this key: repeat it without the key")
     raise ConflictError(f"the add was not applied in {_MAX_ADD_COMMITS} commits: repeat it")
 

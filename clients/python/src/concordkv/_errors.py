@@ -19,6 +19,7 @@ _TEXTS = {
     "LEASE_EXISTS": "etcdserver: lease already exists",
     "LEASE_NOT_FOUND": "etcdserver: requested lease not found",
     "LOCK_TIMEOUT": "concordkv: other transactions held the keys",
+    "LOGIN_FAILED": "etcdserver: authentication failed",
     "MEMBERS_CHANGING": "concordkv: another change of the members is not complete yet",
     "NO_LEADER": "etcdserver: no leader",
     "NO_REPLICA_HERE": "concordkv: this member has no replica",

@@ -10,6 +10,7 @@ from grpc import StatusCode
 from ._backoff import backoff
 from ._calls import Calls, positive
 from ._errors import ConcordError, LeaseLostError, RejectedError, UnreachableError
+from ._resend import keeping_unknown
 from ._resource import Resource
 from .proto.etcd.rpc import KV, Lease
 from .proto.etcd.rpc_pb2 import LeaseGrantRequest, LeaseKeepAliveRequest, LeaseRevokeRequest, PutRequest, PutResponse
@@ -144,7 +145,8 @@ async def put_expiring(calls: Calls, request: PutRequest, ttl: float, key: str |
     """Puts a key with a lease of its own, which nobody renews."""
     if request.lease:
         raise ValueError("give either a lease or a ttl")
-    request.lease, _, _ = await _grant_once(calls, ttl)
+    with keeping_unknown(key):
+        request.lease, _, _ = await _grant_once(calls, ttl)
     try:
         return await calls.write(KV.Put, request, key=key)
     except RejectedError, UnreachableError:

@@ -2,7 +2,8 @@
 
 A request is *open* from its start until a member rejects it. While no request of a write is open, the next one is a
 first request, and a failure is definite. Otherwise the next one is marked as resent, and goes to a method that only
-members with idempotency keys implement. A failure then leaves the outcome unknown.
+members with idempotency keys implement. A failure then leaves the outcome unknown. So it does in a call that *asks
+again* with the key of an error, since that key proves an earlier request.
 """
 
 import asyncio
@@ -12,7 +13,8 @@ import math
 import secrets
 import time
 from collections import deque
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterator
+from contextlib import contextmanager
 from typing import Any
 
 from google.protobuf.message import Message
@@ -111,7 +113,7 @@ class KeyedWrite[Q: Message, A: Message]:
         if self.open_requests:
             age_millis = max(1, math.ceil((time.monotonic() - self._first_sent) * 1000))
             # The key of an error is older than this call, and a member takes the age from that key.
-            if self._headers and not (self._chosen or "").startswith(GENERATED_PREFIX):
+            if self._headers and not asks_again(self._chosen):
                 headers.append(("concord-resent-after", str(age_millis)))
         else:
             self._first_sent = time.monotonic()
@@ -141,7 +143,35 @@ class KeyedWrite[Q: Message, A: Message]:
         text = f"{self._method.name}{f' at {first.endpoint}' if first else ''} may or may not have been applied: "
         text += f"{first}. The last attempt failed: {last}" if first and str(first) != str(last) else str(last)
         named = last if isinstance(last, ConcordError) and last.name in _FINAL else first
-        return unknown_outcome(text, self._reported)._named(named.name if named else "")
+        error = unknown_outcome(text, self._reported)._named(named.name if named else "")
+        error.temporary = not self._chosen or _is_worth_resending(last)
+        return error
+
+
+def asks_again(key: str | None) -> bool:
+    return key is not None and key.startswith(GENERATED_PREFIX)
+
+
+@contextmanager
+def keeping_unknown(key: str | None) -> Iterator[None]:
+    """Turns the failure of a call that asks again into an unknown outcome, unless it holds for all its requests."""
+    try:
+        yield
+    except ConcordError as error:
+        # No error has had an invalid key.
+        known = is_definite(error) or error.name == "INVALID_IDEMPOTENCY_KEY"
+        if not asks_again(key) or known or (isinstance(error, OutcomeUnknownError) and error.idempotency_key == key):
+            raise
+        text = f"an earlier request may have been applied, and asking again failed: {error}"
+        raise unresolved(text, key, error) from error
+
+
+def unresolved(text: str, key: str | None, cause: BaseException) -> OutcomeUnknownError:
+    """Returns an unknown outcome with the name and the permanence of the failure that keeps it unknown."""
+    error = unknown_outcome(text, key)
+    if isinstance(cause, ConcordError):
+        error.name, error.temporary = cause.name, cause.temporary
+    return error
 
 
 def unknown_outcome(text: str, key: str | None) -> OutcomeUnknownError:

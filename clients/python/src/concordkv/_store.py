@@ -18,7 +18,7 @@ from ._calls import Calls
 from ._commit import send_commit, to_write
 from ._errors import ConcordError, ConflictError, KeysUnsupportedError, OutcomeUnknownError, RejectedError
 from ._keys import KeyRange, KeyValue, to_pair
-from ._resend import GENERATED_PREFIX, check_key, unknown_outcome
+from ._resend import GENERATED_PREFIX, check_key, unresolved
 from ._transaction import MAX_SCANNED_KEYS, Change, Runs
 from .proto.concord import store_pb2 as pb
 from .proto.concord.store import Store
@@ -26,6 +26,14 @@ from .proto.concord.store import Store
 type Priority = Literal["low", "normal", "high"]
 
 _MAX_REPEATED_RANGES = 1000
+_NO_ACCESS = (
+    "LOGIN_FAILED",
+    "LOGIN_WITHOUT_PASSWORD",
+    "USER_EMPTY",
+    "INVALID_AUTH_TOKEN",
+    "KEYSPACE_NOT_FOUND",
+    "KEYSPACE_CLOSING",
+)
 
 
 class StoreRuns(Runs):
@@ -131,7 +139,7 @@ class StoreRuns(Runs):
                 raise error from failure
             text = "this call has written nothing, but an earlier one may have committed the transaction"
             reason = error.__cause__ if isinstance(error, OutcomeUnknownError) else error
-            raise unknown_outcome(f"{text}, and the lookup failed: {reason}", self._key) from failure or error
+            raise unresolved(f"{text}, and the lookup failed: {reason}", self._key, error) from failure or error
 
     async def close(self) -> None:
         await super().close()
@@ -149,8 +157,8 @@ def _to_range(keyspace: str, keys: KeyRange) -> pb.KeyRange:
 
 
 def _settles_key(error: Exception) -> bool:
-    """Whether the error says that a commit has used the idempotency key, or that none can have."""
-    names = ("ALREADY_COMMITTED", "IDEMPOTENCY_KEY_REUSED", "UPGRADE_NOT_FINALIZED")
+    """Whether the error says that a commit has used the key or that none can have, or fails each call of the client."""
+    names = ("ALREADY_COMMITTED", "IDEMPOTENCY_KEY_REUSED", "UPGRADE_NOT_FINALIZED", *_NO_ACCESS)
     return isinstance(error, KeysUnsupportedError) or (isinstance(error, RejectedError) and error.name in names)
 
 

@@ -163,7 +163,12 @@ public final class CommandRunner {
   private static String askAgain(Exception failure, CommandLine command) {
     if (!(failure instanceof ClientException.OutcomeUnknown unknown)
         || command.getCommandSpec().findOption(IdempotencyOption.NAME) == null
-        || ServerErrors.is(unknown, ErrorCode.OUTCOME_FORGOTTEN, ErrorCode.RESPONSE_LOST)
+        || ServerErrors.is(
+            unknown,
+            ErrorCode.OUTCOME_FORGOTTEN,
+            ErrorCode.RESPONSE_LOST,
+            ErrorCode.ANSWER_LEFT_OUT,
+            ErrorCode.UPGRADE_NOT_FINALIZED)
         || Stream.of(unknown.getSuppressed())
             .anyMatch(resend ->
                 resend instanceof ClientException.Rejected refused && refused.isUnsupported())) {

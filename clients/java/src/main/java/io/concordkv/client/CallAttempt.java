@@ -386,7 +386,7 @@ final class CallAttempt<Q, A> {
         }
       }
       searchAfter(member, wrongMember, answer);
-    } else if (kind.repeatable() || failure.notExecuted()) {
+    } else if (kind.repeatable() || (isRemote(status, trace) && failure.notExecuted())) {
       member.served();
       fail(answer);
     } else {
@@ -486,6 +486,12 @@ final class CallAttempt<Q, A> {
   private String name() {
     var name = method.getBareMethodName();
     return name == null ? method.getFullMethodName() : name;
+  }
+
+  /// Whether the other side has sent the status. That of gRPC itself, as for a response that is too
+  /// large, says nothing about a write.
+  private static boolean isRemote(Status status, CallTrace trace) {
+    return trace.ended() || TransportRefusals.isRejectedByProxy(status);
   }
 
   /// Whether another member may serve a call that this one failed.

@@ -20,8 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// [Unreachable] it was not executed, after [OutcomeUnknown] it may have been. There are two
 /// exceptions:
 ///
-/// - A range delete, lease revocation or series append across shards can be partly applied before
-///   it is rejected.
+/// - A lease revocation or series append across shards can be partly applied before it is rejected.
 /// - Some changes are safe to repeat, so they are retried like reads: opening or closing a [Lease],
 ///   creating an index, scheduling or recording a backup, and finalizing an upgrade. They never
 ///   throw [OutcomeUnknown], and may have been applied after [Overdue] or a temporary [Rejected].

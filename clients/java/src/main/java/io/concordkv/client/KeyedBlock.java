@@ -1,5 +1,6 @@
 package io.concordkv.client;
 
+import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -9,6 +10,17 @@ import org.jspecify.annotations.Nullable;
 /// A repeated block sees the writes of its earlier commit, so it may fail or write nothing. Unless
 /// a run has written, a lookup of the key therefore decides the outcome.
 final class KeyedBlock {
+  /// Errors of a lookup which say that no key is stored, or which fail each call of the client.
+  private static final Set<String> DEFINITE =
+      Set.of(
+          "UPGRADE_NOT_FINALIZED",
+          "LOGIN_FAILED",
+          "LOGIN_WITHOUT_PASSWORD",
+          "USER_EMPTY",
+          "INVALID_AUTH_TOKEN",
+          "KEYSPACE_NOT_FOUND",
+          "KEYSPACE_CLOSING");
+
   private final String key;
   private boolean written;
 
@@ -59,7 +71,7 @@ final class KeyedBlock {
       requests.lookUpKey();
     } catch (ClientException failure) {
       if (KeyedWrite.saysTaken(failure)
-          || failure.errorName().equals("UPGRADE_NOT_FINALIZED")
+          || DEFINITE.contains(failure.errorName())
           || (failure instanceof ClientException.Rejected refused && refused.isUnsupported())) {
         throw failure;
       }

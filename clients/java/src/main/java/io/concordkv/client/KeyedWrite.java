@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
 ///    open. So a slow etcd can still respond.
 ///
 /// The first response completes the write. A failure ends it only when no request is open. If any
-/// request may have been executed, the outcome is unknown, whatever happens to the others.
+/// request may have been executed, the outcome is unknown, whatever happens to the others. The key
+/// of an error proves such a request.
 final class KeyedWrite<A> {
   private static final Metadata.Key<String> GENERATED =
       Metadata.Key.of("idempotency-key", Metadata.ASCII_STRING_MARSHALLER);
@@ -49,6 +50,11 @@ final class KeyedWrite<A> {
   /// Errors which prove that no request with a given key was executed.
   private static final Set<String> TAKEN = Set.of("IDEMPOTENCY_KEY_REUSED", "ALREADY_COMMITTED");
 
+  /// Further errors which prove that no request with the key of an error was executed. A shard
+  /// stores the failure of an add.
+  private static final Set<String> DEFINITE =
+      Set.of("INVALID_IDEMPOTENCY_KEY", "NOT_AN_INTEGER", "INTEGER_OVERFLOW", "OUT_OF_BOUNDS");
+
   /// Routes one request of a write.
   interface Sender<A> {
     /// @param calls adds the headers of the key
@@ -59,7 +65,27 @@ final class KeyedWrite<A> {
   /// The idempotency key of a write.
   ///
   /// @param given whether the application has passed it
-  record Key(String text, boolean given) {}
+  record Key(String text, boolean given) {
+    /// Whether the application has passed the key of an error, which proves an earlier request.
+    boolean asksAgain() {
+      return given && text.startsWith(WriteKeys.PREFIX);
+    }
+
+    /// Returns the failure of a call with this key. If the call asks again, that is an unknown
+    /// outcome, unless `failure` holds for all requests with the key.
+    ClientException keepUnknown(ClientException failure, Endpoint endpoint) {
+      if (!asksAgain()
+          || (failure instanceof OutcomeUnknown unknown && unknown.idempotencyKey().isPresent())
+          || saysTaken(failure)
+          || (failure instanceof Rejected && DEFINITE.contains(failure.errorName()))) {
+        return failure;
+      }
+      var reason = String.valueOf(failure.getMessage());
+      var summary = "an earlier request may have been applied, and asking again failed: " + reason;
+      var cause = Objects.requireNonNullElse(failure.getCause(), failure);
+      return new OutcomeUnknown(summary, reason, null, endpoint, cause).of(text, failure);
+    }
+  }
 
   /// One request of a write, as its [CallAttempt] sees it.
   record Request(KeyedWrite<?> write, boolean resent) {
@@ -77,7 +103,7 @@ final class KeyedWrite<A> {
         headers.put(GENERATED, write.key.text());
       }
       // The key of an error is older than this call, and a member takes the age from that key.
-      if (resent && !(write.key.given() && write.key.text().startsWith(WriteKeys.PREFIX))) {
+      if (resent && !write.key.asksAgain()) {
         headers.put(RESENT_AFTER, Long.toString(write.ageMillis()));
       }
       return headers;
@@ -240,7 +266,10 @@ final class KeyedWrite<A> {
     if (!(outcome instanceof OutcomeUnknown)) {
       resolve();
     }
-    done.completeExceptionally(outcome);
+    done.completeExceptionally(
+        outcome instanceof ClientException failure
+            ? key.keepUnknown(failure, calls.preferred())
+            : outcome);
   }
 
   /// Two open requests can both succeed, and a slot must not be freed twice.

@@ -284,8 +284,15 @@ public final class KvClient {
     if (request.getLease() != 0 || request.getIgnoreLease()) {
       throw new IllegalArgumentException("a put with a time to live gets a lease of its own");
     }
-    return new LeaseClient(calls)
-        .expiring(timeToLive, id -> put(request.toBuilder().setLease(id).build()));
+    try {
+      return new LeaseClient(calls)
+          .expiring(timeToLive, id -> put(request.toBuilder().setLease(id).build()));
+    } catch (ClientException failure) {
+      var key = routing.key();
+      throw key == null
+          ? failure
+          : new KeyedWrite.Key(key, true).keepUnknown(failure, calls.preferred());
+    }
   }
 
   /// As [#put(ByteString, ByteString, Duration)], with strings encoded as UTF-8.

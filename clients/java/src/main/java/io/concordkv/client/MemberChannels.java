@@ -2,6 +2,7 @@ package io.concordkv.client;
 
 import io.concordkv.client.connect.HostResolver;
 import io.concordkv.client.connect.IdleChannelRetry;
+import io.concordkv.client.connect.MadeUpStatuses;
 import io.concordkv.client.connect.ProxyRule;
 import io.concordkv.client.connect.StreamSlots;
 import io.concordkv.client.site.PrimaryGenerations;
@@ -70,7 +71,7 @@ final class MemberChannels {
             ? HostResolver.channel(endpoint.host())
             : HostResolver.channel(endpoint.host(), endpoint.port());
     proxy.applyTo(builder);
-    builder.intercept(new IdleChannelRetry()).userAgent(USER_AGENT);
+    builder.intercept(new IdleChannelRetry()).intercept(new MadeUpStatuses()).userAgent(USER_AGENT);
     slots.observe(builder, endpoint.unix());
     if (tls != null) {
       builder.sslContext(tls);

@@ -183,6 +183,12 @@ public final class StoreClient implements StoreCalls {
             calls.preferred(),
             Status.UNKNOWN.withDescription(reason).asRuntimeException());
       }
+      if (keyOf(request, false).asksAgain()) {
+        var reason =
+            "the add was not applied, and never will be with this key: repeat it without the key";
+        throw ClientException.Rejected.of(
+            Status.FAILED_PRECONDITION.withDescription(reason), calls.preferred());
+      }
       // An earlier request with this idempotency key has failed, so a new key is safe.
     }
     throw calls.aborted(

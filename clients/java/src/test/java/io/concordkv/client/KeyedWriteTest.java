@@ -167,7 +167,8 @@ final class KeyedWriteTest {
   void a_put_follows_the_table(String row) {
     var columns = row.split("\t", -1);
     assertThat(columns).hasSize(5);
-    assertThat(columns[0]).isIn("generated", "given");
+    assertThat(columns[0]).isIn("generated", "given", "asked");
+    var given = Map.of("given", GIVEN, "asked", "concord." + "7".repeat(32) + ".1").get(columns[0]);
     var failures = List.of(columns[1].split(" "));
     failures.forEach(Puts::status);
     var last = failures.get(failures.size() - 1);
@@ -183,11 +184,11 @@ final class KeyedWriteTest {
         var client = open(respond, member.endpoint())) {
       client.kv().get("a connection");
       var kv = client.kv().withCallTimeout(endless ? Duration.ofSeconds(1) : LONG);
-      var used = columns[0].equals("given") ? kv.withIdempotencyKey(GIVEN) : kv;
+      var used = given == null ? kv : kv.withIdempotencyKey(given);
       var failure = catchThrowable(() -> used.put(PUT));
 
       var key = sent.get(0).key();
-      assertThat(key).matches(columns[0].equals("given") ? GIVEN : "concord\\.[0-9a-f]{32}\\.\\d+");
+      assertThat(key).matches(given != null ? given : "concord\\.[0-9a-f]{32}\\.\\d+");
       assertThat(sent).map(Sent::key).containsOnly(key);
       var kinds = sent.stream().map(Sent::kind).toList();
       assertThat(endless ? kinds.subList(0, failures.size()) : kinds)
@@ -200,7 +201,8 @@ final class KeyedWriteTest {
           assertThat(failure).isInstanceOf(OutcomeUnknown.class).hasMessageContaining(key);
           assertThat(((OutcomeUnknown) failure).idempotencyKey()).contains(key);
           boolean explains = List.of("OUTCOME_FORGOTTEN", "RESPONSE_LOST").contains(last);
-          assertThat(failure).hasMessageContaining(explains ? last : failures.get(0));
+          var first = failures.get(0).replace("UNIMPLEMENTED", "no idempotency keys");
+          assertThat(failure).hasMessageContaining(explains ? last : first);
         }
         default -> throw new AssertionError("unknown outcome " + columns[3]);
       }

@@ -45,6 +45,7 @@ public record CallFailure(Status.Code code, String name, boolean named) {
           "MEMBERS_CHANGING",
           "VALIDATOR_FAILED" ->
           true;
+      case "PARTLY_DELETED" -> false;
       // A full etcd applies a put that has passed its first check.
       case "NO_SPACE" -> named;
       default ->

@@ -49,6 +49,11 @@ public final class TransportRefusals {
         && (text.contains("larger than max") || text.contains("exceeds maximum size"));
   }
 
+  /// Whether a proxy has rejected the request with an HTTP status of the class 4xx.
+  public static boolean isRejectedByProxy(Status status) {
+    return String.valueOf(status.getDescription()).startsWith("HTTP status code 4");
+  }
+
   /// Whether a proxy has refused a request for its size.
   public static boolean isTooLarge(Status status) {
     var text = status.getDescription();

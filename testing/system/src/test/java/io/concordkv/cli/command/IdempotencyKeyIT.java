@@ -16,6 +16,7 @@ import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
@@ -56,6 +57,24 @@ final class IdempotencyKeyIT {
     assertThat(invalid.err()).contains("1 to 255 bytes");
     assertThat(invalid.exit()).isEqualTo(128);
     assertThat(NODE.ok("get k --print-value-only")).isEqualTo("70");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"put k 2", "put k 2 --ttl=1h", "del k", "add k 2", "txn"})
+  void asking_again_without_a_member_keeps_the_outcome_unknown(String command) throws IOException {
+    var option = "--idempotency-key=concord." + "7".repeat(32) + ".1";
+    // A socket that does not listen refuses all connections.
+    try (var closed = new Socket()) {
+      closed.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+      var ran =
+          run(
+              "127.0.0.1:" + closed.getLocalPort(),
+              "--dial-timeout=100ms " + command + " " + option);
+      assertThat(ran.exit()).isOne();
+      assertThat(ran.err().strip())
+          .contains("may have been applied", "cannot reach")
+          .endsWith(option);
+    }
   }
 
   @Test
