@@ -110,5 +110,6 @@ function UserMenu() {
 }
 
 async function endLogins(): Promise<void> {
-  if (!(await logOut())) toast("This browser is logged out, but the cluster could not end the token. It expires when unused.");
+  if (!(await logOut()))
+    toast("This browser is logged out, but the cluster could not end the token. It expires when unused.");
 }

@@ -213,6 +213,25 @@ final class TenantAccessIT {
     return status.join();
   }
 
+  @Test
+  void the_token_of_the_root_counts_in_each_closed_keyspace_of_a_call() {
+    create("closed-a");
+    create("closed-b");
+    var own = createWithRoot("with-users");
+    for (var to :
+        List.of(
+            in("default", root),
+            in("closed-a", root),
+            with("authorization", "Bearer " + root, channel),
+            with("concord-token-default", root, in("with-users", own)))) {
+      assertThat(storeCalls(to, "closed-b")).allSatisfy(ThrowingCallable::call);
+    }
+    assertThat(storeCalls(in("with-users", own), "closed-b"))
+        .allSatisfy(call -> assertThatThrownBy(call).hasMessageContaining("keyspace is closed"));
+    assertThat(storeCalls(in("default", root), "with-users"))
+        .allSatisfy(call -> assertThatThrownBy(call).hasMessageContaining("user name is empty"));
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"new", "early"})
   void a_keyspace_refuses_each_call_of_a_client_without_a_user_whenever_it_was_created(String name)

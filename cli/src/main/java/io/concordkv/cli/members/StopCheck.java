@@ -35,7 +35,7 @@ public record StopCheck(ConcordClient client) {
     if (!endangered.isEmpty()) {
       throw new CommandFailure(
           ExitCode.ERROR,
-          "without %s, these keyspaces may have no quorum: %s%s. Wait until their other replicas run, reach each other and have caught up; `concord doctor` shows problems"
+          "without %s, these keyspaces may have no quorum: %s%s. Wait until their other replicas run, reach each other and have caught up; `concord doctor` shows problems. A keyspace with fewer than 3 replicas needs more of them"
               .formatted(
                   who,
                   String.join(", ", endangered.subList(0, Math.min(MAX_NAMED, endangered.size()))),

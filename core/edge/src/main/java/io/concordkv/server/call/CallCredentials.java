@@ -9,6 +9,8 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Finds the credentials of a call: a token in its headers, otherwise the certificate of the
@@ -19,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class CallCredentials {
   private static final Metadata.Key<String> TOKEN = key("token");
   private static final Metadata.Key<String> AUTHORIZATION = key("authorization");
+  private static final Metadata.Key<String> CLUSTER_TOKEN = key("concord-token-default");
   private static final Metadata.Key<String> PROXY = key("grpcgateway-accept");
   private static final String BEARER = "Bearer ";
   private static final CallerCredentials NONE = new CallerCredentials.None();
@@ -74,6 +77,28 @@ public final class CallCredentials {
   /// Whether the headers of a call have the token of a login.
   public static boolean hasToken(Metadata headers) {
     return headers.containsKey(TOKEN) || headers.containsKey(AUTHORIZATION);
+  }
+
+  /// Passes on the token that may prove the cluster's root. Only a closed keyspace reads it.
+  ///
+  /// @param ofCluster whether the usual token in `from` is one of the default keyspace
+  public static void offerClusterToken(Metadata from, boolean ofCluster, Metadata to) {
+    (ofCluster ? Stream.of(CLUSTER_TOKEN, TOKEN, AUTHORIZATION) : Stream.of(CLUSTER_TOKEN))
+        .map(key -> first(from, key))
+        .filter(Objects::nonNull)
+        .findFirst()
+        .ifPresent(token -> to.put(CLUSTER_TOKEN, token));
+  }
+
+  /// The headers for a check by the default keyspace. See [#offerClusterToken].
+  static Metadata forCluster(Metadata headers) {
+    var token = first(headers, CLUSTER_TOKEN);
+    if (token == null || hasToken(headers)) {
+      return headers;
+    }
+    var copy = withoutToken(headers);
+    copy.put(TOKEN, token);
+    return copy;
   }
 
   static Metadata withoutToken(Metadata headers) {

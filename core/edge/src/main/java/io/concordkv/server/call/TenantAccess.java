@@ -161,9 +161,16 @@ public final class TenantAccess {
             } else if (method.equals(LOGIN)) {
               late.start(same(Objects.requireNonNull(defaults.find(LOGIN)).getServerCallHandler()));
             } else {
-              var check = late.check(headers, why -> late.refuse(explained(why)));
+              var check =
+                  late.check(
+                      CallCredentials.forCluster(headers), why -> late.refuse(explained(why)));
               cluster.requireLatestRoot(
-                  check, () -> late.startAsCluster(whileRoot(check.caller(), usual)));
+                  check,
+                  () -> {
+                    // The call may go on to further closed keyspaces.
+                    CallCredentials.offerClusterToken(headers, true, headers);
+                    late.startAsCluster(whileRoot(check.caller(), usual));
+                  });
             }
           });
       return late.listener;

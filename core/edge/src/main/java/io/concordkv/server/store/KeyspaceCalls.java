@@ -205,8 +205,12 @@ public final class KeyspaceCalls {
     if (users.equals(methods.usersOf(selected))) {
       OWN.forEach(key -> copy(key, headers));
     }
+    boolean ofCluster = methods.usersOf(selected).equals(KeyspaceSelector.DEFAULT);
+    if (!CallCredentials.hasToken(headers)) {
+      CallCredentials.offerClusterToken(received, ofCluster, headers);
+    }
     CallCredentials.copyProxyMarks(received, headers);
-    if (!methods.usersOf(selected).equals(KeyspaceSelector.DEFAULT)) {
+    if (!ofCluster) {
       // The call passes the check of its keyspace, where a certificate may prove the cluster's
       // root.
       CallCredentials.undoWithoutCertificates(headers);
