@@ -231,6 +231,19 @@ def test_a_user_with_one_permission_gets_routes_and_locks(do, nodes, name):
         root.call("auth/disable")
 
 
+def test_the_root_logs_in_when_its_keyspace_closes(do, tmp_path, name):
+    with running(1, tmp_path) as (admin,):
+        admin.create_keyspace(name)
+        admin.call("auth/user/add", name="root", password="secret")
+        admin.call("auth/role/add", name="root")
+        admin.call("auth/user/grant", user="root", role="root")
+        client = do.open(admin.endpoint, keyspace=name, user="root", password="secret")
+        do("put", client, "k", 1)
+        admin.call("auth/enable")
+        do("put", client, "k", 2)
+        assert do.failure("put", do.open(admin.endpoint, keyspace=name), "k", 3).code == "PERMISSION_DENIED"
+
+
 def test_a_new_client_loads_its_routes_before_a_burst(do, nodes, name):
     def forwarded():
         return sum(node.metric("concordkv_server_proxied_calls_total") for node in nodes)

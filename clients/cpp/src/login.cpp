@@ -119,8 +119,8 @@ bool Login::renews(const std::string& old, std::string_view error) {
   if (user_->user.empty()) {
     return false;
   }
-  const bool invalid =
-      error == "INVALID_AUTH_TOKEN" || error == "AUTH_REVISION_OLD" || (old.empty() && error == "USER_EMPTY");
+  const bool anonymous = old.empty() && (error == "USER_EMPTY" || error == "KEYSPACE_CLOSED");
+  const bool invalid = error == "INVALID_AUTH_TOKEN" || error == "AUTH_REVISION_OLD" || anonymous;
   if (invalid) {
     const std::scoped_lock lock(mutex_);
     if (token_ == old) {

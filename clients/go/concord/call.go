@@ -458,6 +458,9 @@ func try[T any](
 		}
 		err = named(sending, err)
 		result.verdict = judge(r, t, err)
+		if result.session != nil && result.session.token == "" && isNamed(err, "KEYSPACE_CLOSED") {
+			result.verdict = relogin // authentication was enabled after the last login
+		}
 	}
 	result.err = err
 	switch {

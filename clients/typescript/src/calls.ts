@@ -274,7 +274,8 @@ export class Calls {
       } catch (error) {
         // To a watch, etcd 3.4 reports an expired token as a missing permission.
         const doubtful = attempt === 1 && method === Watch.method.watch && isNamed(error, "PERMISSION_DENIED");
-        if (attempt >= MAX_LOGINS * logins.length || !(doubtful || refusesToken(error))) throw error;
+        const anonymous = !headers.token && isNamed(error, "KEYSPACE_CLOSED");
+        if (attempt >= MAX_LOGINS * logins.length || !(doubtful || anonymous || refusesToken(error))) throw error;
         const login = logins.find((each) => each.keyspace === keyspaceOf((error as RejectedError).reason)) ?? own[0];
         if (login && login.token === headers[headerOf(login)]) login.token = undefined;
       }

@@ -307,7 +307,8 @@ class Calls:
                 attempts += 1
                 # To a watch, etcd 3.4 reports an expired token as a missing permission.
                 doubtful = attempts == 1 and method is Watch.Watch and error.name == "PERMISSION_DENIED"
-                if attempts >= _MAX_LOGINS * len(logins) or not (doubtful or refuses_token(error)):
+                anonymous = not tokens and error.name == "KEYSPACE_CLOSED"
+                if attempts >= _MAX_LOGINS * len(logins) or not (doubtful or anonymous or refuses_token(error)):
                     raise
                 named = [login for login in logins if error._keyspace == login.keyspace]
                 for login in named or self._own:

@@ -145,6 +145,13 @@ public final class CommandRunner {
           refused.getLocalizedMessage();
       case ClientException.Rejected refused when refused.errorName().equals("NO_LEADER") ->
           message + ". Has the cluster lost its quorum? try: concord status --cluster";
+      case ClientException.Rejected refused
+          when refused.errorName().equals("USER_EMPTY")
+              && mayHaveOwnUsers
+              && message.startsWith("keyspace ")
+              && !message.startsWith("keyspace " + keyspace + ": ") ->
+          message
+              + ". --user counts only in the selected keyspace; use a client library, which has a login for each one";
       case ClientException.Rejected refused when refused.errorName().equals("USER_EMPTY") ->
           mayHaveOwnUsers
               ? "%s. The keyspace %s needs a login; try: --user=name. If it is a tenant, use a certificate that is bound to it"

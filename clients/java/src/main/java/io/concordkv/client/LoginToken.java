@@ -27,6 +27,9 @@ final class LoginToken {
   private static final long SUPPLIER_SECONDS = 30;
   private static final List<String> INVALID = List.of("INVALID_AUTH_TOKEN", "AUTH_REVISION_OLD");
 
+  /// The errors of a call without a token after authentication was enabled.
+  private static final List<String> ANONYMOUS = List.of("USER_EMPTY", "KEYSPACE_CLOSED");
+
   private final Credentials credentials;
   private final Function<AuthenticateRequest, CompletableFuture<AuthenticateResponse>> server;
 
@@ -125,7 +128,7 @@ final class LoginToken {
     if (!needed() || credentials instanceof Credentials.Token) {
       return false;
     }
-    boolean invalid = INVALID.contains(error) || (old.isEmpty() && error.equals("USER_EMPTY"));
+    boolean invalid = INVALID.contains(error) || (old.isEmpty() && ANONYMOUS.contains(error));
     if (invalid) {
       synchronized (this) {
         if (token != null && token.isDone() && old.equals(token.getNow(""))) {
