@@ -64,6 +64,11 @@ public final class SnapshotCommand implements Runnable {
     private String consistency = "l";
 
     @Option(
+        names = "--plain",
+        description = "write a plaintext file, although the member encrypts its data")
+    private boolean plain;
+
+    @Option(
         names = "--base",
         paramLabel = "NAME",
         description = "with --at-member: an earlier snapshot; store only files that it lacks")
@@ -80,6 +85,8 @@ public final class SnapshotCommand implements Runnable {
         throw badArguments("--consistency must be l or s");
       } else if (atMember && consistency.equals("s")) {
         throw badArguments("--consistency=s is for a local file: remove --at-member");
+      } else if (atMember && plain) {
+        throw badArguments("--plain is for a local file: remove --at-member");
       }
       var maintenance =
           session().client(ClusterRootLogin.ifNeeded(options().client(session()))).maintenance();
@@ -123,6 +130,11 @@ public final class SnapshotCommand implements Runnable {
           consistency.equals("s")
               ? maintenance.serializableSnapshot(endpoint)
               : maintenance.snapshot(endpoint)) {
+        if (stream.isEncryptedAtRest() && !plain) {
+          throw new CommandFailure(
+              ExitCode.ERROR,
+              "the member encrypts its data, but the file would be plaintext. Use `concord backup save --key-file` or --at-member, or accept that with --plain");
+        }
         if (options().limitsCommands(session().environment())) {
           endAfter(stream, options().client(session()).callTimeout());
         }

@@ -34,6 +34,7 @@ public final class SnapshotStream implements AutoCloseable {
   private long receivedBytes;
   private long totalBytes;
   private boolean over;
+  private volatile boolean encryptedAtRest;
 
   private SnapshotStream(MemberConnection member, String token, boolean serializable) {
     this.endpoint = member.endpoint();
@@ -64,6 +65,11 @@ public final class SnapshotStream implements AutoCloseable {
         }
       }
     }
+  }
+
+  /// Whether the member encrypts its files. The stream is always plaintext.
+  public boolean isEncryptedAtRest() {
+    return encryptedAtRest;
   }
 
   private static MessageDigest sha256() {
@@ -153,6 +159,11 @@ public final class SnapshotStream implements AutoCloseable {
   private record Ended(Status status) implements Item {}
 
   private final class Listener extends ClientCall.Listener<SnapshotResponse> {
+    @Override
+    public void onHeaders(Metadata headers) {
+      encryptedAtRest = headers.keys().contains("concord-encrypted-at-rest");
+    }
+
     @Override
     public void onMessage(SnapshotResponse message) {
       items.add(new Message(message));

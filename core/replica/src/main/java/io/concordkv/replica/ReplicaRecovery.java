@@ -231,6 +231,6 @@ record ReplicaRecovery(
             + ": its end or its file acked is damaged, so acknowledged entries may be missing"
             + advice
             + ". If this is the only member, concord recover --unsafe continues with the readable"
-            + " entries");
+            + " entries. It needs --data-dir and --cluster-id");
   }
 }

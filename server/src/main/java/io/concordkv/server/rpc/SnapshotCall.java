@@ -34,6 +34,9 @@ final class SnapshotCall extends LongCall<SnapshotRequest, SnapshotResponse>
   private static final Metadata.Key<String> CONSISTENCY =
       Metadata.Key.of("concord-consistency", Metadata.ASCII_STRING_MARSHALLER);
 
+  private static final Metadata.Key<String> ENCRYPTED =
+      Metadata.Key.of("concord-encrypted-at-rest", Metadata.ASCII_STRING_MARSHALLER);
+
   private final EtcdStore store;
   private final SnapshotScope scope;
   private EtcdSnapshots.@Nullable Stream snapshot;
@@ -74,7 +77,11 @@ final class SnapshotCall extends LongCall<SnapshotRequest, SnapshotResponse>
     snapshot = opened;
     left = opened.bytes();
     opened.omitted().warnings().forEach(LOG::warn);
-    open();
+    var headers = new Metadata();
+    if (opened.isEncryptedAtRest()) {
+      headers.put(ENCRYPTED, "true");
+    }
+    open(headers);
     opened.next(this::sendPart, this::failed);
   }
 

@@ -61,9 +61,13 @@ public abstract class LongCall<Q, A> extends ServerCall.Listener<ReceivedMessage
   }
 
   /// Sends the response headers. Call it once, before the first answer.
-  protected final synchronized void open() {
+  protected final void open() {
+    open(new Metadata());
+  }
+
+  protected final synchronized void open(Metadata headers) {
     if (!ended) {
-      call.sendHeaders(new Metadata());
+      call.sendHeaders(headers);
     }
   }
 

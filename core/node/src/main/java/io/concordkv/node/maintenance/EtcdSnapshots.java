@@ -80,6 +80,11 @@ public final class EtcdSnapshots implements ShardComponent {
       return bytes;
     }
 
+    /// Whether the member encrypts its files. The stream is plaintext.
+    public boolean isEncryptedAtRest() {
+      return env.files().encrypts();
+    }
+
     /// The data of the cluster that the snapshot lacks.
     public OmittedData omitted() {
       return export.omitted();

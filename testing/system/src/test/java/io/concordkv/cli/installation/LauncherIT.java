@@ -225,7 +225,7 @@ final class LauncherIT {
         .contains("-XX:OnError=echo  two \"words\"");
     var open = run(Map.of("CONCORD_JAVA_OPTS", "-Da='b"), "concord", "--version");
     assertThat(open.exit()).isEqualTo(1);
-    assertThat(open.err()).contains("CONCORD_JAVA_OPTS has a ' without a second one");
+    assertThat(open.err()).endsWith("CONCORD_JAVA_OPTS has a ' without a second one\n");
   }
 
   /// Copies the build into a directory with another name. It preserves the modification times,

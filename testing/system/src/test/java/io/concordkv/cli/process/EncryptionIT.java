@@ -46,6 +46,12 @@ final class EncryptionIT {
           .contains("saved");
       var data = cluster.dataDirectory(0);
       assertNothingIsRevealed(data);
+      var file = keys.resolveSibling("saved.db");
+      assertThat(LocalCommand.run(at, "snapshot", "save", file.toString()).err())
+          .contains("--plain");
+      assertThat(file).doesNotExist();
+      LocalCommand.run(at, "snapshot", "save", file.toString(), "--plain").succeeded();
+      assertThat(file).isNotEmptyFile();
       cluster.kill(0);
 
       var environment = Map.of("CONCORD_ENCRYPTION_KEY_FILE", keys.toString());
