@@ -9,7 +9,7 @@ namespace concordkv::detail {
 namespace {
 
 constexpr std::size_t max_key_bytes = 255;
-/// Members store the result of a write for 15 minutes.
+/// Members accept a resent write for 15 minutes.
 constexpr std::chrono::minutes resend_limit{10};
 
 /// Whether a further request would end in the same way.

@@ -183,7 +183,7 @@ func (k idempotencyKey) applyPut(s *putSettings)       { s.key = k.chosenKey() }
 func (k idempotencyKey) applyAdd(a *addition)          { a.expiry.key = k.chosenKey() }
 func (k idempotencyKey) applyDelete(s *deleteSettings) { s.key = k.chosenKey() }
 
-// WithIdempotencyKey names a write, in 1 to 255 bytes. A repetition within 15 minutes returns the first result and writes
+// WithIdempotencyKey names a write, in 1 to 255 bytes. A repetition within 24 hours returns the first result and writes
 // nothing; another write with the key fails with the name "IDEMPOTENCY_KEY_REUSED". It needs ConcordKV 1.2.
 // [Client.PutMany] and the operations inside a batch or a transaction reject it.
 func WithIdempotencyKey(key string) KeyOption { return idempotencyKey(key) }

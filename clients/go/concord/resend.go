@@ -26,7 +26,7 @@ const (
 	maxKeyBytes     = 255
 	maxFreeSlots    = 1024
 
-	// resendLimit ends the resends of a write. Members store its result for 15 minutes.
+	// resendLimit ends the resends of a write. Members accept them for 15 minutes.
 	resendLimit = 10 * time.Minute
 
 	// writePatience is the time without a response after which the member of a write is checked.

@@ -37,7 +37,7 @@ export interface CallOptions {
 
 export interface WriteOptions extends CallOptions {
   /**
-   * A text of 1 to 255 bytes. All calls with this key take effect once, for 15 minutes and from any process. It requires
+   * A text of 1 to 255 bytes. All calls with this key take effect once, for 24 hours and from any process. It requires
    * ConcordKV 1.2.
    */
   idempotencyKey?: string;

@@ -62,7 +62,7 @@ struct PutOptions {
   bool keep_lease = false;
   /// The cluster deletes the key after this time, rounded up to seconds. Only for `Client::put`, without a lease.
   std::optional<std::chrono::milliseconds> ttl = {};
-  /// Names this write, in 1 to 255 bytes. A repetition within 15 minutes returns the first result and writes nothing;
+  /// Names this write, in 1 to 255 bytes. A repetition within 24 hours returns the first result and writes nothing;
   /// another write with the key fails with the name `IDEMPOTENCY_KEY_REUSED`. It needs ConcordKV 1.2. Only for
   /// `Client::put`.
   std::optional<std::string> idempotency_key = {};

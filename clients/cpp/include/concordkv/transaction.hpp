@@ -121,7 +121,7 @@ struct TransactOptions {
   /// commit is unresolved.
   std::optional<std::chrono::milliseconds> timeout = {};
   /// Names this transaction, in 1 to 255 bytes that do not start with `concord.`. It needs ConcordKV 1.2. If a
-  /// transaction with this key has written within 15 minutes, the error has the name `ALREADY_COMMITTED`, whatever the
+  /// transaction with this key has written within 24 hours, the error has the name `ALREADY_COMMITTED`, whatever the
   /// block returns or throws. If the client cannot find that out, the outcome is unknown.
   std::optional<std::string> idempotency_key = {};
 };

@@ -12,8 +12,7 @@ final class IdempotencyOption {
   @Option(
       names = NAME,
       paramLabel = "KEY",
-      description =
-          "write once for this key; a repetition within 15 minutes prints the first result")
+      description = "write once for this key; a repetition within 24 hours prints the first result")
   private @Nullable String key;
 
   /// Returns the keys of `client`, for the write of the command.

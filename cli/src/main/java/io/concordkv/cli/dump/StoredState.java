@@ -15,7 +15,8 @@ import io.concordkv.mvcc.store.MvccStore.Prepared;
 import io.concordkv.node.auth.OperationRules;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.command.CommandEnvelope;
-import io.concordkv.node.command.ForgetResults;
+import io.concordkv.node.command.ResultExpiry;
+import io.concordkv.node.command.WriteId;
 import io.concordkv.node.command.WriteKey;
 import io.concordkv.node.intent.StoredTransactions;
 import io.concordkv.node.table.ShardTables;
@@ -93,6 +94,7 @@ final class StoredState implements AutoCloseable {
         var refused = rules.enabled() ? rules.refusal(envelope.by(), change) : null;
         var key = envelope.key();
         if (refused == null && key != null) {
+          loadResults(List.of(key.id()), keyspace);
           refused = transactions(keyspace).results().refusal(key);
         }
         if (refused == null) {
@@ -107,14 +109,27 @@ final class StoredState implements AutoCloseable {
         env.settle();
         yield new Applied(0, refused);
       }
-      case Command.TransactionStep _ -> applyStep(envelope, index, keyspace);
-      case ForgetResults forget -> {
-        transactions(keyspace).results().forget(forget, new WriteBatch());
+      case Command.TransactionStep step -> {
+        loadResults(StoredTransactions.resultIds(step), keyspace);
+        yield applyStep(envelope, index, keyspace);
+      }
+      case ResultExpiry expiry -> {
+        var batch = new WriteBatch();
+        transactions(keyspace).results().expire(expiry, 0, batch);
+        engine.write(batch);
+        env.settle();
         yield new Applied(0, null);
       }
       case Command.Maintenance _, Command.Membership _, Command.TableChange _ ->
           new Applied(0, null);
     };
+  }
+
+  private void loadResults(List<WriteId> ids, MvccStore keyspace) {
+    var load = transactions(keyspace).results().prefetch(ids, engine);
+    if (load != null) {
+      load.get().run();
+    }
   }
 
   private Applied applyStep(CommandEnvelope envelope, long index, MvccStore keyspace) {

@@ -101,6 +101,7 @@ public final class KeyspaceCommand {
     @Mixin final TenantOptions tenant = new TenantOptions();
     @Mixin final SiteOptions sites = new SiteOptions();
     @Mixin final RateLimitOptions rateLimit = new RateLimitOptions();
+    @Mixin final RetentionOption retention = new RetentionOption();
 
     KeyspaceSettings settings() {
       var settings = KeyspaceSettings.newBuilder();
@@ -115,6 +116,7 @@ public final class KeyspaceCommand {
       }
       sites.addTo(settings);
       rateLimit.addTo(settings);
+      retention.addTo(settings);
       return settings.build();
     }
   }
@@ -162,6 +164,7 @@ public final class KeyspaceCommand {
           tenant.create(
               session(), this::ofDefault, name(), shards != null, () -> create(settings()));
       RateLimitOptions.check(settings(), created);
+      RetentionOption.check(settings(), created);
       if (format() == OutputFormat.SIMPLE) {
         out().line("Keyspace " + created.getName() + " created");
       } else {
@@ -242,6 +245,7 @@ public final class KeyspaceCommand {
               ? keyspaces().alter(name(), settings)
               : moves ? keyspaces().place(name(), ids) : keyspaces().describe(name());
       RateLimitOptions.check(settings, altered);
+      RetentionOption.check(settings, altered);
       if (format() == OutputFormat.SIMPLE) {
         out().line("Keyspace " + altered.getName() + " altered");
       } else {

@@ -1,5 +1,6 @@
 package io.concordkv.cli.keyspace;
 
+import io.concordkv.base.Periods;
 import io.concordkv.cli.print.FieldsText;
 import io.concordkv.cli.print.GoText;
 import io.concordkv.cli.print.JsonText;
@@ -64,6 +65,10 @@ record KeyspacePrinter(ResultOutput out, OutputFormat format, Supplier<MemberNam
       fields
           .raw("RateLimit", settings.getRateLimit())
           .quoted("RateLimitMode", RateLimitOptions.mode(settings));
+    }
+    if (settings.hasIdempotencyRetentionSeconds()) {
+      fields.quoted(
+          "IdempotencyRetention", Periods.format(1000 * settings.getIdempotencyRetentionSeconds()));
     }
     if (keyspace.hasPartitioning()) {
       fields.quoted("By", HashedKeys.text(keyspace.getPartitioning()));

@@ -257,7 +257,7 @@ public final class ConcordClient implements AutoCloseable {
   }
 
   /// As [#transact(Function)], but commits at most once for an idempotency key, also if another
-  /// process repeats the call. The cluster keeps the key for up to 15 minutes after the commit. A
+  /// process repeats the call. The cluster keeps the key for 24 hours after the commit. A
   /// transaction that writes nothing does not use up its key. It needs ConcordKV 1.2.
   ///
   /// @param idempotencyKey names the transaction, such as the ID of an order. It belongs to the

@@ -61,7 +61,7 @@ public final class KvClient {
 
   /// Returns a view for one put, delete, batch or add with this idempotency key. A repetition of
   /// the write returns the first result and changes nothing, also in another process. The cluster
-  /// keeps a result for up to 15 minutes. Keys belong to the keyspace and the user.
+  /// keeps a result for 24 hours. Keys belong to the keyspace and the user.
   ///
   /// Another write with the same key is rejected with `IDEMPOTENCY_KEY_REUSED`. With etcd and
   /// releases before 1.2, each write [is unsupported][ClientException.Rejected#isUnsupported].

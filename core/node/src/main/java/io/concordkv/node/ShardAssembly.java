@@ -8,6 +8,7 @@ import io.concordkv.node.access.CallerGuard;
 import io.concordkv.node.access.UserAccounts;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
+import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.command.RequestId;
 import io.concordkv.node.copy.JournalKeeper;
 import io.concordkv.node.health.ShardConditions;
@@ -137,7 +138,14 @@ final class ShardAssembly {
             .open(site.keyspace(), () -> replica.applyLag() > 0 || keyspaceReads.fillsWorkers());
     limits = new RequestAdmission(context, queue, quota, keyspaceReads.answers());
     sharded = owner != null && owner.isSharded();
-    retention = new ResultRetention(context, node.results(), quota::memoryRoomBytes);
+    retention =
+        new ResultRetention(
+            context,
+            node.results(),
+            quota::memoryRoomBytes,
+            node.levels(),
+            () -> node.defaultShard().get().parts.context.reads(),
+            () -> settings(node, site.keyspace()).idempotencyRetention());
     keyed =
         new KeyedWrites(
             context,
@@ -233,5 +241,10 @@ final class ShardAssembly {
   private static String name(NodeContext node, KeyspaceDescriptor keyspace) {
     var now = node.defaultShard().get().stateMachine().shardMap().keyspace(keyspace.id());
     return now == null ? "~dropped" : now.name();
+  }
+
+  private static KeyspaceSettings settings(NodeContext node, int id) {
+    var keyspace = node.defaultShard().get().stateMachine().shardMap().keyspace(id);
+    return keyspace == null ? KeyspaceSettings.DEFAULT : keyspace.settings();
   }
 }

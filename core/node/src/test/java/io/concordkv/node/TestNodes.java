@@ -153,7 +153,7 @@ public final class TestNodes {
 
     /// Sends a command as a release without the hold of upgrades does.
     public void submitWithoutGate(Command command) {
-      node().defaultShard().parts.context.writes().submit(command, () -> {}, _ -> {});
+      TestNodes.submitWithoutGate(node().defaultShard(), command);
     }
 
     public boolean leads() {
@@ -163,6 +163,10 @@ public final class TestNodes {
 
   /// The cluster token with which [#start] opens a member.
   String token = "t";
+
+  public static void submitWithoutGate(HostedShard shard, Command command) {
+    shard.parts.context.writes().submit(command, () -> {}, _ -> {});
+  }
 
   private TestNodes(NodeConfig config) {
     this.config = config;

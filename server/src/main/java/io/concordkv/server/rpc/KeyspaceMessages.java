@@ -15,6 +15,7 @@ import io.concordkv.proto.v1.Partitioning;
 import io.concordkv.proto.v1.Shard;
 import io.concordkv.server.site.SiteMessages;
 import io.concordkv.server.wire.ByteStrings;
+import java.time.Duration;
 import java.util.function.LongUnaryOperator;
 
 /// Converts keyspaces between messages and records.
@@ -34,6 +35,7 @@ final class KeyspaceMessages {
                 KeyspaceSettings.newBuilder()
                     .setReplicas(settings.replicas())
                     .setQuotaBytes(settings.quotaBytes())
+                    .setIdempotencyRetentionSeconds(settings.idempotencyRetention().toSeconds())
                     .setTransactions(settings.transactions()))
             .setClosing(keyspace.closing());
     SiteMessages.add(map.sites().policy(keyspace.id()), message.getSettingsBuilder());
@@ -123,7 +125,10 @@ final class KeyspaceMessages {
             && wanted.getReplicas() <= MAX_REPLICAS
             && wanted.getQuotaBytes() >= 0
             && wanted.getRateLimit() >= 0
-            && wanted.getRateLimit() <= RateLimit.MAX_CALLS_PER_SECOND;
+            && wanted.getRateLimit() <= RateLimit.MAX_CALLS_PER_SECOND
+            && (!wanted.hasIdempotencyRetentionSeconds()
+                || io.concordkv.node.cluster.KeyspaceSettings.isValidRetention(
+                    wanted.getIdempotencyRetentionSeconds()));
     if (!valid) {
       throw new ConcordException(ErrorCode.BAD_SETTING);
     } else if (wanted.hasClosed() && !wanted.getClosed()) {
@@ -145,6 +150,11 @@ final class KeyspaceMessages {
                 wanted.hasRateLimitReportOnly()
                     ? wanted.getRateLimitReportOnly()
                     : limit.reportOnly()));
+    if (wanted.hasIdempotencyRetentionSeconds()) {
+      changed =
+          changed.withIdempotencyRetention(
+              Duration.ofSeconds(wanted.getIdempotencyRetentionSeconds()));
+    }
     if (wanted.hasTransactions()) {
       changed = changed.withTransactions(wanted.getTransactions());
     }

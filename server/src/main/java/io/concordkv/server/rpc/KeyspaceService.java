@@ -63,7 +63,8 @@ final class KeyspaceService {
               "closed",
               "shards",
               "rate_limit",
-              "rate_limit_report_only");
+              "rate_limit_report_only",
+              "idempotency_retention_seconds");
 
   private static final MethodSpec<ListKeyspacesRequest, ListKeyspacesResponse> LIST =
       MethodSpec.reads(KeyspacesGrpc.getListMethod(), ROOT)
@@ -82,7 +83,8 @@ final class KeyspaceService {
               "closed",
               "members",
               "rate_limit",
-              "rate_limit_report_only");
+              "rate_limit_report_only",
+              "idempotency_retention_seconds");
 
   private static final MethodSpec<CompactKeyspaceRequest, CompactKeyspaceResponse> COMPACT =
       MethodSpec.writes(KeyspacesGrpc.getCompactMethod(), ROOT).in(CLUSTER).audits("name");

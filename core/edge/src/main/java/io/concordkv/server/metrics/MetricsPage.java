@@ -79,6 +79,12 @@ public final class MetricsPage {
         node.hosted().stream()
             .mapToLong(each -> each.stateMachine().transactions().results().memoryBytes())
             .sum());
+    out.gauge(
+        "concordkv_idempotency_archive_bytes",
+        "Size of the results that are only on disk. They count toward the quotas of their keyspaces.",
+        node.hosted().stream()
+            .mapToLong(each -> each.stateMachine().transactions().results().archive().bytes())
+            .sum());
   }
 
   /// Reads the state of the node. Call it on the loop of the node, with its status. The result

@@ -1,6 +1,7 @@
 package io.concordkv.node.cluster;
 
 import io.concordkv.base.Check;
+import java.time.Duration;
 
 /// The settings of a keyspace that can change later.
 ///
@@ -12,6 +13,7 @@ import io.concordkv.base.Check;
 /// @param pinned whether a user chose the nodes with the replicas, so that they are not balanced
 /// @param closed set if the keyspace was created or restored while `default` had authentication. It
 ///   decides nothing here, but members of 1.2 protect only such keyspaces during an upgrade
+/// @param idempotencyRetention the least time for which shards know the result of a keyed write
 public record KeyspaceSettings(
     int replicas,
     long quotaBytes,
@@ -19,7 +21,12 @@ public record KeyspaceSettings(
     boolean transactions,
     boolean pinned,
     boolean closed,
-    RateLimit rateLimit) {
+    RateLimit rateLimit,
+    Duration idempotencyRetention) {
+  public static final Duration MIN_RETENTION = Duration.ofMinutes(15);
+  public static final Duration DEFAULT_RETENTION = Duration.ofHours(24);
+  public static final Duration MAX_RETENTION = Duration.ofDays(30);
+
   /// Replicas on all members, with the engine of the default keyspace.
   public static final KeyspaceSettings DEFAULT = new KeyspaceSettings(0, 0, 1 << 20, false);
 
@@ -35,7 +42,15 @@ public record KeyspaceSettings(
       boolean transactions,
       boolean pinned,
       boolean closed) {
-    this(replicas, quotaBytes, flushBytes, transactions, pinned, closed, RateLimit.NONE);
+    this(
+        replicas,
+        quotaBytes,
+        flushBytes,
+        transactions,
+        pinned,
+        closed,
+        RateLimit.NONE,
+        DEFAULT_RETENTION);
   }
 
   public KeyspaceSettings(
@@ -55,33 +70,68 @@ public record KeyspaceSettings(
   /// Replicas on `count` nodes that the cluster chooses.
   public KeyspaceSettings withReplicas(int count) {
     return new KeyspaceSettings(
-        count, quotaBytes, flushBytes, transactions, false, closed, rateLimit);
+        count,
+        quotaBytes,
+        flushBytes,
+        transactions,
+        false,
+        closed,
+        rateLimit,
+        idempotencyRetention);
   }
 
   /// Replicas on `count` nodes that a user has chosen.
   public KeyspaceSettings pinnedTo(int count) {
     return new KeyspaceSettings(
-        count, quotaBytes, flushBytes, transactions, true, closed, rateLimit);
+        count, quotaBytes, flushBytes, transactions, true, closed, rateLimit, idempotencyRetention);
   }
 
   public KeyspaceSettings withQuotaBytes(long bytes) {
     return new KeyspaceSettings(
-        replicas, bytes, flushBytes, transactions, pinned, closed, rateLimit);
+        replicas, bytes, flushBytes, transactions, pinned, closed, rateLimit, idempotencyRetention);
   }
 
   public KeyspaceSettings withTransactions(boolean allowed) {
     return new KeyspaceSettings(
-        replicas, quotaBytes, flushBytes, allowed, pinned, closed, rateLimit);
+        replicas, quotaBytes, flushBytes, allowed, pinned, closed, rateLimit, idempotencyRetention);
   }
 
   public KeyspaceSettings withClosed(boolean closed) {
     return new KeyspaceSettings(
-        replicas, quotaBytes, flushBytes, transactions, pinned, closed, rateLimit);
+        replicas,
+        quotaBytes,
+        flushBytes,
+        transactions,
+        pinned,
+        closed,
+        rateLimit,
+        idempotencyRetention);
   }
 
   public KeyspaceSettings withRateLimit(RateLimit limit) {
     return new KeyspaceSettings(
-        replicas, quotaBytes, flushBytes, transactions, pinned, closed, limit);
+        replicas,
+        quotaBytes,
+        flushBytes,
+        transactions,
+        pinned,
+        closed,
+        limit,
+        idempotencyRetention);
+  }
+
+  public KeyspaceSettings withIdempotencyRetention(Duration time) {
+    return new KeyspaceSettings(
+        replicas, quotaBytes, flushBytes, transactions, pinned, closed, rateLimit, time);
+  }
+
+  public static boolean isValidRetention(long seconds) {
+    return seconds >= MIN_RETENTION.toSeconds() && seconds <= MAX_RETENTION.toSeconds();
+  }
+
+  /// Whether the row of the keyspace has a retention time, which older releases cannot read.
+  public boolean hasRetention() {
+    return !idempotencyRetention.equals(DEFAULT_RETENTION);
   }
 
   /// Whether the row of the keyspace has a rate limit, which older releases cannot read.

@@ -99,6 +99,11 @@ public final class ShardMap {
     return index.hasClosedKeyspaces() || index.hasRankedKeyspaces();
   }
 
+  /// Whether a keyspace has its own retention of idempotency keys.
+  public boolean hasRetentions() {
+    return index.hasRetentions();
+  }
+
   /// Whether a keyspace has a [RateLimit].
   public boolean hasRateLimits() {
     return index.hasRateLimits();

@@ -8,6 +8,7 @@ import io.concordkv.node.cluster.KeyspaceDescriptor.HashInput;
 import io.concordkv.node.cluster.KeyspaceDescriptor.Kind;
 import io.concordkv.node.cluster.KeyspaceDescriptor.Partitioning;
 import io.concordkv.node.cluster.ShardMapUpdate.Row;
+import java.time.Duration;
 import java.util.ArrayList;
 
 /// Encodes and decodes the rows of the shard map. The format is docs/formats/shard-map.md.
@@ -29,6 +30,9 @@ final class ShardMapFormat {
   private static final int ENFORCED_LIMIT = 0x10;
 
   private static final int REPORTED_LIMIT = 0x30;
+
+  /// The last byte of a row with a retention time.
+  private static final int RETENTION = 0x40;
 
   /// The number of path parts in an etcd keyspace, which hashes no path. Older releases keep the
   /// value and ignore it.
@@ -179,9 +183,12 @@ final class ShardMapFormat {
             .varint(settings.quotaBytes())
             .raw(flushBytes(keyspace))
             .u8(flags);
-    if (settings.hasRateLimit()) {
+    if (settings.hasRateLimit() || settings.hasRetention()) {
       var limit = settings.rateLimit();
       out.varint(limit.callsPerSecond()).u8(limit.reportOnly() ? REPORTED_LIMIT : ENFORCED_LIMIT);
+    }
+    if (settings.hasRetention()) {
+      out.varint(settings.idempotencyRetention().toSeconds()).u8(RETENTION);
     }
     return new Row(keyspaceKey(keyspace.id()), out.finish());
   }
@@ -209,6 +216,10 @@ final class ShardMapFormat {
 
   static boolean isOfRateLimitedKeyspace(Row row) {
     return isKeyspaceEndingWith(row, ENFORCED_LIMIT);
+  }
+
+  static boolean isOfKeyspaceWithRetention(Row row) {
+    return isKeyspaceEndingWith(row, RETENTION);
   }
 
   private static boolean isKeyspaceEndingWith(Row row, int bits) {
@@ -239,6 +250,7 @@ final class ShardMapFormat {
     boolean hadTransactions = value.at(in.position() - 1) == 0;
     int flags = in.u8();
     var limit = in.remaining() == 0 ? RateLimit.NONE : rateLimit(in);
+    var retention = in.remaining() == 0 ? KeyspaceSettings.DEFAULT_RETENTION : retention(in);
     in.end();
     boolean pinned = kind == 1 ? pathParts == PINNED : (pathParts & PINNED_SHARDS) != 0;
     if (quotaBytes < 0 || flushBytes <= 0 || flags > (TRANSACTIONS | CLOSING | CLOSED | RANKED)) {
@@ -268,10 +280,19 @@ final class ShardMapFormat {
             (flags & TRANSACTIONS) != 0,
             pinned,
             (flags & CLOSED) != 0,
-            limit),
+            limit,
+            retention),
         (flags & CLOSING) != 0,
         (flags & RANKED) != 0,
         hadTransactions);
+  }
+
+  private static Duration retention(ByteReader in) {
+    long seconds = in.varint();
+    if (in.u8() != RETENTION || !KeyspaceSettings.isValidRetention(seconds)) {
+      throw new CorruptionError("the shard map has a keyspace with an impossible retention time");
+    }
+    return Duration.ofSeconds(seconds);
   }
 
   private static RateLimit rateLimit(ByteReader in) {

@@ -39,6 +39,7 @@ final class ShardMapIndex {
 
   private int ranked;
   private int rateLimited;
+  private int retaining;
 
   /// The default keyspace and its shard, which exist without rows.
   ShardMapIndex() {
@@ -68,6 +69,7 @@ final class ShardMapIndex {
     closed = other.closed;
     ranked = other.ranked;
     rateLimited = other.rateLimited;
+    retaining = other.retaining;
   }
 
   boolean hasTransactions() {
@@ -80,6 +82,10 @@ final class ShardMapIndex {
 
   boolean hasClosedKeyspaces() {
     return closed > 0;
+  }
+
+  boolean hasRetentions() {
+    return retaining > 0;
   }
 
   boolean hasRateLimits() {
@@ -113,6 +119,7 @@ final class ShardMapIndex {
     closed += keyspace.settings().closed() ? change : 0;
     ranked += keyspace.ranked() ? change : 0;
     rateLimited += keyspace.settings().hasRateLimit() ? change : 0;
+    retaining += keyspace.settings().hasRetention() ? change : 0;
   }
 
   /// Adds or replaces shards.

@@ -28,6 +28,11 @@ public record ShardMapUpdate(long ifVersion, List<Row> rows) {
     return rows.stream().anyMatch(ShardMapFormat::isOfClosedOrRankedKeyspace);
   }
 
+  /// Whether a row is that of a keyspace with its own retention of idempotency keys.
+  public boolean hasRetention() {
+    return rows.stream().anyMatch(ShardMapFormat::isOfKeyspaceWithRetention);
+  }
+
   /// Whether a row is that of a keyspace with a [RateLimit].
   public boolean hasRateLimit() {
     return rows.stream().anyMatch(ShardMapFormat::isOfRateLimitedKeyspace);

@@ -88,6 +88,9 @@ public sealed interface Command {
   record UpdateShardMap(ShardMapUpdate update) implements TableChange {
     @Override
     public CommandKind kind() {
+      if (update.hasRetention()) {
+        return CommandKind.RETAINING_SHARD_MAP;
+      }
       if (update.hasCertificate()) {
         return CommandKind.BINDING_SHARD_MAP;
       }

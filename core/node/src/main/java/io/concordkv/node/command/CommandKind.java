@@ -79,7 +79,10 @@ public enum CommandKind {
   KEYED_DECIDE(82, ClusterFeature.KEYED_WRITES),
   /// As [#CHANGE], after a [WriteKey].
   KEYED_CHANGE(83, ClusterFeature.KEYED_WRITES),
-  FORGET_RESULTS(84, ClusterFeature.KEYED_WRITES);
+  FORGET_RESULTS(84, ClusterFeature.KEYED_WRITES),
+  ARCHIVE_RESULTS(85, ClusterFeature.RESULT_ARCHIVE),
+  /// As [#RATE_LIMITED_SHARD_MAP], with the time for which a keyspace keeps idempotency keys.
+  RETAINING_SHARD_MAP(86, ClusterFeature.RESULT_ARCHIVE);
 
   private static final @Nullable CommandKind[] BY_NUMBER = new CommandKind[256];
 
@@ -172,6 +175,7 @@ public enum CommandKind {
       case BACKUP_SCHEDULE, EXTENDED_SCHEDULE -> ScheduleChange.read(in);
       case HISTORY -> HistoryChange.read(in);
       case FORGET_RESULTS -> ForgetResults.read(in);
+      case ARCHIVE_RESULTS -> ArchiveResults.read(in);
       case REVISION_AGES -> RevisionAges.read(in);
       case FINALIZE_UPGRADE -> FinalizeUpgrade.read(in);
       case SHADOW -> ShadowCommand.read(in);
@@ -182,6 +186,7 @@ public enum CommandKind {
           DECLARING_SHARD_MAP,
           BINDING_SHARD_MAP,
           RATE_LIMITED_SHARD_MAP,
+          RETAINING_SHARD_MAP,
           SERIES_SHARD_MAP ->
           new Command.UpdateShardMap(
               new ShardMapUpdate(

@@ -3,10 +3,11 @@ package io.concordkv.node.command;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
 
-/// Deletes the results of keyed writes up to a log index. This class is internal.
+/// Deletes the results of keyed writes up to a log index. Leaders send it until the upgrade from
+/// release 1.2, which has no archive, is finalized.
 ///
 /// @param early whether they have not expired, so that a request for one of them may still come
-public record ForgetResults(long upTo, boolean early) implements Command.TableChange {
+public record ForgetResults(long upTo, boolean early) implements ResultExpiry {
   @Override
   public CommandKind kind() {
     return CommandKind.FORGET_RESULTS;

@@ -331,7 +331,9 @@ public final class KeyspaceChanges {
               next.hasShardedKeyspaces()
                   ? () -> levels.await(ClusterFeature.SHARDING, task, reply::failed)
                   : task;
-          if (!next.bindings().isEmpty() || next.hasRateLimits()) {
+          if (next.hasRetentions()) {
+            levels.await(ClusterFeature.RESULT_ARCHIVE, task, reply::failed);
+          } else if (!next.bindings().isEmpty() || next.hasRateLimits()) {
             levels.await(ClusterFeature.TENANT_CERTIFICATES, task, reply::failed);
           } else if (next.declarations().hasPartitionedSeries()) {
             levels.await(ClusterFeature.SERIES_PARTITIONS, task, reply::failed);

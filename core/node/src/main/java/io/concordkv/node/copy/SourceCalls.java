@@ -231,7 +231,8 @@ public final class SourceCalls {
     var tables = context.shards().cluster().tables();
     // From the finalization on, any record and any base can have idempotency keys.
     var least = tables.hasFinalizedKeys() ? ClusterFeature.KEYED_WRITES : ClusterFeature.JOURNALS;
-    var feature = tables.contentFeature().max(least);
+    var archive = ClusterFeature.RESULT_ARCHIVE;
+    var feature = tables.contentFeature().max(tables.uses(archive) ? archive : least);
     return new ClusterCatalog(
         context.clusterId(), map.version(), feature.level(), encodedKeyspaces);
   }

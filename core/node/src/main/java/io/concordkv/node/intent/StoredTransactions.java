@@ -19,6 +19,7 @@ import io.concordkv.node.auth.Principal;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.CommitKey;
+import io.concordkv.node.command.WriteId;
 import io.concordkv.raft.LogPosition;
 import io.concordkv.storage.engine.View;
 import io.concordkv.storage.engine.WriteBatch;
@@ -246,6 +247,15 @@ public final class StoredTransactions implements TransactionState {
   /// A transaction whose intent excludes `change`; null: none.
   public @Nullable TransactionId holder(Mutation change) {
     return tables.holder(IntentLocks.NONE, change);
+  }
+
+  /// The results that [#plan] looks up for `step`, after [WriteResults#prefetch].
+  public static List<WriteId> resultIds(Command.TransactionStep step) {
+    var claim =
+        step instanceof Command.Decide decide
+            ? CommitKey.of(decide.idempotencyKey()).claim()
+            : null;
+    return claim == null ? List.of() : List.of(claim.id());
   }
 
   /// Decides about a step as far as that is possible without stored values.

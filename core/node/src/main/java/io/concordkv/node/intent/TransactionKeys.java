@@ -14,6 +14,7 @@ import io.concordkv.txn.TransactionId;
 import io.concordkv.txn.TransactionRank;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// The rows of transactions in the engine of a shard. The format is docs/formats/shard.md.
@@ -32,7 +33,7 @@ public final class TransactionKeys {
   public static final KeyRange RECORDS = KeyRange.prefix(key(RECORD).finish());
 
   /// The records and the [WriteResults].
-  public static final KeyRange RECORDS_AND_RESULTS = table(RECORD, RECORD + 1);
+  private static final KeyRange RECORDS_AND_RESULTS = table(RECORD, RECORD + 1);
 
   public static final KeyRange OUTCOMES = table(OUTCOME, OUTCOME + 1);
 
@@ -50,6 +51,13 @@ public final class TransactionKeys {
 
   static ByteWriter resultPrefix() {
     return new ByteWriter(32).u8(RECORD).u32(1);
+  }
+
+  /// The records and the [WriteResults], before and after the `archived` ones.
+  public static List<KeyRange> recordsAndResultsWithout(KeyRange archived) {
+    return List.of(
+        new KeyRange(RECORDS_AND_RESULTS.from(), archived.from()),
+        new KeyRange(Objects.requireNonNull(archived.to()), RECORDS_AND_RESULTS.to()));
   }
 
   /// The transaction of a record; null for other rows.

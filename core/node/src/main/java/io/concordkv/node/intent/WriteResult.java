@@ -8,7 +8,7 @@ import io.concordkv.mvcc.Result;
 /// The stored result of a keyed write. It has no values, because the history has them. This class
 /// is internal.
 ///
-/// @param index the log index at which this shard has stored it
+/// @param index the log index at which this shard has stored it; 0 in the archive
 /// @param inherited whether it is from the shard that was split, whose counts cover both halves
 /// @param details in the order of execution, a flag for each chosen branch and a varint for the
 ///   count of each deletion. For a commit: the sum of a single add, or nothing

@@ -6,36 +6,53 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Result;
-import io.concordkv.node.command.ForgetResults;
+import io.concordkv.node.command.ArchiveResults;
+import io.concordkv.node.command.ResultExpiry;
 import io.concordkv.node.command.WriteId;
 import io.concordkv.node.command.WriteKey;
+import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.View;
 import io.concordkv.storage.engine.WriteBatch;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The results of a shard's keyed writes, by which it recognizes their copies. Each change also
-/// adds its rows to a batch. This class is internal.
+/// adds its rows to a batch.
+///
+/// The recent results are also in memory. The others are in the [ResultArchive], so [#find] and
+/// [#refusal] are exact only after [#prefetch].
 ///
 /// A *gap* is a log index up to which the shard may lack the results of writes that clients still
-/// resend: it has dropped them early, or another store has executed these writes. The shard
-/// executes a resent write only if its first request was sent after the gap.
+/// resend: another store has executed these writes, or the results were dropped early before the
+/// shard had an archive. The shard executes a resent write only if its first request was sent after
+/// the gap.
 ///
-/// Invariant: results are deleted only by [ForgetResults], and whole log indexes at a time. So all
-/// replicas have the same ones, whatever their batches and restarts.
+/// Invariant: results leave the memory only by a [ResultExpiry], and whole log indexes at a time.
+/// So all replicas have the same ones, whatever their batches and restarts.
 public final class WriteResults {
   private static final Bytes RESULT_PREFIX = key(0).finish();
 
-  // A copy reads these rows last, so they cover the results that were dropped meanwhile.
+  // A copy reads these rows later, so they cover the results that were dropped meanwhile.
   private static final Bytes GAP = key(1).finish();
   private static final Bytes CLUSTER_GAP = key(2).finish();
 
   /// The rows are in the table of transaction records, which splits, backups and standbys copy.
   public static final KeyRange ROWS = KeyRange.prefix(TransactionKeys.resultPrefix().finish());
+
+  /// The number of archived results that stay in memory after a further [#prefetch].
+  private static final int MAX_FETCHED = 64;
+
+  /// The last results that were read from the archive.
+  private final Map<WriteId, WriteResult> fetched = new HashMap<>(0);
+
+  private ResultArchive archive = ResultArchive.NONE;
 
   /// In the order of their indexes.
   private LinkedHashMap<WriteId, WriteResult> results = new LinkedHashMap<>();
@@ -53,12 +70,44 @@ public final class WriteResults {
   }
 
   public @Nullable WriteResult find(WriteId id) {
-    return results.get(id);
+    var recent = results.get(id);
+    return recent == null ? fetched.get(id) : recent;
+  }
+
+  /// Prepares [#find] for `ids`. Run the supplier on a worker, since it blocks, and its result on
+  /// the loop. Null: nothing has to be read.
+  public @Nullable Supplier<Runnable> prefetch(Iterable<WriteId> ids, Engine engine) {
+    if (fetched.size() > MAX_FETCHED) {
+      fetched.clear();
+    }
+    var missing = new ArrayList<WriteId>(0);
+    for (var id : ids) {
+      if (!results.containsKey(id)) {
+        fetched.remove(id);
+        missing.add(id);
+      }
+    }
+    if (missing.isEmpty() || archive.isEmpty()) {
+      return null;
+    }
+    var stored = archive;
+    var view = engine.view();
+    return () -> {
+      try (view) {
+        var found = new HashMap<WriteId, WriteResult>(0);
+        missing.forEach(id -> found.computeIfAbsent(id, _ -> stored.find(view, id)));
+        return () -> fetched.putAll(found);
+      }
+    };
+  }
+
+  public ResultArchive archive() {
+    return archive;
   }
 
   /// The reason why a write with this key is not executed; null: it is its first copy.
   public @Nullable ErrorCode refusal(WriteKey key) {
-    var known = results.get(key.id());
+    var known = find(key.id());
     if (known != null && known.sequence() >= key.sequence()) {
       return ErrorCode.ALREADY_COMMITTED;
     }
@@ -114,21 +163,29 @@ public final class WriteResults {
     return index;
   }
 
-  public void forget(ForgetResults command, WriteBatch batch) {
-    int before = results.size();
+  /// @param lowerHalf that of the running split; 0: none
+  public void expire(ResultExpiry command, long lowerHalf, WriteBatch batch) {
+    var removed = new LinkedHashMap<WriteId, WriteResult>();
     while (!results.isEmpty() && results.firstEntry().getValue().index() <= command.upTo()) {
       var oldest = results.pollFirstEntry();
       memoryBytes -= oldest.getValue().memoryBytes();
       batch.delete(key(oldest.getKey()));
+      removed.put(oldest.getKey(), oldest.getValue());
     }
     if (results.isEmpty()) {
       // A map never shrinks its table.
       results = new LinkedHashMap<>();
     }
-    if (command.early()) {
-      if (results.size() < before) {
-        markGap(command.upTo(), batch);
+    if (command instanceof ArchiveResults move) {
+      int oldest = archive.oldest();
+      archive = archive.apply(move, removed, lowerHalf, batch);
+      if (archive.oldest() != oldest) {
+        fetched.clear();
       }
+    } else if (command.early() && !removed.isEmpty()) {
+      markGap(command.upTo(), batch);
+    }
+    if (command.early()) {
       return;
     }
     gap = gap == 0 || gap > command.upTo() ? gap : write(GAP, 0, batch);
@@ -136,7 +193,7 @@ public final class WriteResults {
         clusterGap == 0 || clusterGap > command.upTo() ? clusterGap : write(CLUSTER_GAP, 0, batch);
   }
 
-  /// The lowest index of a result or a gap; 0: the shard has neither.
+  /// The lowest index of a recent result or a gap; 0: the shard has neither.
   public long oldest() {
     long oldest = results.isEmpty() ? 0 : results.firstEntry().getValue().index();
     for (long each : new long[] {gap, clusterGap}) {
@@ -168,7 +225,8 @@ public final class WriteResults {
 
   /// Fills an empty table from its rows. Blocks.
   void read(View view) {
-    try (var cursor = view.scan(ROWS, Order.ASCENDING)) {
+    try (var cursor =
+        view.scan(new KeyRange(ROWS.from(), ResultArchive.ROWS.from()), Order.ASCENDING)) {
       while (cursor.next()) {
         add(cursor.key(), cursor.value());
       }
@@ -184,7 +242,9 @@ public final class WriteResults {
       gap = new ByteReader(value).varint();
     } else if (key.equals(CLUSTER_GAP)) {
       clusterGap = new ByteReader(value).varint();
-    } else {
+    } else if (key.equals(ResultArchive.KEY)) {
+      archive = ResultArchive.decode(value);
+    } else if (!ResultArchive.ROWS.contains(key)) {
       remember(id(key), WriteResult.decode(value));
     }
   }
@@ -196,9 +256,14 @@ public final class WriteResults {
     return id;
   }
 
-  /// The value of another shard's row, which the log entry `index` stores here. Results and gaps
-  /// expire by their local index.
+  /// The value of another shard's row, which the log entry `index` stores here. Recent results and
+  /// gaps expire by their local index.
   public static Bytes imported(Bytes key, Bytes value, long index, boolean bySplit) {
+    if (key.equals(ResultArchive.KEY)) {
+      return bySplit ? ResultArchive.decode(value).halved().encode() : value;
+    } else if (ResultArchive.ROWS.contains(key)) {
+      return bySplit ? WriteResult.decode(value).copiedAt(0, true).encode() : value;
+    }
     return key.startsWith(RESULT_PREFIX)
         ? WriteResult.decode(value).copiedAt(index, bySplit).encode()
         : new ByteWriter().varint(index).finish();
@@ -207,6 +272,12 @@ public final class WriteResults {
   /// The memory for a row. Fails with a [CorruptionError] if it cannot be read.
   static long memoryBytes(Bytes key, Bytes value) {
     if (key.equals(GAP) || key.equals(CLUSTER_GAP)) {
+      return 0;
+    } else if (key.equals(ResultArchive.KEY)) {
+      var _ = ResultArchive.decode(value);
+      return 0;
+    } else if (ResultArchive.ROWS.contains(key)) {
+      var _ = WriteResult.decode(value);
       return 0;
     } else if (!key.startsWith(RESULT_PREFIX)) {
       throw new CorruptionError("the results of writes have an unknown row");

@@ -4,6 +4,7 @@ import io.concordkv.base.ByteReader;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.env.Workers;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Result;
@@ -12,6 +13,7 @@ import io.concordkv.node.api.Reply;
 import io.concordkv.node.api.RequestStep;
 import io.concordkv.node.command.WriteId;
 import io.concordkv.node.command.WriteKey;
+import io.concordkv.node.intent.WriteResult;
 import io.concordkv.node.intent.WriteResults;
 import io.concordkv.node.members.FeatureLevels;
 import io.concordkv.node.protocol.ClusterFeature;
@@ -20,10 +22,14 @@ import io.concordkv.node.requests.KeyspaceReads;
 import io.concordkv.node.requests.RequestAdmission;
 import io.concordkv.node.requests.RequestGuard;
 import io.concordkv.node.requests.ShardContext;
+import io.concordkv.node.shard.StateReads;
 import io.concordkv.node.table.Member;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// Executes the puts, deletions and guarded commits that have an idempotency key. On the loop.
 ///
@@ -46,6 +52,10 @@ public final class KeyedWrites implements KeyedSubmission {
 
   /// The time for which a member ignores keys after the finalization. The margin covers it.
   private static final long LEVEL_AGE_NANOS = Duration.ofSeconds(1).toNanos();
+
+  /// Errors that do not deny the write.
+  private static final Set<ErrorCode> UNDECIDED =
+      Set.of(ErrorCode.TIMEOUT, ErrorCode.CANCELED, ErrorCode.STOPPED, ErrorCode.SHARD_IS_SPLIT);
 
   private final ShardContext shard;
   private final FeatureLevels levels;
@@ -122,16 +132,8 @@ public final class KeyedWrites implements KeyedSubmission {
 
   private void execute(Mutation write, IdempotencyKey named, Reply<Result> reply) {
     var key = key(write, named, reply.caller().principal().name());
-    if (results().refusal(key) == ErrorCode.ALREADY_COMMITTED
-        && shard.state().clientRefusal() == null
-        && shard.state().tables().split().serves()) {
-      // A full quota or an alarm must not hide the result.
-      var asCommit = new Operation.GuardedCommit(List.of(), List.of((Operation) write), List.of());
-      if (guard.enforced()) {
-        guard.read(asCommit, reply, () -> repeat(write, named, key, reply));
-      } else {
-        repeat(write, named, key, reply);
-      }
+    // A full quota or an alarm must not hide the result.
+    if (tryRepeat(write, named, key, results().find(key.id()), reply)) {
       return;
     }
     admission.submit(
@@ -142,11 +144,63 @@ public final class KeyedWrites implements KeyedSubmission {
             reply::done,
             error -> {
               if (error.code() == ErrorCode.ALREADY_COMMITTED) {
-                repeat(write, named, key, reply);
+                repeat(write, named, key, results().find(key.id()), reply);
               } else {
-                reply.failed(error);
+                failUnlessArchived(write, named, key, error, reply);
               }
             }));
+  }
+
+  /// Returns false if `stored` does not decide about the write, or this shard must not answer.
+  private boolean tryRepeat(
+      Mutation write,
+      IdempotencyKey named,
+      WriteKey key,
+      @Nullable WriteResult stored,
+      Reply<Result> reply) {
+    if (stored == null
+        || stored.sequence() < key.sequence()
+        || shard.state().clientRefusal() != null
+        || !shard.state().tables().split().serves()) {
+      return false;
+    }
+    if (guard.enforced()) {
+      var asCommit = new Operation.GuardedCommit(List.of(), List.of((Operation) write), List.of());
+      guard.read(asCommit, reply, () -> repeat(write, named, key, stored, reply));
+    } else {
+      repeat(write, named, key, stored, reply);
+    }
+    return true;
+  }
+
+  /// Only the log looks into the archive, and a refused request may not have got there.
+  private void failUnlessArchived(
+      Mutation write,
+      IdempotencyKey named,
+      WriteKey key,
+      ConcordException error,
+      Reply<Result> reply) {
+    var archive = results().archive();
+    boolean first = !named.isChosen() && named.ageMillis() == IdempotencyKey.FIRST;
+    if (first || archive.isEmpty() || UNDECIDED.contains(error.code())) {
+      reply.failed(error);
+      return;
+    }
+    var view = shard.state().engine().view();
+    StateReads.run(
+        shard.env(),
+        Workers.Lane.READ,
+        () -> {
+          try (view) {
+            return Optional.ofNullable(archive.find(view, key.id()));
+          }
+        },
+        stored -> {
+          if (!tryRepeat(write, named, key, stored.orElse(null), reply)) {
+            reply.failed(error);
+          }
+        },
+        _ -> reply.failed(forgotten("its stored result is damaged")));
   }
 
   /// A slot is a random secret, so only its fingerprint names the user. A write then keeps its id
@@ -174,8 +228,12 @@ public final class KeyedWrites implements KeyedSubmission {
         : retention.olderThan(longest);
   }
 
-  private void repeat(Mutation write, IdempotencyKey named, WriteKey key, Reply<Result> reply) {
-    var stored = results().find(key.id());
+  private void repeat(
+      Mutation write,
+      IdempotencyKey named,
+      WriteKey key,
+      @Nullable WriteResult stored,
+      Reply<Result> reply) {
     if (stored == null || stored.sequence() != key.sequence()) {
       reply.failed(forgotten("its client has sent later writes"));
       return;

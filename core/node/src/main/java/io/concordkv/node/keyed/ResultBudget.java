@@ -26,7 +26,7 @@ public final class ResultBudget {
   }
 
   /// The memory that a shard with `ownBytes` should free. It may always keep an equal share, so a
-  /// busy keyspace cannot shrink the window of another one. It frees more than the excess, so that
+  /// busy keyspace cannot take the memory of another one. It frees more than the excess, so that
   /// one log entry lasts for many writes.
   ///
   /// Results count as data of their keyspace, so they also give way before it is full.

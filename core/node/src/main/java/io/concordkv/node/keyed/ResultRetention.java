@@ -1,24 +1,40 @@
 package io.concordkv.node.keyed;
 
+import io.concordkv.node.api.Reply;
+import io.concordkv.node.command.ArchiveResults;
 import io.concordkv.node.command.ForgetResults;
 import io.concordkv.node.intent.WriteResults;
+import io.concordkv.node.members.FeatureLevels;
+import io.concordkv.node.protocol.ClusterFeature;
+import io.concordkv.node.requests.LinearizableReads;
 import io.concordkv.node.requests.ShardComponent;
 import io.concordkv.node.requests.ShardContext;
 import java.time.Duration;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
-/// Knows the ages of a shard's [WriteResults]. On the leader, it deletes the expired ones, and
-/// further ones while the member's [ResultBudget] is exceeded. On the loop.
+/// Knows the ages of a shard's [WriteResults]. On the leader, it moves the old ones to the archive,
+/// and further ones while the member's [ResultBudget] is exceeded. On the loop.
+///
+/// Release 1.2 has no archive. Until the upgrade from it is finalized, these results are deleted.
 public final class ResultRetention implements ShardComponent {
-  /// The time for which results are kept.
+  /// The time for which clients may resend a write, and for which its result stays in memory.
   public static final Duration WINDOW = Duration.ofMinutes(15);
 
   private static final long EXPIRY_PERIOD_NANOS = Duration.ofMinutes(1).toNanos();
 
-  /// Limit of the results that one log entry deletes, about 20,000.
+  /// Limit of the results that one log entry removes from the memory, about 20,000.
   private static final int MAX_FORGOTTEN_BYTES = 4 << 20;
 
+  /// The memory of the results during a split, in which both halves get a copy of them.
+  private static final int SPLIT_BYTES = 1 << 20;
+
   private final ShardContext shard;
+  private final FeatureLevels levels;
+  private final Supplier<LinearizableReads> clusterReads;
+  private final Supplier<Duration> retention;
+  private final ArchiveClock clock;
+  private final int maxCachedBytes;
   private final int maxForgottenBytes;
   private final ResultBudget budget;
   private final LongSupplier roomBytes;
@@ -28,12 +44,25 @@ public final class ResultRetention implements ShardComponent {
   private boolean forgetting;
 
   /// @param roomBytes returns the memory by which the keyspace may still grow
-  public ResultRetention(ShardContext shard, ResultBudget budget, LongSupplier roomBytes) {
+  /// @param clusterReads returns the reads of shard 1
+  /// @param retention returns the time for which the keyspace keeps results
+  public ResultRetention(
+      ShardContext shard,
+      ResultBudget budget,
+      LongSupplier roomBytes,
+      FeatureLevels levels,
+      Supplier<LinearizableReads> clusterReads,
+      Supplier<Duration> retention) {
+    this.levels = levels;
+    this.clusterReads = clusterReads;
+    this.retention = retention;
+    maxCachedBytes = shard.env().limit("keyed/cached-bytes", Integer.MAX_VALUE, 1000);
     maxForgottenBytes = shard.env().limit("keyed/forgotten-bytes", MAX_FORGOTTEN_BYTES, 1000);
     this.roomBytes = roomBytes;
     this.shard = shard;
     this.budget = budget;
     expiryNanos = nanos();
+    clock = new ArchiveClock(nanos());
   }
 
   private WriteResults results() {
@@ -62,27 +91,65 @@ public final class ResultRetention implements ShardComponent {
     count(results.memoryBytes());
     if (results.oldest() == 0) {
       ages.clear();
-      return;
+    } else {
+      ages.sample(shard.state().applied().last().index(), nanos());
     }
-    ages.sample(shard.state().applied().last().index(), nanos());
-    if (forgetting || !shard.writes().steps().leadership().here()) {
+    var archive = results.archive();
+    clock.advance(archive.clockSeconds(), nanos());
+    if ((results.oldest() == 0 && archive.isEmpty())
+        || forgetting
+        || !shard.writes().steps().leadership().here()
+        || !shard.state().tables().split().serves()) {
       return;
     }
     long expired = nanos() - expiryNanos >= 0 ? olderThan(WINDOW) : 0;
-    long excess = budget.excessBytes(countedBytes, roomBytes.getAsLong());
-    if (results.oldest() <= expired) {
+    long excess = excessBytes();
+    if (results.oldest() != 0 && results.oldest() <= expired) {
       long upTo = Math.min(expired, results.indexOfOldest(maxForgottenBytes));
       expiryNanos = nanos() + (upTo == expired ? EXPIRY_PERIOD_NANOS : 0);
-      forget(new ForgetResults(upTo, false));
+      remove(upTo, false);
     } else if (excess > 0) {
-      long bytes = Math.min(excess, Math.min(countedBytes, maxForgottenBytes));
-      forget(new ForgetResults(results.indexOfOldest(bytes), true));
+      remove(
+          results.indexOfOldest(Math.min(excess, Math.min(countedBytes, maxForgottenBytes))), true);
+    } else if (!archive.isEmpty()
+        && clock.seconds() - archive.clockSeconds() >= ArchiveClock.PERIOD.toSeconds()
+        && archives()) {
+      remove(0, true);
     }
   }
 
-  private void forget(ForgetResults command) {
+  private boolean archives() {
+    return levels.isFinalized(ClusterFeature.RESULT_ARCHIVE);
+  }
+
+  private long excessBytes() {
+    long excess = budget.excessBytes(countedBytes, roomBytes.getAsLong());
+    int most = shard.state().tables().split().isRunning() ? SPLIT_BYTES : Integer.MAX_VALUE;
+    return archives() ? Math.max(excess, countedBytes - Math.min(most, maxCachedBytes)) : excess;
+  }
+
+  private void remove(long upTo, boolean early) {
     forgetting = true;
-    shard.writes().submitAsLeader(command, () -> forgetting = false, _ -> forgetting = false);
+    if (archives()) {
+      submit(upTo, early);
+    } else {
+      // A member that restarts or lags may not have applied the finalization.
+      clusterReads
+          .get()
+          .await(Reply.ofCluster(_ -> {}, _ -> forgetting = false), () -> submit(upTo, early));
+    }
+  }
+
+  private void submit(long upTo, boolean early) {
+    long keptSeconds = retention.get().plus(ArchiveClock.MAX_LEAD).toSeconds();
+    shard
+        .writes()
+        .submitAsLeader(
+            archives()
+                ? new ArchiveResults(upTo, early, clock.seconds(), keptSeconds)
+                : new ForgetResults(upTo, early),
+            () -> forgetting = false,
+            _ -> forgetting = false);
   }
 
   private void count(long bytes) {

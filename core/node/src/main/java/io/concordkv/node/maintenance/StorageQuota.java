@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
 /// its storage quota. A change that does not fit raises the alarm `NOSPACE` for the whole cluster,
 /// as in etcd.
 ///
-/// The quota limits the readable data with the users and roles, not the files. So a compaction
-/// makes room at once. The memory and the disk of the member are limits, too ([MemberLimits]).
-/// Their refusals name the limit, and end as soon as there is room.
+/// The quota limits the readable data with the users, roles and archived results, not the files. So
+/// a compaction makes room at once. The memory and the disk of the member are limits, too
+/// ([MemberLimits]). Their refusals name the limit, and end as soon as there is room.
 public final class StorageQuota implements ChangeGuard, ShardComponent {
   /// A full keyspace accepts users and roles up to this size, since etcd accepts them, too.
   private static final long EXEMPT_USER_BYTES = 64 << 10;
@@ -140,7 +140,11 @@ public final class StorageQuota implements ChangeGuard, ShardComponent {
 
   /// The size of the data that the quota limits.
   public long usedBytes() {
-    return keyBytes() + shard.auth().bytes();
+    return keyBytes() + otherBytes();
+  }
+
+  private long otherBytes() {
+    return shard.auth().bytes() + shard.transactions().results().archive().bytes();
   }
 
   /// The size of the keys and leases. Superseded versions count only under a quota.
@@ -153,7 +157,7 @@ public final class StorageQuota implements ChangeGuard, ShardComponent {
   long readableBytes() {
     reported = true;
     countNewContent();
-    return completeEra == shard.store().era() ? shard.store().bytes() + shard.auth().bytes() : -1;
+    return completeEra == shard.store().era() ? shard.store().bytes() + otherBytes() : -1;
   }
 
   /// The limit of this member that a second copy of the shard would exceed; null: none.

@@ -76,13 +76,15 @@ public enum ClusterFeature {
 
   /// Forwarded calls in frames, which an older release would ignore. Only the finalization stores
   /// this level.
-  CALL_FRAMES(22, 13);
+  CALL_FRAMES(22, 13),
+  /// Results of keyed writes that are only on disk. An older release would not look there.
+  RESULT_ARCHIVE(23, 14);
 
   /// The newest feature that this release knows.
   public static final ClusterFeature NEWEST = values()[values().length - 1];
 
   /// The newest version in docs/formats/versions.md. It tells apart builds with the same name.
-  public static final int FORMAT_VERSION = 13;
+  public static final int FORMAT_VERSION = 14;
 
   private final int level;
   private final int format;

@@ -7,11 +7,13 @@ import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.store.LoadedValues;
 import io.concordkv.mvcc.store.MvccStore;
 import io.concordkv.mvcc.store.MvccStore.Prepared;
+import io.concordkv.node.command.WriteId;
 import io.concordkv.node.journal.ShardJournal;
 import io.concordkv.node.table.ApplyObserver;
 import io.concordkv.storage.engine.WriteBatch;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
@@ -19,17 +21,22 @@ import java.util.function.Supplier;
 /// Loads stored data and applies mutations for the [BatchHandler]s.
 final class BatchStore {
   private final Env env;
+  private final CommandApplier.Target target;
   private final MvccStore store;
   private final ShardJournal journal;
   private final List<ApplyObserver> observers;
   private final Consumer<CorruptionError> damaged;
+  private final BooleanSupplier closed;
 
   /// @param damaged runs in place of a continuation if a read meets damaged data
   BatchStore(
       Env env,
       CommandApplier.Target target,
       List<ApplyObserver> observers,
-      Consumer<CorruptionError> damaged) {
+      Consumer<CorruptionError> damaged,
+      BooleanSupplier closed) {
+    this.target = target;
+    this.closed = closed;
     this.env = env;
     this.observers = observers;
     this.damaged = damaged;
@@ -40,6 +47,24 @@ final class BatchStore {
   /// Runs `read` on a worker, and `then` on the loop.
   <T> void read(Lane lane, Supplier<T> read, Consumer<T> then) {
     StateReads.run(env, lane, read, then, damaged);
+  }
+
+  /// Runs `then` when the results with these ids are in memory, if they exist.
+  void loadResults(Iterable<WriteId> ids, Runnable then) {
+    var load = target.transactions().results().prefetch(ids, target.engine());
+    if (load == null) {
+      then.run();
+      return;
+    }
+    read(
+        Lane.APPLY,
+        load,
+        loaded -> {
+          if (!closed.getAsBoolean()) {
+            loaded.run();
+            then.run();
+          }
+        });
   }
 
   /// Passes the stored values that `mutations` need to `then`: at once if they are in memory.

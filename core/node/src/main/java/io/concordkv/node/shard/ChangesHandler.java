@@ -11,6 +11,7 @@ import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.RequestId;
 import io.concordkv.node.command.ShadowMode;
 import io.concordkv.node.command.ShardRole;
+import io.concordkv.node.command.WriteId;
 import io.concordkv.node.table.LeaseTimes;
 import io.concordkv.storage.engine.WriteBatch;
 import java.util.ArrayList;
@@ -58,7 +59,13 @@ final class ChangesHandler implements BatchHandler<ApplyBatch.Changes> {
   }
 
   @Override
-  public void prepare(ApplyBatch.Changes committed, Consumer<Prepared> ready) {
+  public void prepare(ApplyBatch.Changes batch, Consumer<Prepared> ready) {
+    var ids = new ArrayList<WriteId>(batch.keyIndexes().size());
+    batch.keyIndexes().keySet().forEach(key -> ids.add(key.id()));
+    store.loadResults(ids, () -> check(batch, ready));
+  }
+
+  private void check(ApplyBatch.Changes committed, Consumer<Prepared> ready) {
     var batch = committed;
     var tables = shard.tables();
     if (shard.journal().role() != ShardRole.PRIMARY) {

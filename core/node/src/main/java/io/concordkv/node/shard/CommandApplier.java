@@ -6,6 +6,7 @@ import io.concordkv.base.env.Env;
 import io.concordkv.mvcc.lease.Lessor;
 import io.concordkv.mvcc.store.MvccStore;
 import io.concordkv.node.auth.OperationRules;
+import io.concordkv.node.intent.ResultArchive;
 import io.concordkv.node.intent.StoredTransactions;
 import io.concordkv.node.journal.ShardJournal;
 import io.concordkv.node.protocol.ClusterFeature;
@@ -118,7 +119,7 @@ final class CommandApplier {
     purges = new PurgeSearch(env, shard.store, () -> files.tableBytes() + files.valueFileBytes());
     flushPoints = new FlushPoints(applied);
     batches = new ApplyBatches(flushSchedule, shard.rules);
-    var store = new BatchStore(env, shard, this.observers, this::interrupt);
+    var store = new BatchStore(env, shard, this.observers, this::interrupt, () -> closed);
     var journal = new JournalWriter(shard);
     changeHandler = new ChangesHandler(env, shard, store, journal, listener, () -> closed);
     stepHandler = new StepHandler(shard, store, journal, listener);
@@ -266,7 +267,9 @@ final class CommandApplier {
   private ClusterFeature feature() {
     var journals = shard.journal.isUsed() ? ClusterFeature.JOURNALS : ClusterFeature.BASE;
     var feature = shard.tables.feature().max(journals);
-    if (shard.transactions.results().oldest() != 0) {
+    if (!shard.transactions.results().archive().equals(ResultArchive.NONE)) {
+      return feature.max(ClusterFeature.RESULT_ARCHIVE);
+    } else if (shard.transactions.results().oldest() != 0) {
       return feature.max(ClusterFeature.KEYED_WRITES);
     }
     return shard.transactions.isUsed() ? feature.max(ClusterFeature.TRANSACTIONS) : feature;

@@ -6,6 +6,7 @@ import io.concordkv.node.command.Command;
 import io.concordkv.node.command.ShardRole;
 import io.concordkv.node.intent.KeptRecords;
 import io.concordkv.node.intent.StepPlan;
+import io.concordkv.node.intent.StoredTransactions;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.txn.StepResult;
 import java.util.function.Consumer;
@@ -22,6 +23,10 @@ record StepHandler(
       ready.accept(_ -> new Result(AppliedChanges.NONE, false, refuse));
       return;
     }
+    store.loadResults(StoredTransactions.resultIds(batch.command()), () -> load(batch, ready));
+  }
+
+  private void load(ApplyBatch.Step batch, Consumer<Prepared> ready) {
     var plan = shard.transactions().plan(batch.envelope());
     store.load(
         plan.reads(),

@@ -12,6 +12,7 @@ import io.concordkv.node.command.SplitCommand;
 import io.concordkv.node.intent.TransactionKeys;
 import io.concordkv.node.requests.ShardContext;
 import io.concordkv.node.shard.StateReads;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -72,13 +73,14 @@ final class HalfCopier {
     busy = true;
     var split = parent.state().tables().split();
     boolean frozen = split.phase() == SplitCommand.Phase.FROZEN;
+    var archived = parent.state().transactions().results().archive().closedRows(split.lowerHalf());
     var plan =
         new PartialCopy.Plan(
             wanted,
             split.baseRevision(),
             frozen,
-            TransactionKeys.OUTCOMES,
-            TransactionKeys.RECORDS_AND_RESULTS);
+            List.of(archived, TransactionKeys.OUTCOMES),
+            TransactionKeys.recordsAndResultsWithout(archived));
     var config = parent.config();
     int bytes =
         Math.min(

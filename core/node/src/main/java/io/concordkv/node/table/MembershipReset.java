@@ -4,6 +4,7 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Clock;
 import io.concordkv.node.command.ShadowMode;
+import io.concordkv.node.intent.ResultArchive;
 import io.concordkv.node.intent.TransactionKeys;
 import io.concordkv.node.intent.WriteResults;
 import io.concordkv.node.journal.ShardJournal;
@@ -81,7 +82,9 @@ public final class MembershipReset {
   private static ClusterFeature feature(Engine engine) {
     try (var view = engine.view();
         var results = view.scan(WriteResults.ROWS, Order.ASCENDING)) {
-      if (results.next()) {
+      if (view.get(ResultArchive.KEY) != null) {
+        return ClusterFeature.RESULT_ARCHIVE;
+      } else if (results.next()) {
         return ClusterFeature.KEYED_WRITES;
       }
     }

@@ -37,7 +37,9 @@ public final class ShardMapTable implements ReplicatedTable<Command.UpdateShardM
   }
 
   private ClusterFeature newestFeature() {
-    if (uses(ClusterFeature.TENANT_CERTIFICATES)) {
+    if (uses(ClusterFeature.RESULT_ARCHIVE)) {
+      return ClusterFeature.RESULT_ARCHIVE;
+    } else if (uses(ClusterFeature.TENANT_CERTIFICATES)) {
       return ClusterFeature.TENANT_CERTIFICATES;
     } else if (uses(ClusterFeature.SERIES_PARTITIONS)) {
       return ClusterFeature.SERIES_PARTITIONS;
@@ -64,6 +66,7 @@ public final class ShardMapTable implements ReplicatedTable<Command.UpdateShardM
       case DECLARATIONS -> !current.declarations().isEmpty();
       case SERIES_PARTITIONS -> current.declarations().hasPartitionedSeries();
       case TENANT_CERTIFICATES -> !current.bindings().isEmpty() || current.hasRateLimits();
+      case RESULT_ARCHIVE -> current.hasRetentions();
       default -> false;
     };
   }

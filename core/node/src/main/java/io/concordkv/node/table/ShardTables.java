@@ -43,7 +43,7 @@ public final class ShardTables {
   private final UpgradeTable upgrade = add(new UpgradeTable());
   private final ShadowTable shadow = add(new ShadowTable());
   private final RevisionAgeTable ages = add(new RevisionAgeTable());
-  private final WriteResultTable results = add(new WriteResultTable());
+  private final WriteResultTable results = add(new WriteResultTable(split));
   private final LeaseTimes leaseTimes;
   private final AuthTable auth;
   private final ArrayDeque<Long> mapChangeMillis = new ArrayDeque<>(0);

@@ -3,7 +3,8 @@ package io.concordkv.node.table;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.wiring.LateBound;
 import io.concordkv.node.auth.Principal;
-import io.concordkv.node.command.ForgetResults;
+import io.concordkv.node.command.ArchiveResults;
+import io.concordkv.node.command.ResultExpiry;
 import io.concordkv.node.intent.WriteResults;
 import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.storage.engine.Engine;
@@ -11,14 +12,21 @@ import io.concordkv.storage.engine.WriteBatch;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Applies [ForgetResults]. The shard loads its [WriteResults] with the outcomes of transactions.
-final class WriteResultTable implements ReplicatedTable<ForgetResults> {
+/// Applies each [ResultExpiry]. The shard loads its [WriteResults] with the outcomes of
+/// transactions.
+final class WriteResultTable implements ReplicatedTable<ResultExpiry> {
   /// It supplies null while the engine has only a part of a base, which the memory does not match.
   final LateBound<Supplier<@Nullable WriteResults>> results = new LateBound<>("write results");
 
+  private final SplitTable split;
+
+  WriteResultTable(SplitTable split) {
+    this.split = split;
+  }
+
   @Override
-  public Class<ForgetResults> commands() {
-    return ForgetResults.class;
+  public Class<ResultExpiry> commands() {
+    return ResultExpiry.class;
   }
 
   @Override
@@ -26,12 +34,15 @@ final class WriteResultTable implements ReplicatedTable<ForgetResults> {
 
   @Override
   public @Nullable ErrorCode apply(
-      ForgetResults command, Principal by, long index, WriteBatch batch) {
+      ResultExpiry command, Principal by, long index, WriteBatch batch) {
     var stored = results.get().get();
     if (stored == null) {
       return ErrorCode.COPY_OUTDATED;
+    } else if (command instanceof ArchiveResults && !split.serves()) {
+      // The halves get the archive of the frozen parent.
+      return ErrorCode.SHARD_IS_SPLIT;
     }
-    stored.forget(command, batch);
+    stored.expire(command, split.isRunning() ? split.lowerHalf() : 0, batch);
     return null;
   }
 

@@ -70,7 +70,7 @@ final class WriteResultsProperty {
   }
 
   private void forget(ForgetResults command, WriteBatch batch) {
-    results.forget(command, batch);
+    results.expire(command, 0, batch);
     boolean dropped = model.values().removeIf(each -> each.index <= command.upTo());
     if (!command.early()) {
       gap = gap > command.upTo() ? gap : 0;

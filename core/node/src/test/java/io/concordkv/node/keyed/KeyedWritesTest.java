@@ -146,15 +146,16 @@ final class KeyedWritesTest {
   }
 
   @Test
-  void results_expire_after_the_window() {
+  void results_leave_the_memory_after_the_window() {
     var _ = send("a", put("k", "1"));
     pass(ResultRetention.WINDOW.minusSeconds(5));
     var _ = send("b", put("k", "2"));
     assertThat(send("a", put("k", "1"))).isEqualTo(at(2));
     pass(Duration.ofSeconds(70));
     assertThat(results("n2").size()).isOne();
-    assertThat(resend("a", ResultRetention.WINDOW.toMillis() + 65_000, put("k", "1")))
-        .isEqualTo(ErrorCode.OUTCOME_FORGOTTEN);
+    long age = ResultRetention.WINDOW.toMillis() + 65_000;
+    assertThat(resend("a", age, put("k", "1"))).isEqualTo(at(2));
+    assertThat(resend("lost", age, put("k", "1"))).isEqualTo(ErrorCode.OUTCOME_FORGOTTEN);
     assertThat(resend("b", 70_000, put("k", "2"))).isEqualTo(at(3));
     pass(ResultRetention.WINDOW);
     assertThat(results("n2").oldest()).isZero();
@@ -178,33 +179,6 @@ final class KeyedWritesTest {
     pass(Duration.ofSeconds(5));
     assertThat(results("n0").size()).isOne();
     assertThat(send("young", put("k", "young"))).isEqualTo(young);
-  }
-
-  @Test
-  void under_pressure_the_window_shrinks_and_a_dropped_write_is_not_repeated() {
-    nodes = TestNodes.found(3, NodeConfig.DEFAULT, 64 << 20);
-    long limitBytes = nodes.one("n0").env().memory().totalBytes() / 16;
-    var _ = send("old", put("k", "1"));
-    pass(MARGIN);
-    for (int round = 0; results("n0").gap() == 0; round++) {
-      int from = round * 200;
-      IntStream.range(from, from + 200)
-          .mapToObj(i -> first("w" + i).send(shard("n0"), put("other", "")))
-          .toList()
-          .forEach(each -> assertThat(each.await(nodes)).isInstanceOf(Result.class));
-      pass(Duration.ofMillis(100));
-      assertThat(results("n0").memoryBytes()).isLessThan(limitBytes * 5 / 4);
-    }
-    assertThat(shard("n0").idempotencyWindow()).isLessThan(MARGIN);
-    assertThat(resend("old", MARGIN.toMillis(), put("k", "1")))
-        .isEqualTo(ErrorCode.OUTCOME_FORGOTTEN);
-    pass(MARGIN);
-    assertThat(resend("old", 2 * MARGIN.toMillis(), put("k", "1")))
-        .isEqualTo(ErrorCode.OUTCOME_FORGOTTEN);
-    assertThat(resend("young", 100, put("k", "2"))).isInstanceOf(Result.class);
-    pass(ResultRetention.WINDOW.plusMinutes(2));
-    assertThat(shard("n0").idempotencyWindow()).isEqualTo(ResultRetention.WINDOW);
-    assertThat(results("n0").gap()).isZero();
   }
 
   @Test

@@ -62,14 +62,15 @@ public final class PartialCopy {
   /// @param wanted selects the keys
   /// @param baseRevision the same for all pieces, and not above the revision of the store
   /// @param frozen whether the keyspace changes no more
-  /// @param appended rows of the caller to copy in step 2. New ones have the highest keys
-  /// @param last rows of the caller to copy in step 3. Their keys are above those of the leases
+  /// @param appended rows of the caller to copy in step 2, in order. New ones have the highest keys
+  /// @param last rows of the caller to copy in step 3, in order. Their keys are above those of the
+  ///   leases
   public record Plan(
       Predicate<Bytes> wanted,
       long baseRevision,
       boolean frozen,
-      KeyRange appended,
-      KeyRange last) {}
+      List<KeyRange> appended,
+      List<KeyRange> last) {}
 
   /// @param caughtUp whether the copy has all changes up to the creation of this piece
   public record Piece(List<Row> rows, Position next, boolean caughtUp) {}
@@ -118,12 +119,17 @@ public final class PartialCopy {
         history = format.historyKey(0, 0);
       }
       history = scan(format.historyFrom(0), history, this::change);
-      var appended = scan(plan.appended, from.appended, PartialCopy::plain);
+      var appended = from.appended;
+      for (var range : plan.appended) {
+        appended = scan(range, appended, PartialCopy::plain);
+      }
       boolean caughtUp = !full;
       var last = from.last;
       if (plan.frozen) {
         last = scan(format.leaseRange(), last, PartialCopy::plain);
-        last = scan(plan.last, last, PartialCopy::plain);
+        for (var range : plan.last) {
+          last = scan(range, last, PartialCopy::plain);
+        }
         if (!full) {
           rows.add(new Row(format.metaKey(), format.meta(meta), false));
         }

@@ -9,7 +9,6 @@ import io.concordkv.mvcc.MvccOptions;
 import io.concordkv.mvcc.RandomMutations;
 import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Span;
-import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.testkit.Gen;
 import java.util.List;
@@ -19,8 +18,6 @@ import org.junit.jupiter.api.Test;
 /// can read. The receiver restarts between pieces.
 final class PartialCopyProperty {
   private static final MvccOptions OPTIONS = new MvccOptions(1, 1, 5, 16).withLongDeletion(3);
-
-  private static final KeyRange NONE = KeyRange.prefix(Bytes.of("none"));
 
   @Test
   void a_copy_has_the_versions_events_and_leases_of_its_keys() {
@@ -42,7 +39,8 @@ final class PartialCopyProperty {
       var piece =
           new PartialCopy(
                   source,
-                  new PartialCopy.Plan(PartialCopyProperty::isWanted, base, frozen, NONE, NONE),
+                  new PartialCopy.Plan(
+                      PartialCopyProperty::isWanted, base, frozen, List.of(), List.of()),
                   gen.oneOf(1, 100, 400))
               .read(position);
       position = piece.next();

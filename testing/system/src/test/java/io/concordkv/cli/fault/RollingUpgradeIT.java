@@ -111,6 +111,9 @@ final class RollingUpgradeIT {
         }
         replaceAll(older, load);
         awaitBackup();
+        if (olderFormat >= 13) {
+          await(0, "add --idempotency-key=early kept 5", "5\n");
+        }
         replaceAll(newer, load);
         if (!sameFormat) {
           finalizeUpgrade();
@@ -132,8 +135,8 @@ final class RollingUpgradeIT {
         assertThat(startOlder(0)).contains(REFUSAL);
       }
       checkRestore("restored-by-newer", newer, load, true);
-      // After the finalization, backups have idempotency keys.
-      checkRestore("restored-by-older", older, load, olderFormat >= 13);
+      // After the finalization, backups need the newest format.
+      checkRestore("restored-by-older", older, load, sameFormat);
       System.out.println(load);
     }
   }
@@ -205,7 +208,7 @@ final class RollingUpgradeIT {
         ran -> ran.exit() == 0);
   }
 
-  /// Uses features of formats 7, 9, 11, 12 and 13, which are held back if the older release lacks
+  /// Uses features of formats 7, 9 and 11 to 14, which are held back if the older release lacks
   /// them.
   private void useHeldCluster() {
     var status = await(1, "upgrade status -w json", "\"state\":\"ready\"");
@@ -225,6 +228,7 @@ final class RollingUpgradeIT {
       await(1, "add --ttl=60 window 1", "concord upgrade finalize");
       await(1, "put --idempotency-key=order keyed 1", "concord upgrade finalize");
     }
+    await(1, "keyspace alter default --idempotency-retention=1h", "concord upgrade finalize");
     await(1, "upgrade finalize --user=app:app", "permission denied");
     if (status.contains("\"format\":5,\"newest")) {
       await(1, "series create held", "concord upgrade finalize");
@@ -250,6 +254,7 @@ final class RollingUpgradeIT {
           .startsWith("7");
     }
     addOnce();
+    assertThat(await(0, "add --idempotency-key=early kept 5", "\n")).startsWith("5");
     assertThat(
             Ran.program(
                     Map.of(),

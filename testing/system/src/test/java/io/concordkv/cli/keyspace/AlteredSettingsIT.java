@@ -81,6 +81,10 @@ final class AlteredSettingsIT {
         new Case("quota_bytes", "--quota-bytes=9000000", "--quota-bytes=0"),
         new Case("rate_limit", "--rate-limit=500", "--rate-limit=0"),
         new Case("rate_limit_report_only", "--rate-limit-mode=report", "--rate-limit-mode=enforce"),
+        new Case(
+            "idempotency_retention_seconds",
+            "--idempotency-retention=7d",
+            "--idempotency-retention=24h"),
         new Case("datacenters", "--datacenters=east", "--datacenters="),
         new Case("leader_in", "--leader-in=east", "--leader-in="),
         new Case("transactions", "--transactions=true", "--transactions=false"));
