@@ -241,7 +241,7 @@ final class TransactionsTest {
   }
 
   @Test
-  void a_keyspace_must_permit_transactions() {
+  void a_keyspace_must_permit_transactions_unless_it_is_the_only_one() {
     var a = create("a");
     var map =
         change(reply -> any().node().keyspaces().create("b", KeyspaceSettings.DEFAULT, reply));
@@ -251,6 +251,7 @@ final class TransactionsTest {
             ConcordException.class,
             refusal ->
                 assertThat(refusal.code()).isEqualTo(ErrorCode.KEYSPACE_WITHOUT_TRANSACTIONS));
+    assertThat(commit(any(), part(b, "x", "1"))).isInstanceOf(CommitOutcome.Committed.class);
   }
 
   @Test

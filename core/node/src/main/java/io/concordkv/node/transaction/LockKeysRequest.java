@@ -28,6 +28,6 @@ public record LockKeysRequest(
   PartPlan plan(ShardMap map, ShardRouters routers) {
     var key = Bytes.wrap(new byte[CommitRequest.KEY_BYTES]);
     var commit = new CommitRequest(parts, priority, rank, key, false, timeoutMillis);
-    return PartPlan.of(commit, map, routers);
+    return PartPlan.of(commit, false, map, routers);
   }
 }

@@ -25,12 +25,19 @@ record PartPlan(List<TransactionPart> parts, List<Origin> origins) {
   /// Finds the shards. Fails with a [ConcordException] that names the reason if a keyspace cannot
   /// take part.
   static PartPlan of(CommitRequest request, ShardMap map, ShardRouters routers) {
+    return of(request, isAlone(request, map), map, routers);
+  }
+
+  /// As [#of(CommitRequest, ShardMap, ShardRouters)].
+  ///
+  /// @param alone whether the keyspaces may lack the setting `transactions`
+  static PartPlan of(CommitRequest request, boolean alone, ShardMap map, ShardRouters routers) {
     var divided = new ArrayList<ShardPart>();
     for (var part :
         request.parts().stream()
             .sorted(Comparator.comparing(CommitRequest.Part::keyspace, order(map)))
             .toList()) {
-      divided.addAll(divided(part, isAlone(request, map), map, routers));
+      divided.addAll(divided(part, alone, map, routers));
     }
     var claim = request.claim();
     if (claim != null && claim.keyspace() != 0) {
@@ -51,12 +58,10 @@ record PartPlan(List<TransactionPart> parts, List<Origin> origins) {
 
   /// Whether the commit needs no keyspace with transactions, because it has only one shard.
   private static boolean isAlone(CommitRequest request, ShardMap map) {
-    if (request.claim() == null) {
-      return request.isSingleAdd();
-    }
+    var claim = request.claim();
     var keyspace = map.keyspace(request.parts().getFirst().keyspace());
     boolean whole = request.parts().size() == 1 && keyspace != null && !keyspace.isSharded();
-    return whole || (request.isSingleAdd() && request.claim().keyspace() == 0);
+    return whole || (request.isSingleAdd() && (claim == null || claim.keyspace() == 0));
   }
 
   /// The request has a part for the keyspace of the key, which may be empty.
