@@ -4,7 +4,7 @@ import pytest
 
 from driver import eventually
 from members import PassingMember, fields, reject
-from servers import only_concordkv
+from servers import ETCD, only_concordkv
 
 LARGEST = 2**63 - 1
 
@@ -118,7 +118,7 @@ def test_a_transfer_across_shards_needs_no_read(do, server, stop_later, name):
 
 
 @only_concordkv
-@pytest.mark.parametrize(("shards", "across"), [(2, False), (2, True), (0, True)])
+@pytest.mark.parametrize(("shards", "across"), [(2, False), (2, True), (0, False), (0, True)])
 def test_several_adds_to_one_key_need_no_read(do, server, stop_later, name, shards, across):
     keyspace = server.create_keyspace(name, shards, settings={"transactions": True})
     member = stop_later(PassingMember(server.endpoint))
@@ -209,7 +209,7 @@ def test_an_add_creates_no_key_with_an_invalid_ttl_or_a_lost_lease(do, client, k
 
 
 def test_an_add_with_a_ttl_costs_a_grant_only_if_the_client_creates_the_key(
-    do, keyspace, keys, stop_later, shards, form, add_two
+    do, keyspace, keys, stop_later, form, add_two
 ):
     member = stop_later(PassingMember(keyspace.endpoint))
     caller, writes, expiring_add = do.open(member.endpoint, **selection(keyspace)), 3, 5
@@ -217,7 +217,7 @@ def test_an_add_with_a_ttl_costs_a_grant_only_if_the_client_creates_the_key(
     member.take_data_calls()
     for grants in (1, 0):
         do(*add_two(keys[0], "ttl/600", caller))
-        if form == "alone" or (shards and form != "read"):
+        if form == "alone" or (not ETCD and form != "read"):
             assert member.take_data_calls() == ["Commit"]
             assert expiring_add in fields(fields(member.commits[-1])[writes]), "release 1.1.0 would ignore the TTL"
         else:
@@ -244,7 +244,6 @@ def test_a_counter_with_a_ttl_expires_and_starts_again(do, keyspace, keys, add_t
 
 @only_concordkv
 def test_the_first_call_of_a_client_also_leaves_its_add_to_the_member(do, server, stop_later, name):
-    """A validator of the key would otherwise accept the first add of a client, and reject its second."""
     keyspace, member = server.create_keyspace(name, 2), stop_later(PassingMember(server.endpoint))
     client, writes, add = do.open(member.endpoint, keyspace=name), 3, 4
     for _ in range(2):

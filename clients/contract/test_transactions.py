@@ -128,7 +128,7 @@ def test_a_commit_whose_condition_holds_again_applies_once(do, transact, member,
     key, collected = f"{name}/k", []
 
     def collect_and_lose_the_response(method, _, context):
-        if method.endswith("/Txn") and not collected and keyspace.contents(key):
+        if method.endswith(("/Txn", "/Commit")) and not collected and keyspace.contents(key):
             collected.extend(keyspace.contents(key))
             keyspace.delete(key)
             reject(context, "UNAVAILABLE", "TIMEOUT")

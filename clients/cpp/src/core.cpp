@@ -199,6 +199,17 @@ Result<bool> Core::sharded(const Limit& limit) {
   return sharded_.load();
 }
 
+Result<bool> Core::has_store(const Limit& limit) {
+  if (!answered_ && !concordkv_) {
+    auto answer =
+        call<grpc::health::v1::HealthCheckResponse>(health_method, grpc::health::v1::HealthCheckRequest(), limit);
+    if (!answer && answer.error().code != Code::unimplemented) {  // a proxy may lack the health service
+      return unexpected(std::move(answer).error());
+    }
+  }
+  return is_concordkv() && Clock::now() >= txn_until_.load();
+}
+
 void Core::note_answer(bool from_shards) noexcept {
   if (from_shards) {
     sharded_ = true;

@@ -184,6 +184,10 @@ class Core {
   void note_answer(bool from_shards) noexcept;
   /// Whether a response has had a header of ConcordKV, which etcd never sends.
   [[nodiscard]] bool is_concordkv() const noexcept { return concordkv_; }
+  /// Whether transactions in an unsharded keyspace commit with `Store`. It asks a member if none has responded yet.
+  Result<bool> has_store(const Limit& limit);
+  /// Lets transactions commit with `Txn` for a while, because etcd or an older member has rejected `Store`.
+  void avoid_store() noexcept { txn_until_ = Clock::now() + std::chrono::minutes(1); }
   void note_headers(const Status& status) noexcept {
     if (!status.history.empty() || status.member) {
       concordkv_ = true;
@@ -221,6 +225,7 @@ class Core {
   HotKeys hot_keys_;
   KeySlots key_slots_;
   std::atomic<bool> concordkv_ = false;
+  std::atomic<TimePoint> txn_until_ = TimePoint::min();
   std::atomic<std::int64_t> newest_generation_ = 0;
   std::atomic<bool> sharded_ = false;
   std::atomic<bool> answered_ = false;

@@ -103,6 +103,20 @@ void StoreRun::note(const v1::KeyRange& range, const v1::RangeResult& result) {
   }
 }
 
+void StoreRun::note_read(const std::string& keyspace, const KeyRange& range, const std::vector<KeyValue>& pairs,
+                         std::int64_t revision) {
+  auto& version = *commit_.add_validate();
+  version.mutable_range()->set_keyspace(keyspace);
+  version.mutable_range()->set_key(range.key());
+  version.mutable_range()->set_range_end(range.end());
+  version.set_count(std::ssize(pairs));
+  if (!range.end().empty()) {
+    version.set_revision(revision);
+  } else if (!pairs.empty()) {
+    version.set_revision(pairs.front().mod_revision);
+  }
+}
+
 void StoreRun::write(const std::string& keyspace, const std::string& key, const std::optional<std::string>& value,
                      const PutOptions& options) {
   auto& next = *commit_.add_writes();

@@ -14,7 +14,7 @@
 
 namespace concordkv::detail {
 
-/// The requests of a transaction over several keyspaces or shards. Each read has the cluster check the
+/// The requests of a transaction with the service `Store`. Each read has the cluster check the
 /// earlier ones, so all are true at one point in time.
 class StoreRun {
  public:
@@ -24,6 +24,9 @@ class StoreRun {
   void restart();
   /// Returns the pairs of all ranges. Fails with a conflict if an earlier read is no longer true.
   Result<RangeResult> read(const std::string& keyspace, const std::vector<KeyRange>& ranges);
+  /// Lets the commit check a read at one revision of an unsharded keyspace.
+  void note_read(const std::string& keyspace, const KeyRange& range, const std::vector<KeyValue>& pairs,
+                 std::int64_t revision);
   /// Without a value, it deletes the key.
   void write(const std::string& keyspace, const std::string& key, const std::optional<std::string>& value,
              const PutOptions& options);

@@ -4,6 +4,7 @@
 #include <exception>
 #include <iterator>
 #include <set>
+#include <span>
 #include <thread>
 
 #include "concordkv/coordination.hpp"
@@ -34,12 +35,19 @@ namespace detail {
 
 namespace {
 
+/// The default of `--max-txn-ops`.
+constexpr std::size_t max_batched_reads = 128;
+
 /// Reports a failure that more time could have avoided as a timeout. It keeps the cause.
 Error as_timeout(Error error) {
   const bool transient = error.kind == ErrorKind::unreachable || error.kind == ErrorKind::conflict ||
                          (error.kind == ErrorKind::rejected && !is_lasting(error));
   error.kind = transient ? ErrorKind::timeout : error.kind;
   return error;
+}
+
+bool exceeds_commit(const Error& error) {
+  return is_one_of(error.name, {"TRANSACTION_LIMIT", "TRANSACTION_TOO_LARGE", "TRANSACTION_RANGE_TOO_LARGE"});
 }
 
 Error deadline_passed() {
@@ -73,8 +81,13 @@ class TransactLoop {
   Core& core;
   const TimePoint deadline;
   Turn turn;
-  /// Only for several keyspaces or shards.
+  /// Whether the run reads with `store`, as for several keyspaces or shards. Otherwise it reads at one revision, so
+  /// that a block that only reads never runs again.
+  bool spans = false;
+  /// It commits the run. Without it, the commit is a `Txn` of etcd.
   std::optional<StoreRun> store;
+  /// Whether the client computes all sums, so that a validator can check them.
+  bool computes_sums = false;
   /// It prevents the commit. `add` has no result, so later reads return it, too.
   std::optional<Error> failure;
 
@@ -83,7 +96,11 @@ class TransactLoop {
   Result<bool> commit();
   /// Gives a new lease to each key that an add creates with a TTL, and notes it with its keyspace.
   Result<void> grant_leases(std::vector<std::pair<std::string, std::int64_t>>& granted);
+  /// Sets `spans` and `store` for the next run.
+  Result<void> choose_requests(bool across);
   Result<bool> send();
+  /// Whether the next run can avoid the failure of a commit with `store`. If so, this prepares it.
+  bool fall_back(const Error& error);
   [[nodiscard]] bool overdue() const { return strict_ && Clock::now() >= deadline; }
   /// Waits before a rerun: for the turn at the contended keys, or else for a random time.
   Result<void> pause(int attempts);
@@ -92,6 +109,9 @@ class TransactLoop {
   ChosenKey key_;
   std::map<std::string, Transaction> parts_;
   bool outdated_ = false;
+  /// The reason to commit with `Txn`: the server lacks `Store`, release 1.2 asks for the setting `transactions`, or
+  /// the commit exceeds its limits, which a raised `--max-txn-ops` can permit.
+  std::optional<Error> store_refusal_;
 };
 
 }  // namespace detail
@@ -119,7 +139,7 @@ struct Transaction::State {
       return {};  // the read fails, and no other transaction is the cause
     }
     const auto acquires = [this](const KeyRange& range) { return loop.turn.before_read(keyspace, range); };
-    if (std::ranges::any_of(wanted, acquires) && !loop.store && revision != 0) {
+    if (std::ranges::any_of(wanted, acquires) && !loop.spans && revision != 0) {
       // The revision is older than the commits of the earlier holders. It can advance if the reads so far are still
       // true. The get makes that check linearizable. After a failure, the old revision stays valid.
       const Txn check{.when = conditions(), .then = {Operation::get(wanted.front(), {.count_only = true})}};
@@ -136,37 +156,58 @@ struct Transaction::State {
     return {};
   }
 
-  /// Reads in an unsharded keyspace.
-  [[nodiscard]] Result<RangeResult> read_revision(const std::vector<KeyRange>& wanted) const {
+  /// Reads some ranges in an unsharded keyspace, with one request.
+  [[nodiscard]] Result<TxnResult> read_batch(std::span<const KeyRange> wanted, std::int64_t at) const {
     if (wanted.size() == 1) {
-      return detail::read(loop.core, wanted.front(), {.revision = revision}, loop.deadline);
+      return detail::read(loop.core, wanted.front(), {.revision = at}, loop.deadline)
+          .transform([](RangeResult&& answer) {
+            TxnResult found{.revision = answer.revision};
+            found.results.emplace_back().kvs = std::move(answer.kvs);
+            return found;
+          });
     }
     Txn gets;
     for (const auto& range : wanted) {
-      gets.then.push_back(Operation::get(range, {.revision = revision}));
+      gets.then.push_back(Operation::get(range, {.revision = at}));
     }
-    return detail::execute(loop.core, gets, loop.deadline).transform([](TxnResult&& answer) {
-      RangeResult found{.revision = answer.revision};
-      for (auto& result : answer.results) {
-        std::ranges::move(result.kvs, std::back_inserter(found.kvs));
-      }
-      return found;
-    });
+    return detail::execute(loop.core, gets, loop.deadline);
   }
 
-  /// Adds ranges to the reads, with one request.
+  /// Reads in an unsharded keyspace, all at one revision.
+  [[nodiscard]] Result<RangeResult> read_revision(std::span<const KeyRange> wanted) const {
+    RangeResult found{.revision = revision};
+    while (!wanted.empty()) {
+      auto answer = read_batch(wanted.first(std::min(wanted.size(), detail::max_batched_reads)), found.revision);
+      if (!answer) {
+        return unexpected(std::move(answer).error());
+      }
+      found.revision = found.revision == 0 ? answer->revision : found.revision;
+      for (std::size_t i = 0; i < answer->results.size(); i++) {
+        auto& pairs = answer->results[i].kvs;
+        if (loop.store) {
+          loop.store->note_read(keyspace, wanted[i], pairs, found.revision);
+        }
+        std::ranges::move(pairs, std::back_inserter(found.kvs));
+      }
+      wanted = wanted.subspan(std::min(wanted.size(), detail::max_batched_reads));
+    }
+    return found;
+  }
+
+  /// Adds ranges to the reads.
   Result<void> read(const std::vector<KeyRange>& wanted) {
     if (auto waited = await_turn(wanted); !waited) {
       return loop.fail(std::move(waited).error());
     }
-    auto result = detail::retry_on_overload(
-        loop.deadline, [&] { return loop.store ? loop.store->read(keyspace, wanted) : read_revision(wanted); });
+    auto result = detail::retry_on_overload(loop.deadline, [&] {
+      return loop.spans && loop.store ? loop.store->read(keyspace, wanted) : read_revision(wanted);
+    });
     // A sharded keyspace may have replaced the one that the client knows.
-    if (!result && (loop.store || result.error().name != "KEYSPACE_IS_SHARDED")) {
+    if (!result && (loop.spans || result.error().name != "KEYSPACE_IS_SHARDED")) {
       return loop.fail(result.error(),
-                       result.error().kind == (loop.store ? ErrorKind::conflict : ErrorKind::compacted));
+                       result.error().kind == (loop.spans ? ErrorKind::conflict : ErrorKind::compacted));
     }
-    if (!result || (!loop.store && loop.core.sharded(loop.deadline).value())) {  // the answer has told it
+    if (!result || (!loop.spans && loop.core.sharded(loop.deadline).value())) {  // the answer has told it
       return loop.fail({.kind = ErrorKind::conflict,
                         .call = "transact",
                         .cause = "the keyspace is sharded, so the block runs again"},
@@ -368,7 +409,7 @@ void Transaction::add(std::string_view key, std::int64_t delta, const Bounds& bo
     }
     state_->resolve_add(key);
   }
-  if (!state_->loop.store || state_->writes.contains(key) || state_->has_read(key)) {
+  if (!state_->loop.store || state_->loop.computes_sums || state_->writes.contains(key) || state_->has_read(key)) {
     state_->put_sum(addition);
   } else {
     state_->adds.emplace(key, std::move(addition));
@@ -466,12 +507,8 @@ Result<void> TransactLoop::run(bool across, const std::function<const Error*(Key
     if (overdue()) {
       return unexpected(deadline_passed());
     }
-    if (store) {
-      store->restart();
-    } else if (const auto several = across ? Result<bool>(true) : core.sharded(deadline); !several) {
-      return fail(several.error());
-    } else if (*several) {
-      store.emplace(core, deadline, key_);
+    if (auto chosen = choose_requests(across); !chosen) {
+      return fail(std::move(chosen).error());
     }
     if (block(all) != nullptr && !outdated_) {
       return {};
@@ -486,6 +523,42 @@ Result<void> TransactLoop::run(bool across, const std::function<const Error*(Key
     failure.reset();
     outdated_ = false;
   }
+}
+
+Result<void> TransactLoop::choose_requests(bool across) {
+  const auto several = across || spans ? Result<bool>(true) : core.sharded(deadline);
+  const auto has_store =
+      several.and_then([this](bool sharded) { return sharded ? Result<bool>(true) : core.has_store(deadline); });
+  if (!has_store) {
+    return unexpected(has_store.error());
+  }
+  spans = *several;
+  if (!*has_store || (store_refusal_ && !spans)) {
+    store.reset();
+  } else if (store) {
+    store->restart();
+  } else {
+    store.emplace(core, deadline, key_);
+  }
+  return {};
+}
+
+bool TransactLoop::fall_back(const Error& error) {
+  if (error.may_be_applied()) {
+    return false;
+  }
+  if (error.name == "ADD_TO_VALIDATED_KEY") {
+    return !std::exchange(computes_sums, true);
+  }
+  const bool unsupported = error.code == Code::unimplemented || error.name == "KEYSPACE_WITHOUT_TRANSACTIONS";
+  if (spans || (!unsupported && !exceeds_commit(error))) {
+    return false;
+  }
+  if (unsupported) {
+    core.avoid_store();
+  }
+  store_refusal_ = error;
+  return true;
 }
 
 Transaction& TransactLoop::part(std::string_view keyspace) {
@@ -542,7 +615,8 @@ Result<bool> TransactLoop::send() {
         store->add(keyspace, addition);
       }
     }
-    return store->commit();
+    auto committed = store->commit();
+    return !committed && fall_back(committed.error()) ? false : committed;
   }
   const auto& state = *part("").state_;
   if (state.writes.empty()) {
@@ -550,6 +624,10 @@ Result<bool> TransactLoop::send() {
   }
   const Txn txn = state.txn();
   auto result = retry_on_overload(deadline, [&] { return execute(core, txn, deadline); });
+  if (!result && store_refusal_ && exceeds_commit(*store_refusal_) &&
+      is_one_of(result.error().name, {"TOO_MANY_OPERATIONS", "REQUEST_TOO_LARGE"})) {
+    return unexpected(*store_refusal_);
+  }
   if (!result && (result.error().name != "KEYSPACE_IS_SHARDED" ||
                   result.error().may_be_applied())) {  // else the next run spans shards
     return unexpected(std::move(result).error());

@@ -207,8 +207,8 @@ func explainUnsupportedAdd(commit *storepb.CommitRequest, err error) error {
 	return e
 }
 
-// Add is [Client.Add] as a part of the transaction. In a sharded keyspace and in [Client.TransactAcross], an add to a
-// key that the transaction does not otherwise use needs no read, and causes no rerun. Several such adds to one key
+// Add is [Client.Add] as a part of the transaction. Except with etcd, an add to a key that
+// the transaction does not otherwise use needs no read, and causes no rerun. Several such adds to one key
 // become one, with the TTL or the lease of the first, if their bounds allow that. Otherwise the client reads the key
 // and puts the sum.
 //
@@ -226,7 +226,7 @@ func (tx *Tx) Add(key string, delta int64, options ...AddOption) error {
 		}
 		err = tx.resolveAdd(key)
 	}
-	if err == nil && tx.run.across && !tx.uses(key) {
+	if err == nil && tx.run.usesStore && !tx.run.fallback.sums && !tx.uses(key) {
 		tx.adds[key] = a
 	} else if err == nil {
 		err = tx.putSum(a)

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -29,8 +30,14 @@ type Keyspaces struct {
 	turn   *hotkeys.Turn
 	parts  map[string]*Tx
 
-	// across tells whether the run uses the calls of Store. Otherwise it has one part, in an unsharded keyspace.
+	// across tells whether the run reads with Store. Otherwise it has one part, in an unsharded keyspace, and reads at
+	// one revision, so that a function that only reads never runs again.
 	across bool
+
+	// usesStore tells whether the run commits with Store, and not with the Txn of etcd.
+	usesStore bool
+
+	fallback *fallback
 
 	// key is the idempotency key from the application, or nil. It needs across.
 	key *string
@@ -50,6 +57,16 @@ type Keyspaces struct {
 
 	// outdated is the conflict that has ended the run, or nil.
 	outdated error
+}
+
+// fallback has what the rejected commits of a transaction change for its later runs.
+type fallback struct {
+	// sums says that the client computes all sums, so that a validator can check them.
+	sums bool
+
+	// txn is the reason to commit with the Txn of etcd, or nil: the server lacks Store, release 1.2 asks for the
+	// setting "transactions", or the commit exceeds its limits, which a raised --max-txn-ops can permit.
+	txn error
 }
 
 type shardID struct {
@@ -182,19 +199,49 @@ func (k *Keyspaces) commit() (done bool, err error) {
 }
 
 func (k *Keyspaces) send() (bool, error) {
-	if !k.across {
-		return k.In("").commit()
+	if !k.usesStore {
+		done, err := k.In("").commit()
+		if isNamed(err, "TOO_MANY_OPERATIONS", "REQUEST_TOO_LARGE") && exceedsCommit(k.fallback.txn) {
+			err = k.fallback.txn
+		}
+		return done, err
 	}
 	commit := &storepb.CommitRequest{Validate: k.versions, Writes: k.writes(), Rank: k.rank, OfBlock: k.key != nil}
 	if len(commit.Writes) == 0 && !k.doubtful() {
 		return true, nil
 	}
 	answer, _, err := k.client.commitOnce(k.ctx, "transaction", k.key, commit)
-	if err != nil {
+	if err != nil && k.fallBack(err) {
+		return false, nil
+	} else if err != nil {
 		return false, rerunAfterConflict(err)
 	}
 	k.rank, k.wrote = answer.Rank, answer.Committed && len(commit.Writes) > 0
 	return answer.Committed, nil
+}
+
+func exceedsCommit(err error) bool {
+	return isNamed(err, "TRANSACTION_LIMIT", "TRANSACTION_TOO_LARGE", "TRANSACTION_RANGE_TOO_LARGE")
+}
+
+// fallBack tells whether the next run can avoid the failure of a commit, and prepares that.
+func (k *Keyspaces) fallBack(err error) bool {
+	switch {
+	case errors.Is(err, ErrOutcomeUnknown):
+		return false
+	case isNamed(err, "ADD_TO_VALIDATED_KEY") && !k.fallback.sums:
+		k.fallback.sums = true
+	case k.across:
+		return false
+	case exceedsCommit(err):
+		k.fallback.txn = err
+	case codeOf(err) == codes.Unimplemented || isNamed(err, "KEYSPACE_WITHOUT_TRANSACTIONS"):
+		k.fallback.txn = err
+		k.client.storeRejected.Store(new(time.Now()))
+	default:
+		return false
+	}
+	return true
 }
 
 func (k *Keyspaces) writes() []*storepb.Write {

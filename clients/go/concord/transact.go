@@ -24,6 +24,12 @@ import (
 const (
 	minConflictPause = 2 * time.Millisecond
 	maxConflictPause = 200 * time.Millisecond
+
+	// maxBatchedReads is the default of --max-txn-ops.
+	maxBatchedReads = 128
+
+	// storePause is the time for which transactions avoid Store after etcd or an older member has rejected it.
+	storePause = time.Minute
 )
 
 // errSharded ends the run of a transaction that has found a sharded keyspace in place of an unsharded one.
@@ -151,7 +157,7 @@ func (c *Client) transactKeyed(ctx context.Context, key string, f func(*Keyspace
 	return &Error{Op: op, Name: nameOf(found), MayHaveApplied: true, IdempotencyKey: key, Err: cause, Next: next}
 }
 
-// transact runs f until it commits. It uses the calls of etcd, unless across is set or the keyspace is sharded.
+// transact runs f until it commits. It reads with the calls of etcd, unless across is set or the keyspace is sharded.
 func (c *Client) transact(caller context.Context, across bool, key *string, f func(*Keyspaces) error) error {
 	if err := caller.Err(); err != nil {
 		return localError("transaction", err)
@@ -161,13 +167,14 @@ func (c *Client) transact(caller context.Context, across bool, key *string, f fu
 	deadline, _ := ctx.Deadline()
 	turn := c.hotKeys.NewTurn(time.Until(deadline))
 	defer turn.Release()
-	k := &Keyspaces{}
+	k := &Keyspaces{fallback: &fallback{}}
 	awaitTurn := func() bool { return turn.AfterConflict(ctx, k.contended(), k.outdated == nil) }
 	return c.untilCommitted(ctx, "transaction", awaitTurn, func() (bool, error) {
 		k = &Keyspaces{
 			ctx: ctx, client: c, turn: turn, across: across || c.sharded.Load(), rank: k.rank, key: key,
-			parts: map[string]*Tx{}, shards: map[shardID]bool{},
+			parts: map[string]*Tx{}, shards: map[shardID]bool{}, fallback: k.fallback,
 		}
+		k.usesStore = k.across || c.takesCommits() && k.fallback.txn == nil
 		err := f(k)
 		if !k.across && c.sharded.Load() {
 			k.outdated = errSharded
@@ -186,6 +193,12 @@ func (c *Client) transact(caller context.Context, across bool, key *string, f fu
 		}
 		return done, err
 	})
+}
+
+// takesCommits tells whether transactions in an unsharded keyspace commit with Store.
+func (c *Client) takesCommits() bool {
+	rejected := c.storeRejected.Load()
+	return c.concordKV.Load() && (rejected == nil || time.Since(*rejected) > storePause)
 }
 
 // untilCommitted repeats the run of a transaction while it returns false, and nil or a rerun. It pauses after a
@@ -253,8 +266,8 @@ func (tx *Tx) Get(key string) (KeyValue, error) {
 	return KeyValue{}, &Error{Op: op, Err: ErrKeyNotFound}
 }
 
-// GetMany is [Client.GetMany] with the changes of this transaction. One request reads all keys that the transaction has
-// neither read nor written. Each of them counts as a condition of the commit.
+// GetMany is [Client.GetMany] with the changes of this transaction. It reads the keys that the transaction has neither
+// read nor written, in few requests. Each of them counts as a condition of the commit.
 func (tx *Tx) GetMany(keys ...string) ([]*KeyValue, error) {
 	op := fmt.Sprintf("get %d keys", len(keys))
 	if slices.Contains(keys, "") {
@@ -317,8 +330,8 @@ func (tx *Tx) Guard(holder Holder) error {
 	return tx.fail(err)
 }
 
-// Scan returns the keys of a range in order. Each key counts as one of the 128 conditions that a server
-// accepts by default, so use it for small ranges.
+// Scan returns the keys of a range in order, at most 10,000. With etcd, each key counts as one of the 128 conditions
+// that it accepts by default.
 func (tx *Tx) Scan(keys KeyRange) (found []KeyValue, _ error) {
 	if err := tx.read("scan "+keys.String(), keys); err != nil {
 		return nil, err
@@ -392,7 +405,13 @@ func (tx *Tx) read(op string, ranges ...KeyRange) error {
 	if err == nil && tx.run.across {
 		found, err = tx.run.read(op, tx.keyspace, ranges)
 	} else if err == nil {
-		found, err = tx.readRevision(op, ranges)
+		for batch := range slices.Chunk(ranges, maxBatchedReads) {
+			var pairs []KeyValue
+			if pairs, err = tx.readRevision(op, batch); err != nil {
+				break
+			}
+			found = append(found, pairs...)
+		}
 	}
 	if err != nil {
 		return tx.fail(err)
@@ -430,11 +449,16 @@ func (tx *Tx) readRevision(op string, ranges []KeyRange) (found []KeyValue, _ er
 		return nil, &Error{Op: op, Err: errSharded}
 	}
 	tx.revision = cmp.Or(tx.revision, headerOf(answer).Revision)
-	if len(reads) == 1 {
-		return allFromWire(answer.Get().Kvs), nil
-	}
-	for _, each := range answer.Txn().Responses {
-		found = append(found, opResult(each).KeyValues...)
+	for i, keys := range ranges {
+		result := &storepb.RangeResult{Revision: tx.revision}
+		if len(reads) == 1 {
+			result.Pairs = answer.Get().Kvs
+		} else {
+			result.Pairs = answer.Txn().Responses[i].GetResponseRange().GetKvs()
+		}
+		result.Count = int64(len(result.Pairs))
+		tx.run.note(&storepb.KeyRange{Keyspace: tx.keyspace, Key: []byte(keys.from), RangeEnd: []byte(keys.to)}, result)
+		found = append(found, allFromWire(result.Pairs)...)
 	}
 	return found, nil
 }
@@ -450,7 +474,7 @@ func (tx *Tx) conditions() (all []Condition) {
 	return all
 }
 
-// commit applies the changes in an unsharded keyspace. It returns false if a key that was read has changed.
+// commit applies the changes with the Txn of etcd. It returns false if a key that was read has changed.
 func (tx *Tx) commit() (bool, error) {
 	if len(tx.writes) == 0 {
 		return true, nil // all reads saw one state

@@ -179,7 +179,7 @@ export class Client implements Disposable {
     const choose = async (given: CallOptions) =>
       options.idempotencyKey !== undefined || (await this.#calls.sharded(given))
         ? new StoreProtocol(this.#calls, given)
-        : new RevisionProtocol(this.#calls, given);
+        : new RevisionProtocol(this.#calls, given, this.#calls.router.members[0]?.takesCommits);
     return transact(this.#calls, choose, options, (keyspace) => block(keyspace("")));
   }
 

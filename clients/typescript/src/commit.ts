@@ -6,12 +6,31 @@ import { status } from "@grpc/grpc-js";
 import type { Addition } from "./addition.js";
 import type { Calls, RequestOptions } from "./calls.js";
 import { ConflictError, isNamed, KeysUnsupportedError, OutcomeUnknownError, RejectedError } from "./errors.js";
-import { type CommitRequest, CommitRequestSchema, type CommitResponse, Store } from "./proto/concord/store_pb.js";
+import {
+  type CommitRequest,
+  CommitRequestSchema,
+  type CommitResponse,
+  Store,
+  type Write as WriteMessage,
+  WriteSchema,
+} from "./proto/concord/store_pb.js";
 import { asksAgain, commitKey } from "./resend.js";
+import type { ScopedKey } from "./turns.js";
 
 /** Members remember the key of a commit for 15 minutes. */
 const RESEND_MILLIS = 120_000;
 const MAX_ADD_COMMITS = 10;
+
+export interface Write extends ScopedKey {
+  /** Neither this nor `add`: a deletion. */
+  value?: Buffer;
+  lease?: bigint;
+  /** Whether the key, which exists, keeps its lease. */
+  ignoreLease?: boolean;
+  /** The seconds of the lease that a sum still needs. */
+  ttl?: bigint;
+  add?: Addition;
+}
 
 /** Gives a commit new random bytes, and sends it. */
 export async function sendCommit(
@@ -34,7 +53,7 @@ export async function sendCommit(
   }
 }
 
-export function toChange(add: Addition) {
+function toChange(add: Addition) {
   return { case: add.ttl || add.lease ? "expiringAdd" : "add", value: add } as const;
 }
 
@@ -59,4 +78,19 @@ export async function commitAdd(calls: Calls, add: Addition, options: RequestOpt
     }
   }
   throw new ConflictError(`the add was not applied in ${MAX_ADD_COMMITS} commits: repeat it`);
+}
+
+export function toWrite({ keyspace, key, value, lease, ignoreLease, add }: Write): WriteMessage {
+  if (add) return create(WriteSchema, { keyspace, change: toChange(add) });
+  return create(WriteSchema, {
+    keyspace,
+    change: value
+      ? { case: "put", value: { key, value, lease, ignoreLease } }
+      : { case: "deleteRange", value: { key } },
+  });
+}
+
+export function ignoreConflict(error: unknown): undefined {
+  const aborted = error instanceof RejectedError && error.code === status.ABORTED;
+  if (!aborted && !isNamed(error, "LOCK_TIMEOUT")) throw error;
 }

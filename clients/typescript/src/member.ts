@@ -61,6 +61,10 @@ export class Generations {
 export class Member {
   /** Whether the keyspace of the client is sharded, as of the last successful check or a later response. */
   sharded?: boolean;
+  /** Whether that check has had a header of ConcordKV, which etcd never sends. */
+  hasStore = false;
+  /** The time until which transactions commit with `Txn`, because the member has rejected `Store`. */
+  txnUntil = 0;
   /** The ID from that check. It is 0 while routes avoid the member, and unless the keyspace is sharded. */
   id = 0n;
   generation = "";
@@ -110,6 +114,11 @@ export class Member {
   get fresh(): boolean {
     const state = this.#client.getChannel().getConnectivityState(false);
     return performance.now() < this.#freshUntil && state === grpc.connectivityState.READY;
+  }
+
+  /** Whether transactions in an etcd keyspace commit with `Store`. */
+  get takesCommits(): boolean {
+    return this.hasStore && performance.now() >= this.txnUntil;
   }
 
   /** Whether a newer primary has appeared since the last successful check. */
@@ -261,6 +270,7 @@ export class Member {
     try {
       await this.unary(request, CHECK_MILLIS, this.closed, (answer) => {
         this.sharded = answer.get("concord-member").length > 0;
+        this.hasStore = historyOf(answer) !== "";
         this.id = idIn(answer, "concord-member") ?? 0n;
         this.generation = answer.get("concord-generation").join();
         outdated = this.outdated;

@@ -1,20 +1,12 @@
 import { create } from "@bufbuild/protobuf";
-import { status } from "@grpc/grpc-js";
 import { choose } from "./batch.js";
 import type { Calls } from "./calls.js";
-import { sendCommit, toChange } from "./commit.js";
-import {
-  ConflictError,
-  ignoreFailure,
-  isNamed,
-  KeysUnsupportedError,
-  OutcomeUnknownError,
-  RejectedError,
-} from "./errors.js";
+import { ignoreConflict, sendCommit, toWrite, type Write } from "./commit.js";
+import { ConflictError, ignoreFailure, isNamed, KeysUnsupportedError, OutcomeUnknownError } from "./errors.js";
 import { identify, type KeyRange, KeyValue, toRange } from "./keys.js";
 import * as pb from "./proto/concord/store_pb.js";
 import { checkKey, GENERATED_PREFIX, messageOf, traitsOf } from "./resend.js";
-import { type Found, MAX_SCANNED_KEYS, type Protocol, type TransactionOptions, type Write } from "./transaction.js";
+import { type Found, MAX_SCANNED_KEYS, type Protocol, type TransactionOptions } from "./transaction.js";
 import type { ScopedKey } from "./turns.js";
 
 const MAX_REPEATED_RANGES = 1000;
@@ -45,7 +37,7 @@ type Span = KeyRange & { keyspace: string };
  * write nothing. It then looks the key up.
  */
 export class StoreProtocol implements Protocol {
-  readonly sendsAdds = true;
+  sendsAdds = true;
   readonly takesTurns: boolean;
   readonly #written = new Map<string, Span>();
   readonly #asked = new Map<string, Span>();
@@ -168,23 +160,8 @@ export class StoreProtocol implements Protocol {
   }
 }
 
-function toWrite({ keyspace, key, value, lease, ignoreLease, add }: Write): pb.Write {
-  if (add) return create(pb.WriteSchema, { keyspace, change: toChange(add) });
-  return create(pb.WriteSchema, {
-    keyspace,
-    change: value
-      ? { case: "put", value: { key, value, lease, ignoreLease } }
-      : { case: "deleteRange", value: { key } },
-  });
-}
-
 /** Whether the error says that a commit has used the key or that none can have, or fails each call of the client. */
 function settlesKey(error: unknown): boolean {
   const names = ["ALREADY_COMMITTED", "IDEMPOTENCY_KEY_REUSED", "UPGRADE_NOT_FINALIZED", ...NO_ACCESS];
   return error instanceof KeysUnsupportedError || isNamed(error, ...names);
-}
-
-function ignoreConflict(error: unknown): undefined {
-  const aborted = error instanceof RejectedError && error.code === status.ABORTED;
-  if (!aborted && !isNamed(error, "LOCK_TIMEOUT")) throw error;
 }

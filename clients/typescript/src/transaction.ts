@@ -1,21 +1,36 @@
 // Optimistic transactions: reads go to the cluster, writes wait for the commit, and a conflict repeats the block.
 
+import { create } from "@bufbuild/protobuf";
 import { status } from "@grpc/grpc-js";
 import { ADD_OPTIONS, type Addition, type AddOptions, applyAddition, mergeAdditions, toAddition } from "./addition.js";
 import { type Condition, compare, execute, missing, type Page, readPage, toPage, unchanged } from "./batch.js";
 import type { Calls, RequestOptions } from "./calls.js";
+import { ignoreConflict, sendCommit, toWrite, type Write } from "./commit.js";
 import type { Lock } from "./coordination.js";
-import { CompactedError, ConflictError, ignoreFailure, LeaseLostError, OverdueError, RejectedError } from "./errors.js";
+import {
+  CompactedError,
+  ConflictError,
+  ignoreFailure,
+  isNamed,
+  LeaseLostError,
+  OverdueError,
+  RejectedError,
+} from "./errors.js";
 import { contains, type Data, Entry, identify, type KeyRange, type KeyValue, toBuffer, toRange } from "./keys.js";
 import { grantUnrenewed } from "./lease.js";
 import { toKeys } from "./many.js";
 import { type CallOptions, checkNames } from "./options.js";
+import { CommitRequestSchema, type ReadVersion, ReadVersionSchema } from "./proto/concord/store_pb.js";
 import { KV } from "./proto/etcd/rpc_pb.js";
 import { idOf, type ScopedKey, Turn } from "./turns.js";
 import { positive, settles, sleep } from "./waiting.js";
 
 const MAX_RUNS = 100;
 export const MAX_SCANNED_KEYS = 10_000n;
+/** The default of `--max-txn-ops`. */
+const MAX_BATCHED_READS = 128;
+/** The time for which transactions avoid `Store` after etcd or an older member has rejected it. */
+const TXN_MILLIS = 60_000;
 
 /**
  * The keys of one keyspace in one run of a block. Reads see one point in time, and the own writes. A failed read, guard
@@ -23,7 +38,7 @@ export const MAX_SCANNED_KEYS = 10_000n;
  */
 export interface Transaction {
   get(key: Data): Promise<Entry | undefined>;
-  /** Returns one result for each key, in their order, with at most one request. */
+  /** Returns one result for each key, in their order. It needs few requests. */
   getMany(keys: Iterable<Data>): Promise<(Entry | undefined)[]>;
   /** Returns a small range in the order of its keys. */
   scan(keys: KeyRange): Promise<Entry[]>;
@@ -51,23 +66,12 @@ export interface TransactionOptions extends CallOptions {
 /** Returns the part of a transaction in a keyspace. The empty name is the keyspace of the client. */
 export type InKeyspace = (keyspace: string) => Transaction;
 
-export interface Write extends ScopedKey {
-  /** Neither this nor `add`: a deletion. */
-  value?: Buffer;
-  lease?: bigint;
-  /** Whether the key, which exists, keeps its lease. */
-  ignoreLease?: boolean;
-  /** The seconds of the lease that a sum still needs. */
-  ttl?: bigint;
-  add?: Addition;
-}
-
 export type Found = Pick<Page, "pairs" | "count">;
 
 /** The requests of all runs of one transaction. */
 export interface Protocol {
   /** Whether the commit can carry adds. */
-  readonly sendsAdds: boolean;
+  sendsAdds: boolean;
   readonly takesTurns: boolean;
   /** Forgets the reads of the last run, whose written keys it gets. */
   prepare(written: ScopedKey[]): Promise<void>;
@@ -203,7 +207,11 @@ class Run {
     );
     this.turn.wrote(computed);
     for (const write of writes) if (write.ttl) write.lease = await grant(write.keyspace, write.ttl);
-    return this.protocol.commit(writes);
+    return this.protocol.commit(writes).catch((error) => {
+      if (!isNamed(error, "ADD_TO_VALIDATED_KEY") || !this.protocol.sendsAdds) throw error;
+      this.protocol.sendsAdds = false; // a validator can check the sum of the next run
+      return false;
+    });
   }
 
   /** Returns the changed keys, except those of unread adds. */
@@ -338,19 +346,30 @@ class Run {
   }
 }
 
-/** A transaction with the calls of etcd: it reads at one revision, and commits by a batch with conditions. */
+/**
+ * A transaction in one etcd keyspace. It reads at one revision, so a block that only reads never runs again.
+ *
+ * It commits with `Store/Commit`. The fallback is a batch with conditions: etcd has nothing else, release 1.2 may
+ * ask for the setting `transactions`, and a raised `--max-txn-ops` can permit more than the limits of a commit.
+ */
 export class RevisionProtocol implements Protocol {
-  readonly sendsAdds = false;
+  sendsAdds: boolean;
   readonly takesTurns = true;
   #revision = 0n;
   #conditions: Condition[] = [];
+  #versions: ReadVersion[] = [];
+  #exceeded?: unknown;
 
   constructor(
     private readonly calls: Calls,
     private readonly options: CallOptions,
-  ) {}
+    private usesStore = false,
+  ) {
+    this.sendsAdds = usesStore;
+  }
 
   async prepare(): Promise<void> {
+    this.#versions = [];
     this.#revision = 0n;
     this.#conditions = [];
   }
@@ -365,6 +384,16 @@ export class RevisionProtocol implements Protocol {
   }
 
   async read(_: string, ranges: KeyRange[]): Promise<Found[] | undefined> {
+    const all: Found[] = [];
+    while (all.length < ranges.length) {
+      const found = await this.#readBatch(ranges.slice(all.length, all.length + MAX_BATCHED_READS));
+      if (!found) return undefined;
+      all.push(...found);
+    }
+    return all;
+  }
+
+  async #readBatch(ranges: KeyRange[]): Promise<Found[] | undefined> {
     const pages = await this.#readPages(ranges).catch((error) => {
       if (!(error instanceof CompactedError)) throw error;
     });
@@ -377,6 +406,8 @@ export class RevisionProtocol implements Protocol {
     for (const [place, keys] of ranges.entries()) {
       const page = pages[place] as Page;
       this.#revision ||= page.revision;
+      const revision = keys.rangeEnd.length > 0 ? this.#revision : page.pairs[0]?.modRevision;
+      this.#versions.push(create(ReadVersionSchema, { range: { ...keys }, revision, count: BigInt(page.count) }));
       this.#conditions.push(...page.pairs.map(unchanged)); // the comparison of a range misses deletions
       if (page.pairs.length === 0) this.#conditions.push(missing(keys));
       else if (keys.rangeEnd.length > 0) this.#conditions.push(compare(keys, "modRevision", "<", this.#revision + 1n));
@@ -394,12 +425,32 @@ export class RevisionProtocol implements Protocol {
 
   async commit(writes: Write[]): Promise<boolean> {
     if (writes.length === 0) return true;
+    if (this.usesStore) return this.#commitInStore(writes);
     const success = writes.map(({ key, value, lease, ignoreLease }) => ({
       request: value
         ? ({ case: "requestPut", value: { key, value, lease, ignoreLease } } as const)
         : ({ case: "requestDeleteRange", value: { key } } as const),
     }));
     const request = { compare: this.#conditions, success };
-    return (await this.calls.send("write", KV.method.txn, request, this.options)).succeeded;
+    const answer = await this.calls.send("write", KV.method.txn, request, this.options).catch((error) => {
+      throw isNamed(error, "TOO_MANY_OPERATIONS", "REQUEST_TOO_LARGE") ? (this.#exceeded ?? error) : error;
+    });
+    return answer.succeeded;
+  }
+
+  async #commitInStore(writes: Write[]): Promise<boolean> {
+    const own = writes.map((write) => toWrite({ ...write, keyspace: "" }));
+    const request = create(CommitRequestSchema, { validate: this.#versions, writes: own });
+    const answer = await sendCommit(this.calls, request, this.options).catch((error) => {
+      const [member] = this.calls.router.members;
+      const unimplemented = error instanceof RejectedError && error.code === status.UNIMPLEMENTED;
+      if (isNamed(error, "TRANSACTION_LIMIT", "TRANSACTION_TOO_LARGE", "TRANSACTION_RANGE_TOO_LARGE"))
+        this.#exceeded = error;
+      else if (!unimplemented && !isNamed(error, "KEYSPACE_WITHOUT_TRANSACTIONS")) return ignoreConflict(error);
+      else if (member) member.txnUntil = performance.now() + TXN_MILLIS;
+      this.usesStore = this.sendsAdds = false;
+      return undefined;
+    });
+    return Boolean(answer?.committed);
   }
 }

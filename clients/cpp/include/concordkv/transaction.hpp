@@ -146,15 +146,15 @@ class Transaction {
   ~Transaction();
 
   [[nodiscard]] Result<std::optional<std::string>> get(std::string_view key);
-  /// As `Client::get_many`. One request reads all keys that the block has neither read nor written. Each of them
-  /// counts as a condition of the commit.
+  /// As `Client::get_many`. It reads the keys that the block has neither read nor written, in few requests. Each of
+  /// them counts as a condition of the commit.
   [[nodiscard]] Result<std::vector<std::optional<KeyValue>>> get_many(const std::vector<std::string>& keys);
   /// Returns all keys of the range and their values.
   [[nodiscard]] Result<std::map<std::string, std::string>> range(const KeyRange& range);
   void put(std::string_view key, std::string_view value, std::int64_t lease = 0);
   void remove(std::string_view key);
-  /// As `Client::add`. In a sharded keyspace and in `transact_across`, an add to a key that the block does not
-  /// otherwise use needs no read, and causes no rerun. Several such adds to one key become one, with the options of the
+  /// As `Client::add`. Except with etcd, an add to a key that the block does not otherwise use needs no read, and
+  /// causes no rerun. Several such adds to one key become one, with the options of the
   /// first, if their bounds allow that. Otherwise the client reads the key and puts the sum.
   ///
   /// A failed add ends the transaction without a change and without another run. Its error comes from a later read, or

@@ -1,6 +1,7 @@
 """The client for asyncio."""
 
 import copy
+import time
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable
 from datetime import timedelta
 from typing import Literal, Self, Unpack
@@ -282,4 +283,7 @@ class AsyncClient(Resource):
 
     async def _runs(self, timeout: float | None, key: str | None) -> Runs:
         calls = self._calls.within(timeout)
-        return StoreRuns(calls, "normal", key) if key is not None or await calls.sharded() else RevisionRuns(calls)
+        if key is not None or await calls.sharded():
+            return StoreRuns(calls, "normal", key)
+        member = calls.router.members[0]
+        return RevisionRuns(calls, member.has_store and time.monotonic() >= member.txn_until)

@@ -67,3 +67,7 @@ def to_write(keyspace: str, change: Addition | Put | Delete) -> pb.Write:
     if add.lease or add.ttl:
         return pb.Write(keyspace=keyspace, expiring_add=add)
     return pb.Write(keyspace=keyspace, add=add)
+
+
+def is_conflict(error: RejectedError) -> bool:
+    return error.code == StatusCode.ABORTED or error.name == "LOCK_TIMEOUT"

@@ -54,6 +54,10 @@ class Member:
         self.endpoint = endpoint
         self.sharded: bool | None = None
         """Whether the keyspace of the client is sharded, as of the last successful check or a later response."""
+        self.has_store = False
+        """Whether that check has had a header of ConcordKV, which etcd never sends."""
+        self.txn_until = 0.0
+        """The monotonic time until which transactions commit with `Txn`, because the member has rejected `Store`."""
         self.id = 0
         """The ID from that check. It is 0 while routes avoid the member, and unless the keyspace is sharded."""
         self.generation = self.datacenter = ""
@@ -157,7 +161,7 @@ class Member:
             return None
         if self._generations.is_outdated(received.get("concord-generation", "")):
             return self.failed(RejectedError("another cluster has become the primary", StatusCode.UNAVAILABLE))
-        self.sharded = "concord-member" in received
+        self.sharded, self.has_store = "concord-member" in received, "concord-history" in received
         self.id = int(text) if (text := received.get("concord-member", "")).isdecimal() else 0
         self.generation = received.get("concord-generation", "")
         self.datacenter = received.get("concord-datacenter-bin", "")

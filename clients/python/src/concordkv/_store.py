@@ -12,10 +12,8 @@ import time
 from contextlib import suppress
 from typing import Literal
 
-from grpc import StatusCode
-
 from ._calls import Calls
-from ._commit import send_commit, to_write
+from ._commit import is_conflict, send_commit, to_write
 from ._errors import ConcordError, ConflictError, KeysUnsupportedError, OutcomeUnknownError, RejectedError
 from ._keys import KeyRange, KeyValue, to_pair
 from ._resend import GENERATED_PREFIX, check_key, unresolved
@@ -97,7 +95,7 @@ class StoreRuns(Runs):
         try:
             answer = await self.calls.read(Store.Read, request)
         except RejectedError as error:
-            raise self.conflict() if _is_conflict(error) else error from None
+            raise self.conflict() if is_conflict(error) else error from None
         if self._versions and not answer.unchanged:
             raise self.conflict()
         return [*answer.results]
@@ -118,7 +116,7 @@ class StoreRuns(Runs):
             key = self._key if request.of_block else None
             answer = await send_commit(self.calls, request, key, locked=self._locked)
         except ConcordError as error:
-            if isinstance(error, RejectedError) and _is_conflict(error):
+            if isinstance(error, RejectedError) and is_conflict(error):
                 return False
             if request.of_block and (isinstance(error, OutcomeUnknownError) or _settles_key(error)):
                 self._needs_lookup = False
@@ -160,7 +158,3 @@ def _settles_key(error: Exception) -> bool:
     """Whether the error says that a commit has used the key or that none can have, or fails each call of the client."""
     names = ("ALREADY_COMMITTED", "IDEMPOTENCY_KEY_REUSED", "UPGRADE_NOT_FINALIZED", *_NO_ACCESS)
     return isinstance(error, KeysUnsupportedError) or (isinstance(error, RejectedError) and error.name in names)
-
-
-def _is_conflict(error: RejectedError) -> bool:
-    return error.code == StatusCode.ABORTED or error.name == "LOCK_TIMEOUT"

@@ -8,12 +8,14 @@ from collections.abc import Awaitable, Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import replace
 from functools import cached_property
+from itertools import batched
 
 from grpc import StatusCode
 
 from ._addition import Addition
 from ._batch import Condition, Delete, Get, Put, PutExpiring, PutKeepingLease, compare, execute, missing, unchanged
 from ._calls import Calls
+from ._commit import is_conflict, send_commit, to_write
 from ._coordination import AsyncLock
 from ._errors import CompactedError, ConflictError, LeaseLostError, OverdueError, RejectedError
 from ._keys import Data, KeyRange, KeyValue, scanned_range, to_bytes, to_page
@@ -21,11 +23,16 @@ from ._lease import grant_unrenewed
 from ._many import to_keys
 from ._resource import Resource
 from ._turns import ScopedKey, Turn, inside_block
+from .proto.concord import store_pb2 as pb
 from .proto.etcd.rpc import KV
 from .proto.etcd.rpc_pb2 import RangeRequest, RequestOp, TxnRequest
 
 MAX_RUNS = 100
 MAX_SCANNED_KEYS = 10_000
+# The default of `--max-txn-ops`.
+_MAX_BATCHED_READS = 128
+# The time for which transactions avoid `Store` after etcd or an older member has rejected it.
+_TXN_SECONDS = 60
 
 type Change = tuple[str, Addition | Put | Delete]
 """A change with the name of its keyspace."""
@@ -53,7 +60,7 @@ class AsyncTransaction:
         return self._value(name)
 
     async def get_many(self, keys: Iterable[Data]) -> list[KeyValue | None]:
-        """Returns one result for each key, with at most one request. The numbers in the pair of an own write are 0."""
+        """Returns one result for each key, in few requests. The numbers in the pair of an own write are 0."""
         await self._load(names := to_keys(keys))
         own = {key: self._value(key) for key in names if key in self._changes}
         pairs = {key: None if value is None else KeyValue(key, value, 0, 0, 0, 0) for key, value in own.items()}
@@ -188,7 +195,7 @@ class Runs(Resource, ABC):
 
     @abstractmethod
     async def read(self, keyspace: str, ranges: list[KeyRange]) -> list[tuple[list[KeyValue], int]]:
-        """Returns the first pairs of each range, and the number of all, with at most one request."""
+        """Returns the first pairs of each range, and the number of all."""
 
     @abstractmethod
     async def commit(self, changes: list[Change]) -> bool:
@@ -252,7 +259,13 @@ class Runs(Resource, ABC):
         for place, (name, put) in enumerate(changes):
             if isinstance(put, PutExpiring):
                 changes[place] = name, Put(put.key, put.value, await grant_unrenewed(self.calls, name, put.ttl))
-        return await self.commit(changes)
+        try:
+            return await self.commit(changes)
+        except RejectedError as error:
+            if error.name != "ADD_TO_VALIDATED_KEY" or not self.sends_adds:
+                raise
+            self.sends_adds = False  # a validator can check the sum of the next run
+            return False
 
     @contextmanager
     def running_block(self) -> Iterator[None]:
@@ -283,10 +296,20 @@ class Runs(Resource, ABC):
 
 
 class RevisionRuns(Runs):
-    """A transaction with the calls of etcd: it reads at one revision, and commits by a batch with conditions."""
+    """A transaction in one etcd keyspace. It reads at one revision, so a block that only reads never runs again.
+
+    It commits with `Store/Commit`. The fallback is a batch with conditions: etcd has nothing else, release 1.2 may
+    ask for the setting `transactions`, and a raised `--max-txn-ops` can permit more than the limits of a commit.
+    """
+
+    def __init__(self, calls: Calls, has_store: bool = False) -> None:
+        super().__init__(calls)
+        self._uses_store = self.sends_adds = has_store
+        self._exceeded: RejectedError | None = None
 
     async def prepare(self) -> None:
         self._revision = 0
+        self._versions: list[pb.ReadVersion] = []
         self._conditions: list[Condition] = []
 
     async def await_turn(self, keyspace: str, keys: KeyRange) -> bool:
@@ -299,6 +322,10 @@ class RevisionRuns(Runs):
         return waited
 
     async def read(self, keyspace: str, ranges: list[KeyRange]) -> list[tuple[list[KeyValue], int]]:
+        parts = batched(ranges, _MAX_BATCHED_READS, strict=False)
+        return [found for part in parts for found in await self._read_batch(part)]
+
+    async def _read_batch(self, ranges: tuple[KeyRange, ...]) -> list[tuple[list[KeyValue], int]]:
         at, limit = self._revision, MAX_SCANNED_KEYS
         requests = [RangeRequest(key=keys.start, range_end=keys.end, revision=at, limit=limit) for keys in ranges]
         try:
@@ -314,6 +341,9 @@ class RevisionRuns(Runs):
             raise RejectedError(reason, StatusCode.ABORTED, name="KEYSPACE_IS_SHARDED")
         self._revision = self._revision or pages[0].revision
         for keys, page in zip(ranges, pages, strict=True):
+            revision = self._revision if keys.end else page.pairs[0].mod_revision if page.pairs else 0
+            span = pb.KeyRange(key=keys.start, range_end=keys.end)
+            self._versions.append(pb.ReadVersion(range=span, revision=revision, count=page.count))
             self._conditions += map(unchanged, page.pairs)  # the comparison of a range misses deletions
             if not page.pairs:
                 self._conditions.append(missing(keys))
@@ -322,5 +352,30 @@ class RevisionRuns(Runs):
         return [(page.pairs, page.count) for page in pages]
 
     async def commit(self, changes: list[Change]) -> bool:
+        if not changes:
+            return True
+        if self._uses_store:
+            return await self._commit_in_store(changes)
         writes = [write for _, write in changes if not isinstance(write, Addition)]
-        return not writes or (await execute(self.calls, writes, self._conditions)).succeeded
+        try:
+            return (await execute(self.calls, writes, self._conditions)).succeeded
+        except RejectedError as error:
+            if self._exceeded and error.name in ("TOO_MANY_OPERATIONS", "REQUEST_TOO_LARGE"):
+                raise self._exceeded from None
+            raise
+
+    async def _commit_in_store(self, changes: list[Change]) -> bool:
+        request = pb.CommitRequest(validate=self._versions, writes=[to_write("", write) for _, write in changes])
+        try:
+            return (await send_commit(self.calls, request, None)).committed
+        except RejectedError as error:
+            if is_conflict(error):
+                return False
+            if error.name in ("TRANSACTION_LIMIT", "TRANSACTION_TOO_LARGE", "TRANSACTION_RANGE_TOO_LARGE"):
+                self._exceeded = error
+            elif error.code == StatusCode.UNIMPLEMENTED or error.name == "KEYSPACE_WITHOUT_TRANSACTIONS":
+                self.calls.router.members[0].txn_until = time.monotonic() + _TXN_SECONDS
+            else:
+                raise
+            self._uses_store = self.sends_adds = False
+            return False

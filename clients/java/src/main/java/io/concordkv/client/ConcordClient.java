@@ -216,8 +216,8 @@ public final class ConcordClient implements AutoCloseable {
   ///
   /// @throws ClientException.Rejected with the code `ABORTED` if every attempt had a conflict
   /// @throws ClientException.OutcomeUnknown if the commit may have been applied. It takes effect at
-  ///   most once, and is first resent: until the call timeout, or for up to 2 minutes if it spans
-  ///   shards or keyspaces
+  ///   most once, and is first resent for up to 2 minutes. In one shard of a sharded keyspace, it
+  ///   is resent until the call timeout
   public <T extends @Nullable Object> T transact(Function<OptimisticTransaction, T> block) {
     return transact(IsolationLevel.SERIALIZABLE_SNAPSHOT, block);
   }
@@ -229,7 +229,7 @@ public final class ConcordClient implements AutoCloseable {
   }
 
   /// As [#transact(Function)], with a priority for locks and under overload. Another priority than
-  /// `NORMAL` needs the setting `transactions`.
+  /// `NORMAL` needs ConcordKV.
   public <T extends @Nullable Object> T transact(
       TransactionPriority priority, Function<OptimisticTransaction, T> block) {
     return transact(requests, IsolationLevel.SERIALIZABLE_SNAPSHOT, priority, block);
@@ -303,11 +303,11 @@ public final class ConcordClient implements AutoCloseable {
     return rejectingFailedAdds(() -> view.run(route, level, priority, block, calls::aborted));
   }
 
-  /// An older form of [#transact(Function)], whose reads and writes each name their keyspace. Each
-  /// keyspace needs the setting `transactions`. If another client has changed a key that the block
-  /// has read, the block is retried, for at most 100 attempts, so it must have no side effects.
-  /// [TransactionIsolation#READ_COMMITTED] omits this check. An exception from the block ends the
-  /// transaction without a write.
+  /// An older form of [#transact(Function)], whose reads and writes each name their keyspace.
+  /// Several keyspaces each need the setting `transactions`. If another client has changed a key
+  /// that the block has read, the block is retried, for at most 100 attempts, so it must have no
+  /// side effects. [TransactionIsolation#READ_COMMITTED] omits this check. An exception from the
+  /// block ends the transaction without a write.
   ///
   /// If the commit gets no response, the client resends it for up to 2 minutes. It takes effect at
   /// most once.

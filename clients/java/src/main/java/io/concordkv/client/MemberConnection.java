@@ -58,6 +58,11 @@ final class MemberConnection {
     NEEDS_LEADER.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
   }
 
+  private static final Metadata.Key<String> HISTORY =
+      Metadata.Key.of("concord-history", Metadata.ASCII_STRING_MARSHALLER);
+
+  private static final long AVOID_STORE_NANOS = TimeUnit.MINUTES.toNanos(1);
+
   private final Endpoint endpoint;
   private final Function<StreamSlots, ManagedChannel> channels;
   private final ManagedChannel channel;
@@ -74,6 +79,7 @@ final class MemberConnection {
   private volatile long servedNanos = System.nanoTime() - FRESH_NANOS;
   private volatile long checkedNanos = System.nanoTime() - CHECKED_NANOS;
   private volatile @Nullable Metadata checkedHeaders;
+  private volatile long txnUntilNanos = System.nanoTime();
   private @Nullable CompletableFuture<Health> check;
   private final AtomicReference<@Nullable MemberConnection> renewals = new AtomicReference<>();
   private volatile NearestSite.Distance distance = NearestSite.Distance.UNKNOWN;
@@ -115,6 +121,20 @@ final class MemberConnection {
 
   Endpoint endpoint() {
     return endpoint;
+  }
+
+  /// Whether transactions in an etcd keyspace commit with `Store`. It needs a header of ConcordKV
+  /// in the last successful check, which etcd never sends.
+  boolean hasStore() {
+    var headers = checkedHeaders;
+    return headers != null
+        && headers.containsKey(HISTORY)
+        && System.nanoTime() - txnUntilNanos >= 0;
+  }
+
+  /// Lets transactions commit with `Txn` for a while, because the member has rejected `Store`.
+  void avoidStore() {
+    txnUntilNanos = System.nanoTime() + AVOID_STORE_NANOS;
   }
 
   NearestSite.Distance distance() {

@@ -123,6 +123,16 @@ record TransactionRequests(
   }
 
   @Override
+  public boolean hasStore() {
+    return calls.members().get(0).hasStore();
+  }
+
+  @Override
+  public void avoidStore() {
+    calls.members().get(0).avoidStore();
+  }
+
+  @Override
   public boolean sharded() {
     return calls.shards().sharded();
   }

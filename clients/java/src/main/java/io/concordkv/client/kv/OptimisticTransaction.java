@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 ///
 /// The keys may be in any shards, and with [#in] in other keyspaces. Such a transaction needs the
 /// setting `transactions` in its keyspaces, and may have 1,024 reads and writes in each. Within one
-/// etcd keyspace, it needs no setting, and a server accepts 128 keys by default.
+/// etcd keyspace, it needs no setting. etcd itself accepts 128 keys by default.
 public final class OptimisticTransaction {
   private final TransactionRun run;
 
@@ -97,7 +97,7 @@ public final class OptimisticTransaction {
     return run.read(key(key)).getModRevision();
   }
 
-  /// Reads several keys in one request. Later calls of [#get] return them without a request.
+  /// Reads several keys in few requests. Later calls of [#get] return them without a request.
   public void fetch(Collection<ByteString> keys) {
     run.fetch(keys.stream().map(this::key).toList());
   }
@@ -108,8 +108,8 @@ public final class OptimisticTransaction {
   }
 
   /// Returns the pairs from `key` to before `end` in the order of their keys. The block runs again
-  /// if another client adds, changes or removes one of them. Each pair counts as a key of the
-  /// commit, so scan small ranges only.
+  /// if another client adds, changes or removes one of them. With etcd, each pair counts as a key
+  /// of the commit.
   ///
   /// @param end a zero byte: the range has no end
   public List<KeyValue> scan(ByteString key, ByteString end) {
@@ -156,9 +156,9 @@ public final class OptimisticTransaction {
   }
 
   /// Adds `delta` to the integer in a key, as [io.concordkv.client.KvClient#add(ByteString, long)]
-  /// does. In a sharded keyspace and across keyspaces, an add to a key that the block does not
-  /// otherwise use needs no read and causes no conflict, and neither do several adds. Any other add
-  /// reads and puts the key. It is atomic at every isolation level.
+  /// does. Except with etcd, an add to a key that the block does not otherwise use needs no read
+  /// and causes no conflict, and neither do several adds. Any other add reads and puts the key. It
+  /// is atomic at every isolation level.
   ///
   /// An error of the add ends the transaction without a write, also if the block catches it.
   public void add(ByteString key, long delta) {

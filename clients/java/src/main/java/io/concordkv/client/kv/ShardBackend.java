@@ -8,19 +8,30 @@ import io.concordkv.proto.etcdserverpb.RequestOp;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.proto.etcdserverpb.TxnResponse;
 import io.concordkv.proto.mvccpb.KeyValue;
+import io.concordkv.proto.v1.CommitRequest;
 import io.concordkv.proto.v1.Condition;
 import io.concordkv.proto.v1.KeyRange;
+import io.concordkv.proto.v1.ReadVersion;
 import io.concordkv.proto.v1.Write;
+import io.grpc.Status;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// The backend of a run that stays in one shard of the client's keyspace. It sends only etcd's
-/// `Txn`, which needs no setting and commits in one step. A failed commit returns the current pairs
-/// of its reads, so the next run often needs no read.
+/// The backend of a run that stays in one shard of the client's keyspace. It needs no setting, and
+/// reads with etcd's `Txn`.
+///
+/// In an etcd keyspace, it commits with `Store/Commit`. The fallback is `Txn`: etcd has nothing
+/// else, release 1.2 may ask for the setting `transactions`, and a raised `--max-txn-ops` can
+/// permit more than the limits of a commit. In a sharded keyspace, `Txn` keeps the commit in the
+/// shard of the reads. A failed one returns their current pairs, so the next run often needs no
+/// read.
 final class ShardBackend implements TransactionBackend {
   /// The keys of a request are in several shards. It was not executed.
   static final class SpansShards extends RuntimeException {
@@ -28,6 +39,13 @@ final class ShardBackend implements TransactionBackend {
       super(null, null, false, false);
     }
   }
+
+  /// The default of `--max-txn-ops`.
+  private static final int MAX_BATCHED_READS = 128;
+
+  /// Maximum number of reads, conditions and writes in `Store/Commit`. A scan or an add counts as
+  /// two.
+  private static final int MAX_COMMIT_OPERATIONS = 1024;
 
   private final TransactionLoop.Route route;
   private final IsolationLevel level;
@@ -41,6 +59,12 @@ final class ShardBackend implements TransactionBackend {
 
   /// Ranges that the block has scanned, with the revision of the scan.
   private final Map<KeyRange, Long> scans = new HashMap<>();
+
+  /// All reads and scans, for `Store/Commit`. A scan counts once, whatever it has found.
+  private final Map<KeyRange, ReadVersion> versions = new LinkedHashMap<>();
+
+  /// The rejection after which this transaction commits with `Txn`; null if there was none.
+  private @Nullable RuntimeException storeRefusal;
 
   /// The revision of the first read; 0: none.
   private long revision;
@@ -75,15 +99,37 @@ final class ShardBackend implements TransactionBackend {
   public List<KeyValue> read(List<KeyRange> keys) {
     prefetch(keys);
     keys.forEach(key -> reads.put(key, Objects.requireNonNull(fetched.remove(key))));
-    return keys.stream().map(reads::get).toList();
+    var pairs = keys.stream().map(reads::get).toList();
+    for (int i = 0; i < keys.size(); i++) {
+      var pair = pairs.get(i);
+      noteVersion(keys.get(i), pair.getModRevision() == 0 ? List.of() : List.of(pair), revision);
+    }
+    return pairs;
+  }
+
+  private void noteVersion(KeyRange range, List<KeyValue> pairs, long readAt) {
+    var version = ReadVersion.newBuilder().setRange(range).setCount(pairs.size());
+    if (!range.getRangeEnd().isEmpty()) {
+      version.setRevision(readAt);
+    } else if (!pairs.isEmpty()) {
+      version.setRevision(pairs.get(0).getModRevision());
+    }
+    versions.putIfAbsent(range, version.build());
   }
 
   private void prefetch(List<KeyRange> keys) {
     var missing = keys.stream().filter(key -> !fetched.containsKey(key)).toList();
-    if (!missing.isEmpty()) {
-      missing.forEach(key -> turn.beforeRead("", key.getKey()));
-      note(missing, load(missing));
+    missing.forEach(key -> turn.beforeRead("", key.getKey()));
+    for (int from = 0; from < missing.size(); from += MAX_BATCHED_READS) {
+      var batch = missing.subList(from, Math.min(missing.size(), from + MAX_BATCHED_READS));
+      note(batch, load(batch));
     }
+  }
+
+  /// Whether the commit goes to `Store`, and so can carry adds. A client learns this from its first
+  /// response.
+  boolean usesStore() {
+    return storeRefusal == null && route.hasStore() && !route.sharded();
   }
 
   /// Whether the keyspace is sharded. A client learns this from its first response, so this may
@@ -105,6 +151,7 @@ final class ShardBackend implements TransactionBackend {
     start(range, response);
     scans.putIfAbsent(range, level.readsSnapshot() ? revision : response.getHeader().getRevision());
     var pairs = response.getResponses(0).getResponseRange().getKvsList();
+    noteVersion(range, pairs, Objects.requireNonNull(scans.get(range)));
     // The comparison of a range does not notice deletions.
     pairs.forEach(pair -> reads.putIfAbsent(TransactionRun.key("", pair.getKey()), pair));
     return pairs;
@@ -161,7 +208,77 @@ final class ShardBackend implements TransactionBackend {
   }
 
   @Override
+  public boolean isConflict(RuntimeException failure) {
+    return route.hasStore() && !route.sharded() && route.isConflict(failure);
+  }
+
+  @Override
   public boolean commit(List<Condition> conditions, List<Write> writes) {
+    // The client may have moved to another member since it has chosen to send the adds.
+    if (usesStore() || writes.stream().anyMatch(write -> keyOfPutOrDelete(write).isEmpty())) {
+      return commitInStore(conditions, writes);
+    }
+    try {
+      return commitTxn(conditions, writes);
+    } catch (RuntimeException failure) {
+      if (!Set.of("TOO_MANY_OPERATIONS", "REQUEST_TOO_LARGE").contains(ErrorNames.of(failure))) {
+        throw failure;
+      } else if (usesStore()) {
+        // This was the first request of the client.
+        return commitInStore(conditions, writes);
+      }
+      throw storeRefusal != null && exceedsLimits(storeRefusal) ? storeRefusal : failure;
+    }
+  }
+
+  private static boolean exceedsLimits(RuntimeException failure) {
+    return Set.of("TRANSACTION_LIMIT", "TRANSACTION_TOO_LARGE", "TRANSACTION_RANGE_TOO_LARGE")
+        .contains(ErrorNames.of(failure));
+  }
+
+  private boolean commitInStore(List<Condition> conditions, List<Write> writes) {
+    var request = CommitRequest.newBuilder().addAllConditions(conditions).addAllWrites(writes);
+    if (level.checksReads()) {
+      request.addAllValidate(versions.values());
+    }
+    // Without these conditions, the commit is still serializable, as it is across shards.
+    if (request.getValidateCount() + scans.size() + conditions.size() + 2 * writes.size()
+        <= MAX_COMMIT_OPERATIONS) {
+      unreadWrites(writes).forEach(each -> request.addConditionsBuilder().setCompare(each));
+    }
+    try {
+      return route.commit(request.build()).getCommitted();
+    } catch (RuntimeException failure) {
+      if (Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED
+          || ErrorNames.of(failure).equals("KEYSPACE_WITHOUT_TRANSACTIONS")) {
+        route.avoidStore();
+      } else if (!exceedsLimits(failure)) {
+        throw failure;
+      }
+      storeRefusal = failure;
+      return false;
+    }
+  }
+
+  /// The conditions that no other client has written the keys which the run writes without a read.
+  private List<Compare> unreadWrites(List<Write> writes) {
+    if (level != IsolationLevel.SERIALIZABLE_SNAPSHOT || revision == 0 || versions.isEmpty()) {
+      return List.of();
+    }
+    return writes.stream()
+        .flatMap(write -> keyOfPutOrDelete(write).stream())
+        .filter(key -> !reads.containsKey(TransactionRun.key("", key)))
+        .map(key -> notWrittenSince(key, ByteString.EMPTY, revision))
+        .toList();
+  }
+
+  private static Optional<ByteString> keyOfPutOrDelete(Write write) {
+    return write.hasPut()
+        ? Optional.of(write.getPut().getKey())
+        : write.hasDeleteRange() ? Optional.of(write.getDeleteRange().getKey()) : Optional.empty();
+  }
+
+  private boolean commitTxn(List<Condition> conditions, List<Write> writes) {
     var request = TxnRequest.newBuilder();
     conditions.forEach(condition -> request.addCompare(condition.getCompare()));
     if (level.checksReads()) {
@@ -170,13 +287,8 @@ final class ShardBackend implements TransactionBackend {
       scans.forEach((range, at) ->
           request.addCompare(notWrittenSince(range.getKey(), range.getRangeEnd(), at)));
     }
+    request.addAllCompare(unreadWrites(writes));
     for (var write : writes) {
-      var key = write.hasPut() ? write.getPut().getKey() : write.getDeleteRange().getKey();
-      if (level == IsolationLevel.SERIALIZABLE_SNAPSHOT
-          && revision > 0
-          && !reads.containsKey(TransactionRun.key("", key))) {
-        request.addCompare(notWrittenSince(key, ByteString.EMPTY, revision));
-      }
       request.addSuccess(
           write.hasPut()
               ? RequestOp.newBuilder().setRequestPut(write.getPut())
@@ -190,6 +302,7 @@ final class ShardBackend implements TransactionBackend {
   @Override
   public ShardBackend next(List<KeyRange> written) {
     var next = new ShardBackend(route, level, turn, maySpan);
+    next.storeRefusal = storeRefusal;
     if (conflict != null && level.checksReads()) {
       next.note(List.copyOf(reads.keySet()), conflict);
     }

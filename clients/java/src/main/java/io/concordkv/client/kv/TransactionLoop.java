@@ -2,6 +2,8 @@ package io.concordkv.client.kv;
 
 import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.proto.etcdserverpb.TxnResponse;
+import io.concordkv.proto.v1.CommitRequest;
+import io.concordkv.proto.v1.CommitResponse;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Function;
@@ -26,6 +28,25 @@ public final class TransactionLoop {
 
     /// Whether all commits must use the service `Store`, also those in one shard.
     default boolean needsStore() {
+      return false;
+    }
+
+    /// Whether the server is known to have the service `Store`, so that [#commit] works.
+    default boolean hasStore() {
+      return false;
+    }
+
+    /// Notes that etcd or an older member has rejected [#commit].
+    default void avoidStore() {}
+
+    /// Sends `Store/Commit` until its outcome is known.
+    default CommitResponse commit(CommitRequest request) {
+      throw new IllegalStateException(
+          "this transaction has only etcd's calls: use client.transact");
+    }
+
+    /// Whether the failure of [#commit] comes from other transactions.
+    default boolean isConflict(RuntimeException failure) {
       return false;
     }
 

@@ -1,6 +1,7 @@
 package io.concordkv.client.kv;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.client.failure.ErrorNames;
 import io.concordkv.client.kv.TransactionBackend.Spanning;
 import io.concordkv.proto.etcdserverpb.Compare;
 import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
@@ -67,6 +68,9 @@ public final class TransactionRun {
 
   /// Whether the backend may have loaded pairs before the block started.
   private boolean rerun;
+
+  /// Whether the client computes all sums, so that a validator can check them.
+  private boolean computesSums;
 
   /// @param spanning null: the run must stay in one shard
   TransactionRun(
@@ -247,18 +251,18 @@ public final class TransactionRun {
     adds.remove(key);
   }
 
-  /// Leaves only the adds that the server computes: those to otherwise unused keys, if the run
-  /// spans.
+  /// Leaves only the adds that the server computes: those to otherwise unused keys, if the commit
+  /// goes to `Store`.
   private void finishAdds() {
-    resolve(adds.keySet().stream().filter(this::isUsed).toList());
-    if (adds.isEmpty() || !(backend instanceof ShardBackend shard)) {
+    resolve(adds.keySet().stream().filter(key -> computesSums || isUsed(key)).toList());
+    if (adds.isEmpty() || !(backend instanceof ShardBackend shard) || shard.usesStore()) {
       return;
     }
     var keys = List.copyOf(adds.keySet());
     // After a scan, the change of the backend would cost another run.
     if (spanning != null && scans.isEmpty() && shard.isSharded(keys)) {
       span();
-    } else {
+    } else if (!shard.usesStore()) {
       resolve(keys);
     }
   }
@@ -359,7 +363,15 @@ public final class TransactionRun {
     adds.forEach((key, add) -> all.add(AtomicAdds.write(key.getKeyspace(), add)));
     // Other callers wait longer for a turn whose holder writes.
     engine.turn().wrote(this::written);
-    return call(each -> each.commit(conditions, all));
+    try {
+      return call(each -> each.commit(conditions, all));
+    } catch (RuntimeException failed) {
+      if (adds.isEmpty() || !ErrorNames.of(failed).equals("ADD_TO_VALIDATED_KEY")) {
+        throw failed;
+      }
+      computesSums = true;
+      return false;
+    }
   }
 
   /// Whether the block must run again after `thrown`. The error of a computed add is final only if
@@ -395,6 +407,7 @@ public final class TransactionRun {
     var next = backend.next(written());
     var run = new TransactionRun(engine, next, next instanceof Spanning spans ? spans : spanning);
     run.rerun = true;
+    run.computesSums = computesSums;
     return run;
   }
 }
