@@ -51,18 +51,14 @@ export class UnreachableError extends ConcordError {
 
 /** A write was sent, and resending it brought no result. It may have been executed. */
 export class OutcomeUnknownError extends ConcordError {
-  override readonly temporary: boolean;
+  override readonly temporary = true;
   /** Repeat the call with this key to get its result. Without one, retry only with a condition. */
   readonly idempotencyKey: string | undefined;
 
-  constructor(
-    message?: string,
-    options?: { cause?: unknown; errorName?: string; idempotencyKey?: string; temporary?: boolean },
-  ) {
+  constructor(message?: string, options?: { cause?: unknown; errorName?: string; idempotencyKey?: string }) {
     const key = options?.idempotencyKey;
     super(key ? `${message}; its idempotency key is "${key}"` : message, options);
     this.idempotencyKey = key;
-    this.temporary = options?.temporary ?? true;
   }
 }
 

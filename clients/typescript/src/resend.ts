@@ -160,8 +160,7 @@ export class KeyedWrite {
     const reasons = first && first.message !== reason ? `${first.message}. The last attempt failed: ${reason}` : reason;
     const text = `${this.name}${first ? ` at ${first.endpoint}` : ""} may or may not have been applied: ${reasons}`;
     const errorName = (isNamed(last, ...FINAL) ? (last as RejectedError) : first)?.errorName;
-    const temporary = !this.#chosen || !(last instanceof RejectedError) || isWorthResending(last);
-    return new OutcomeUnknownError(text, { cause, errorName, temporary, idempotencyKey: this.#reported });
+    return new OutcomeUnknownError(text, { cause, errorName, idempotencyKey: this.#reported });
   }
 }
 
@@ -175,12 +174,11 @@ export function keepUnknown(error: unknown, key: string | undefined): unknown {
   const known = isDefinite(error) || isNamed(error, "INVALID_IDEMPOTENCY_KEY");
   if (!asksAgain(key) || known || (error instanceof OutcomeUnknownError && error.idempotencyKey === key)) return error;
   const text = `an earlier request may have been applied, and asking again failed: ${messageOf(error)}`;
-  return new OutcomeUnknownError(text, { ...traitsOf(error), cause: error, idempotencyKey: key });
+  return new OutcomeUnknownError(text, { errorName: errorNameOf(error), cause: error, idempotencyKey: key });
 }
 
-/** Returns the name and the permanence of a failure that keeps an outcome unknown. */
-export function traitsOf(error: unknown): { errorName?: string; temporary?: boolean } {
-  return error instanceof ConcordError ? { errorName: error.errorName, temporary: error.temporary } : {};
+export function errorNameOf(error: unknown): string | undefined {
+  return error instanceof ConcordError ? error.errorName : undefined;
 }
 
 /** Returns the key that names the random bytes of a commit. With the default, it only looks the result up. */

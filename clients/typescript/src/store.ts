@@ -5,7 +5,7 @@ import { ignoreConflict, sendCommit, toWrite, type Write } from "./commit.js";
 import { ConflictError, ignoreFailure, isNamed, KeysUnsupportedError, OutcomeUnknownError } from "./errors.js";
 import { identify, type KeyRange, KeyValue, toRange } from "./keys.js";
 import * as pb from "./proto/concord/store_pb.js";
-import { checkKey, GENERATED_PREFIX, messageOf, traitsOf } from "./resend.js";
+import { checkKey, errorNameOf, GENERATED_PREFIX, messageOf } from "./resend.js";
 import { type Found, MAX_SCANNED_KEYS, type Protocol, type TransactionOptions } from "./transaction.js";
 import type { ScopedKey } from "./turns.js";
 
@@ -127,7 +127,7 @@ export class StoreProtocol implements Protocol {
       if (settlesKey(error)) throw error;
       const reason = messageOf(error instanceof OutcomeUnknownError ? error.cause : error);
       const text = "this call has written nothing, but an earlier one may have committed the transaction";
-      const options = { ...traitsOf(error), cause: failure ?? error, idempotencyKey };
+      const options = { errorName: errorNameOf(error), cause: failure ?? error, idempotencyKey };
       throw new OutcomeUnknownError(`${text}, and the lookup failed: ${reason}`, options);
     }
   }

@@ -133,7 +133,6 @@ describe("the rows of resends.tsv", { concurrency: true }, () => {
           error,
         );
         assert(!kinds.includes("first", 1));
-        if (idempotencyKey) assert.equal(error.temporary, endless);
       }
       await members.expect("ok").put("k", "v");
       const next = String(members.sent[0]?.key);
