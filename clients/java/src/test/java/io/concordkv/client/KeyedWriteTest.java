@@ -136,6 +136,8 @@ final class KeyedWriteTest {
         case "reset" ->
             Status.UNAVAILABLE.withDescription(
                 "RST_STREAM closed stream. HTTP/2 error code: REFUSED_STREAM");
+        case "oversized" ->
+            Status.RESOURCE_EXHAUSTED.withDescription("gRPC message exceeds maximum size");
         case "PERMISSION_DENIED" -> Status.PERMISSION_DENIED;
         case "NO_SPACE", "TOO_MANY_REQUESTS" -> Status.RESOURCE_EXHAUSTED;
         case "OUTCOME_FORGOTTEN", "ANSWER_LEFT_OUT", "RESPONSE_LOST" -> Status.UNKNOWN;
@@ -158,6 +160,7 @@ final class KeyedWriteTest {
         Stream.of(
             "generated\tgoaway ok\tfirst first\tdone\treuses",
             "generated\treset ok\tfirst resent\tdone\treuses",
+            "generated\toversized ok\tfirst resent\tdone\treuses",
             // The first request may have been stored for another user, before a login was needed.
             "generated\tcut IDEMPOTENCY_KEY_REUSED\tfirst resent\tunknown\tnew"));
   }

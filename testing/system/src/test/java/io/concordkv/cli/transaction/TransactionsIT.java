@@ -313,6 +313,8 @@ final class TransactionsIT {
                     return 0;
                   }))
           .hasMessageContaining("--transactions");
+      assertThatThrownBy(() -> client.transact(tx -> tx.in("alone").getForUpdate("k")))
+          .hasMessageContaining("--transactions");
     }
   }
 }
