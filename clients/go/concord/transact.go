@@ -105,7 +105,7 @@ func (c *Client) Transact(ctx context.Context, f func(tx *Tx) error) error {
 }
 
 // TransactWith is [Client.Transact] with options. The key of [WithIdempotencyKey] must not start with "concord.". If a
-// transaction with this key has written within 15 minutes, the error has the name "ALREADY_COMMITTED", whatever f returns.
+// transaction with this key has written within 24 hours, the error has the name "ALREADY_COMMITTED", whatever f returns.
 // If the client cannot find that out, as after the end of ctx, the error matches [ErrOutcomeUnknown] and that of f.
 func (c *Client) TransactWith(ctx context.Context, f func(tx *Tx) error, options ...TxnOption) error {
 	inOne := func(all *Keyspaces) error { return f(all.In("")) }

@@ -57,7 +57,7 @@ export interface TransactionOptions extends CallOptions {
    */
   totalTimeoutMillis?: number;
   /**
-   * A text of 1 to 255 bytes. If a call with the same key has committed in the last 15 minutes, this one writes nothing.
+   * A text of 1 to 255 bytes. If a call with the same key has committed in the last 24 hours, this one writes nothing.
    * It fails with `ALREADY_COMMITTED`, also in place of an error of the block. It requires ConcordKV 1.2.
    */
   idempotencyKey?: string;

@@ -52,7 +52,7 @@ class AsyncClient(Resource):
     `endpoints` lists all members. The default is the variable `CONCORD_ENDPOINTS`, or else `127.0.0.1:2379`.
 
     Each write is resent until its timeout, and takes effect once. With an `idempotency_key` of 1 to 255 bytes, so do
-    all calls with this key, for 15 minutes and from any process. Such a key requires ConcordKV 1.2.
+    all calls with this key, for 24 hours and from any process. Such a key requires ConcordKV 1.2.
     """
 
     def __init__(self, endpoints: str | Iterable[str] | None = None, **options: Unpack[Options]) -> None:

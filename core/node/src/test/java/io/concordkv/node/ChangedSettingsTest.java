@@ -44,6 +44,7 @@ final class ChangedSettingsTest {
           "id", // never changes
           "flushBytes", // no call changes it
           "rateLimit", // its components have cases
+          "idempotencyRetention", // ArchivedResultsTest
           "closed"); // the server enforces it: AlteredSettingsIT
 
   private static final Map<String, Consumer<Cluster>> CASES =

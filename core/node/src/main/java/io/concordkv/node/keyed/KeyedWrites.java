@@ -25,6 +25,7 @@ import io.concordkv.node.requests.ShardContext;
 import io.concordkv.node.shard.StateReads;
 import io.concordkv.node.table.Member;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -55,7 +56,8 @@ public final class KeyedWrites implements KeyedSubmission {
 
   /// Errors that do not deny the write.
   private static final Set<ErrorCode> UNDECIDED =
-      Set.of(ErrorCode.TIMEOUT, ErrorCode.CANCELED, ErrorCode.STOPPED, ErrorCode.SHARD_IS_SPLIT);
+      EnumSet.of(
+          ErrorCode.TIMEOUT, ErrorCode.CANCELED, ErrorCode.STOPPED, ErrorCode.SHARD_IS_SPLIT);
 
   private final ShardContext shard;
   private final FeatureLevels levels;

@@ -189,16 +189,7 @@ final class ArchivedResultsTest {
 
   @Test
   void both_halves_know_the_results_from_before_and_during_a_split() {
-    node()
-        .keyspaces()
-        .create(
-            "parts",
-            KeyspaceSettings.DEFAULT,
-            Partitioning.hashed(HashInput.TAG, 0),
-            1,
-            Reply.ofCluster(_ -> {}, _ -> {}));
-    pass(Duration.ofSeconds(3));
-    var parent = parts().getFirst();
+    var parent = createParts();
     var split = parent.stateMachine().tables().split();
     var responses = new ArrayList<Object>();
     Runnable write =
@@ -227,6 +218,37 @@ final class ArchivedResultsTest {
         assertThat(copy.await(nodes)).isEqualTo(responses.get(i));
       }
     }
+  }
+
+  @Test
+  void a_shorter_time_applies_to_the_stored_results_of_its_keyspace_only() {
+    var idle = createParts();
+    for (var each : List.of(idle, shard())) {
+      var _ = first("a").send(each, put("k", "")).await(nodes);
+      archive(each);
+    }
+    node()
+        .keyspaces()
+        .alter(
+            "parts",
+            settings -> settings.withIdempotencyRetention(KeyspaceSettings.MIN_RETENTION),
+            Reply.ofCluster(_ -> {}, _ -> {}));
+    pass(Duration.ofMinutes(31));
+    assertThat(results(idle).archive().isEmpty()).isTrue();
+    assertThat(results(shard()).archive().isEmpty()).isFalse();
+  }
+
+  private HostedShard createParts() {
+    node()
+        .keyspaces()
+        .create(
+            "parts",
+            KeyspaceSettings.DEFAULT,
+            Partitioning.hashed(HashInput.TAG, 0),
+            1,
+            Reply.ofCluster(_ -> {}, _ -> {}));
+    pass(Duration.ofSeconds(3));
+    return parts().getFirst();
   }
 
   private List<HostedShard> parts() {
