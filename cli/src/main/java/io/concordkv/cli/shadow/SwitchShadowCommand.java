@@ -1,7 +1,6 @@
 package io.concordkv.cli.shadow;
 
 import io.concordkv.cli.command.GlobalOptions;
-import io.concordkv.cli.source.UserListing;
 import io.concordkv.proto.v1.ShadowReport.Phase;
 import io.concordkv.shadow.ShadowObstacle;
 import io.concordkv.shadow.ShadowOperator;
@@ -31,8 +30,7 @@ final class SwitchShadowCommand extends ShadowCommands.Moving {
     if (!report.getReversed()
         && report.getPhase() == Phase.FOLLOWING
         && status.getClosed()
-        && !status.getAuthEnabled()
-        && UserListing.requiresLogin(keyspace.options())) {
+        && !status.getAuthEnabled()) {
       throw ShadowObstacle.unchanged(
           "the keyspace admits only the cluster's root, so the clients of etcd could not use it. Give it users with `concord keyspace alter NAME --root-password`");
     }

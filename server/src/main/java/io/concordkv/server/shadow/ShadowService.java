@@ -96,9 +96,10 @@ public final class ShadowService implements ServerFeature {
   /// On the loop.
   private ShadowStatus status(String name, ShadowState state) {
     var keyspace = keyspaces.map().keyspace(name);
-    var pair = node.defaultShard().stateMachine().copies().pair();
+    var cluster = node.defaultShard().stateMachine();
+    var pair = cluster.copies().pair();
     return ShadowMessages.status(state).toBuilder()
-        .setClosed(keyspace != null && keyspace.isTenant())
+        .setClosed(keyspace != null && keyspace.isTenant() && cluster.auth().enabled())
         .setHasStandby(pair.role() != PairRole.ALONE)
         .build();
   }
