@@ -31,7 +31,6 @@ final class PairSetup {
   private static final Duration LEAST_FENCE = Duration.ofSeconds(3);
   private static final Duration LONGEST_FENCE = Duration.ofHours(1);
   private static final Duration RETRY = Duration.ofSeconds(2);
-  private static final int MAX_NAMED = 10;
 
   private final ClusterJournals journals;
   private final CopyContext context;

@@ -44,7 +44,6 @@ import org.junit.jupiter.api.Test;
 
 final class ArchivedResultsTest {
   private static final long HEAP_BYTES = 64 << 20;
-  private static final List<String> NAMES = List.of("n0", "n1", "n2");
 
   private TestNodes nodes = TestNodes.found(1, NodeConfig.DEFAULT, HEAP_BYTES);
 

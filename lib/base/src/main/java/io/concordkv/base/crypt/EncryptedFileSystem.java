@@ -162,7 +162,7 @@ public final class EncryptedFileSystem implements FileSystem {
   /// Moves the readers of the plain file with this identity to its encrypted copy, so that the
   /// plain file takes no more space after its deletion.
   void moveReaders(String path, String identity) {
-    for (var reader : plainReaders) {
+    for (var reader : List.copyOf(plainReaders)) {
       if (reader.reads(path, identity)) {
         reader.switchTo(opened(path, sealed(path), Mode.READ));
         plainReaders.remove(reader);

@@ -10,6 +10,7 @@ import com.networknt.schema.keyword.Keyword;
 import com.networknt.schema.keyword.KeywordValidator;
 import com.networknt.schema.path.NodePath;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -74,7 +75,7 @@ enum SortingKeyword implements Keyword {
     return !node.isArray() || sorted(node).size() == node.size();
   }
 
-  private static TreeSet<String> sorted(JsonNode items) {
+  private static Set<String> sorted(JsonNode items) {
     return items
         .valueStream()
         .map(CanonicalJson::of)

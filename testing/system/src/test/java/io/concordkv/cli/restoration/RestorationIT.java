@@ -159,8 +159,9 @@ final class RestorationIT {
       String host, String query, String expected) throws IOException {
     try (var socket = new Socket(InetAddress.getLoopbackAddress(), OLD.clientPort(0))) {
       var request =
-          "POST /v3/maintenance/snapshot%s HTTP/1.1\r\nHost: %s\r\nConnection: close\r\nContent-Length: 2\r\n\r\n{}";
-      socket.getOutputStream().write(request.formatted(query, host).getBytes(UTF_8));
+          "POST /v3/maintenance/snapshot%s HTTP/1.1\r\nHost: %s\r\nConnection: close\r\nContent-Length: 2\r\n\r\n{}"
+              .formatted(query, host);
+      socket.getOutputStream().write(request.getBytes(UTF_8));
       assertThat(new String(socket.getInputStream().readAllBytes(), UTF_8)).contains(expected);
     }
   }

@@ -35,7 +35,7 @@ class DoctorIT {
       // Members that start on a busy machine can lose their first leader, which is serious.
       var _ =
           Eventually.until(
-              () -> doctor(plain, "open-to-web-pages", "-w", "json"), ran -> ran.exit() == 0);
+              () -> doctor(plain, "certificate-expiry", "-w", "json"), ran -> ran.exit() == 0);
       var token = enableUsers(cluster);
 
       // The other members accept the certificate of the client, and its token.

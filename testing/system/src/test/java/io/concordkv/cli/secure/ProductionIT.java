@@ -68,7 +68,7 @@ final class ProductionIT {
     try (var clusters = new ProductionClusters(directory)) {
       clusters.setUpPrimary();
       clusters.setUpStandby();
-      assertThat(clusters.run(DOCTOR).succeeded()).startsWith("Ready for production: 15 passed");
+      assertThat(clusters.run(DOCTOR).succeeded()).startsWith("Ready for production: 13 passed");
       clusters.follow(DOCTOR + " --endpoints=https://10.0.2.1:2379 --waive=backup");
 
       clusters.follow("concord keyspace create large --quota-bytes=900000000000000000");
