@@ -241,7 +241,8 @@ def test_the_root_logs_in_when_its_keyspace_closes(do, tmp_path, name):
         do("put", client, "k", 1)
         admin.call("auth/enable")
         do("put", client, "k", 2)
-        assert do.failure("put", do.open(admin.endpoint, keyspace=name), "k", 3).code == "PERMISSION_DENIED"
+        with pytest.raises(OSError, match="403"):
+            Gateway(admin.endpoint, name).pairs("k")
 
 
 def test_a_new_client_loads_its_routes_before_a_burst(do, nodes, name):
