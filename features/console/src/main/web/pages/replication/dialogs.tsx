@@ -119,6 +119,7 @@ function FailoverDialog({ status, onClose }: PairProps) {
 
 function DetachDialog({ status, onClose }: PairProps) {
   const [stopped, setStopped] = useState(false);
+  const [both, setBoth] = useState(false);
   return (
     <ActionDialog
       title="Detach"
@@ -126,14 +127,17 @@ function DetachDialog({ status, onClose }: PairProps) {
       danger
       confirmName={status.peer || "detach"}
       keyspace={DEFAULT_KEYSPACE}
-      command={["standby", "detach", ...(stopped ? ["--standby-is-stopped"] : [])]}
-      run={() => call("Standby/Detach", { standby_is_stopped: stopped }, patiently(status))}
+      command={["standby", "detach", ...(stopped ? ["--standby-is-stopped"] : []), ...(both ? ["--both-writable"] : [])]}
+      run={() => call("Standby/Detach", { standby_is_stopped: stopped, both_writable: both }, patiently(status))}
       done="Replication has ended"
       onClose={onClose}
     >
       <p>Replication and fencing stop. This cluster then accepts writes, whatever the other one does.</p>
       {status.role === "PRIMARY" && status.fence_millis > 0n && (
         <Checkbox label="I have stopped all members of the standby" checked={stopped} onChange={setStopped} />
+      )}
+      {status.role !== "PRIMARY" && status.peer !== "" && (
+        <Checkbox label="Let both clusters accept writes" checked={both} onChange={setBoth} />
       )}
     </ActionDialog>
   );

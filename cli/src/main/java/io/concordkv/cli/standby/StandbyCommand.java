@@ -231,7 +231,7 @@ public final class StandbyCommand {
       if (result.getShardsList().stream().anyMatch(shard -> !shard.getEqual())) {
         throw new CommandFailure(
             ExitCode.ERROR,
-            "the standby differs. Check standby status first: the primary may be the one that has lost data. For a new copy, run standby detach here, and then standby follow PRIMARY --discard");
+            "the standby differs. Check standby status first: the primary may be the one that has lost data. For a new copy, take this cluster out of the load balancer, run standby detach --both-writable here, and then standby follow PRIMARY --discard");
       }
       out().flush();
       session().err().println("note: users and leases were not compared");
@@ -252,6 +252,11 @@ public final class StandbyCommand {
         description = "open copied keyspaces, although their users are not copied yet")
     private boolean allowOpen;
 
+    @Option(
+        names = "--both-writable",
+        description = "accept writes here, although the primary does or may; their data diverges")
+    private boolean bothWritable;
+
     @Override
     public void run() throws IOException {
       var standby = standby();
@@ -262,6 +267,7 @@ public final class StandbyCommand {
               DetachRequest.newBuilder()
                   .setStandbyIsStopped(standbyIsStopped)
                   .setAllowOpen(allowOpen)
+                  .setBothWritable(bothWritable)
                   .build()));
     }
   }

@@ -6,6 +6,7 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.standby.Standby;
 import io.concordkv.node.standby.StandbyStatus;
+import io.concordkv.proto.v1.DetachRequest;
 import io.concordkv.proto.v1.FollowRequest;
 import io.concordkv.proto.v1.ListLostResponse;
 import io.concordkv.proto.v1.PairStatus;
@@ -70,9 +71,9 @@ public final class StandbyService implements ServerFeature {
             (request, call) ->
                 standby.failover(request.getPrimaryIsStopped(), request.getDryRun(), status(call)))
         .unary(
-            writes(StandbyGrpc.getDetachMethod()).audits("standby_is_stopped", "allow_open"),
-            (request, call) ->
-                standby.detach(request.getStandbyIsStopped(), request.getAllowOpen(), status(call)))
+            writes(StandbyGrpc.getDetachMethod())
+                .audits("standby_is_stopped", "allow_open", "both_writable"),
+            this::detach)
         .unary(
             reads(StandbyGrpc.getListLostMethod()),
             (_, call) ->
@@ -110,6 +111,20 @@ public final class StandbyService implements ServerFeature {
       consents.add(Standby.Consent.OPEN);
     }
     standby.follow(peer, Duration.ofMillis(request.getFenceMillis()), consents, status(call));
+  }
+
+  private void detach(DetachRequest request, UnaryCall<PairStatus> call) {
+    var consents = EnumSet.noneOf(Standby.Consent.class);
+    if (request.getStandbyIsStopped()) {
+      consents.add(Standby.Consent.STANDBY_IS_STOPPED);
+    }
+    if (request.getAllowOpen()) {
+      consents.add(Standby.Consent.OPEN);
+    }
+    if (request.getBothWritable()) {
+      consents.add(Standby.Consent.BOTH_WRITABLE);
+    }
+    standby.detach(consents, status(call));
   }
 
   /// As [Standby#recentStatus]. On the loop.

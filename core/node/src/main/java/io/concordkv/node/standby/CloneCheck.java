@@ -56,8 +56,9 @@ final class CloneCheck {
 
   /// The problem of a clone, with the next step.
   String problem() {
-    return "this cluster runs on a copy of the disks of another one, and %s is paired with that one. `concord standby detach` makes this cluster independent, and leaves the pair as it is"
-        .formatted(journals.context().copies().pair().peer());
+    var pair = journals.context().copies().pair();
+    return "this cluster runs on a copy of the disks of another one, and %s is paired with that one. `concord standby detach%s` makes this cluster independent, and leaves the pair as it is"
+        .formatted(pair.peer(), pair.role().follows() ? " --both-writable" : "");
   }
 
   void sweep(boolean leads) {

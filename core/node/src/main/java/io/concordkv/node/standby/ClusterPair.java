@@ -267,8 +267,8 @@ public final class ClusterPair implements Standby {
   }
 
   @Override
-  public void detach(boolean standbyIsStopped, boolean allowOpen, Reply<StandbyStatus> reply) {
-    change(reply, done -> commands.detach(standbyIsStopped, allowOpen, done));
+  public void detach(Set<Consent> consents, Reply<StandbyStatus> reply) {
+    change(reply, done -> commands.detach(consents, done));
   }
 
   @Override

@@ -177,7 +177,7 @@ final class NewClusterHold {
     return "this cluster is new, and %s has the existing data. Run %s`concord standby follow %s` here"
             .formatted(
                 partner, follows ? "`concord standby failover` there, and then " : "", partner)
-        + OR_ALONE;
+        + ". To accept writes here regardless, run `concord standby detach --both-writable`";
   }
 
   void sweep(boolean leads) {

@@ -18,8 +18,11 @@ import io.concordkv.node.journal.CopyErrors;
 import io.concordkv.node.journal.PairRole;
 import io.concordkv.node.journal.PairState;
 import io.concordkv.node.journal.SinkShard;
+import io.concordkv.node.standby.Standby.Consent;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /// Checks the commands of an operator, stores the role that they ask for, and waits until the
@@ -236,7 +239,7 @@ final class PairCommands {
         pair.complete(),
         "the first copy is not complete"
             + (lacking.isEmpty() ? "" : ": it lacks " + String.join(", ", lacking))
-            + ". Restore a backup, or keep the other keyspaces with `concord standby detach`");
+            + ". Restore a backup, or keep the other keyspaces with `concord standby detach --both-writable`");
     require(
         primaryIsStopped || pair.fenceMillis() > 0,
         "the primary may still serve clients, since it has no fence. Stop all its members, and give --primary-is-stopped");
@@ -257,8 +260,11 @@ final class PairCommands {
         && context.map().keyspaces().stream().anyMatch(each -> each.isHidden());
   }
 
-  void detach(boolean standbyIsStopped, boolean allowOpen, Completion<Boolean> reply) {
+  void detach(Set<Consent> consents, Completion<Boolean> reply) {
+    boolean standbyIsStopped = consents.contains(Consent.STANDBY_IS_STOPPED);
+    boolean bothWritable = consents.contains(Consent.BOTH_WRITABLE);
     if (!hold.reason().isEmpty()) {
+      require(bothWritable || hold.partner().isEmpty(), hold.reason());
       // Clients refuse a lower generation than they have seen.
       var alone = PairState.of(PairRole.ALONE, 0, Math.max(1, hold.generation()), "", 0, 0);
       context.update(
@@ -280,7 +286,7 @@ final class PairCommands {
       return;
     }
     require(
-        allowOpen || !lacksUsers(),
+        consents.contains(Consent.OPEN) || !lacksUsers(),
         "the copy lacks the users of the primary, so its keyspaces would admit everybody. Wait for the first copy, or give --allow-open and enable authentication");
     Runnable promote =
         () ->
@@ -292,7 +298,41 @@ final class PairCommands {
                       ClusterCopies.row(copies.sink().settle(context.floor())));
                 },
                 awaitingPromotion(reply));
-    leave(Completion.of(_ -> promote.run(), _ -> promote.run()));
+    if (bothWritable) {
+      leave(Completion.of(_ -> promote.run(), _ -> promote.run()));
+    } else {
+      ifPrimaryHasDetached(promote, reply);
+    }
+  }
+
+  /// Runs `next` if the primary itself reports that it has left this standby, or fails `reply`. A
+  /// stopped primary is not enough: unlike a failover, a detach does not fence it when it returns.
+  private void ifPrimaryHasDetached(Runnable next, Completion<Boolean> reply) {
+    Consumer<String> refuse =
+        state ->
+            reply.failed(
+                refusal(
+                    "the primary %s %s. To let both clusters accept writes, give --both-writable"
+                        .formatted(copies.pair().peer(), state)));
+    Consumer<String> mayServe =
+        cause ->
+            refuse.accept(
+                "may still serve clients (%s). If it is lost, run `concord standby failover`"
+                    .formatted(cause));
+    PeerFacts.ask(
+        watch.link(),
+        Completion.of(
+            facts -> {
+              if (!watch.isPeer(facts)) {
+                mayServe.accept("the cluster at its address is not paired with this one");
+              } else if (facts.names(context)) {
+                refuse.accept(
+                    "is alive. Use `concord standby switchover`, or run `concord standby detach` there first");
+              } else {
+                next.run();
+              }
+            },
+            error -> mayServe.accept(String.valueOf(error.getMessage()))));
   }
 
   /// Succeeds when the other cluster can no longer base a failover on the fence of this one.

@@ -34,14 +34,18 @@ public interface Standby {
   /// The comparison of a shard in both clusters, at `revision`.
   record Comparison(String keyspace, long shard, long revision, boolean equal) {}
 
-  /// A consequence of `follow` that the operator accepts.
+  /// A consequence of `follow` or `detach` that the operator accepts.
   enum Consent {
     /// The data of this cluster is deleted.
     DISCARD,
     /// The data of an encrypted primary is stored without encryption.
     PLAIN,
-    /// Authentication ends.
-    OPEN
+    /// Authentication ends, or copied keyspaces open without the users that protect them.
+    OPEN,
+    /// A primary lifts its fence without a response from the standby, which must stay stopped.
+    STANDBY_IS_STOPPED,
+    /// This cluster accepts writes, although its peer does or may.
+    BOTH_WRITABLE
   }
 
   /// Sets the other clusters that this member may call, by name. Their links complete on the loop.
@@ -84,14 +88,11 @@ public interface Standby {
 
   /// Ends the replication between the clusters. A primary continues to serve alone; a standby or a
   /// waiting cluster becomes independent.
-  ///
-  /// @param standbyIsStopped lets a primary with a fence detach without a response from its standby
-  /// @param allowOpen lets a standby open copied keyspaces without the users that protect them
-  void detach(boolean standbyIsStopped, boolean allowOpen, Reply<StandbyStatus> reply);
+  void detach(Set<Consent> consents, Reply<StandbyStatus> reply);
 
-  /// As [#detach(boolean, boolean, Reply)], without an override.
+  /// As [#detach(Set, Reply)], without an override.
   default void detach(Reply<StandbyStatus> reply) {
-    detach(false, false, reply);
+    detach(Set.of(), reply);
   }
 
   /// On a fenced cluster: the changes that the failover has lost, at most `limit` and 1,000.

@@ -156,7 +156,7 @@ final class StandbyCopy implements CopyJob.Listener {
   private String withChoices(String mismatch) {
     return "at the primary, "
         + mismatch
-        + ". The standby copies nothing until the real primary returns. To keep its data, stop the primary and run `concord standby failover --primary-is-stopped`. To discard it, run `concord standby detach` and `concord standby follow "
+        + ". The standby copies nothing until the real primary returns. To keep its data, stop the primary and run `concord standby failover --primary-is-stopped`. To discard it, run `concord standby detach --both-writable` and `concord standby follow "
         + context.copies().pair().peer()
         + " --discard`";
   }

@@ -67,7 +67,7 @@ final class SiteOperator {
         case RESTORE -> restore(random.nextInt(4) == 0 ? peer.cluster : cluster);
         case FOLLOW -> follow(peer.cluster);
         case DETACH -> {
-          pair(Standby::detach);
+          pair((standby, reply) -> standby.detach(Set.of(Standby.Consent.BOTH_WRITABLE), reply));
           rebuiltMillis = 0;
         }
         case SWITCHOVER -> pair(Standby::switchover);

@@ -242,7 +242,10 @@ public final class StandbyRun {
     until(
         "the clone detaches",
         () -> clone.is(pair -> pair.role() == PairRole.ALONE),
-        () -> this.<StandbyStatus>ask(clone, (node, reply) -> node.standby().detach(reply)));
+        () ->
+            this.<StandbyStatus>ask(
+                clone,
+                (node, reply) -> node.standby().detach(Set.of(Consent.BOTH_WRITABLE), reply)));
     clone.stop();
   }
 

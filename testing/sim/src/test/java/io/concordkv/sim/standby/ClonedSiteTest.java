@@ -190,7 +190,7 @@ final class ClonedSiteTest {
     var clone = cloneOf(west);
     put(east, "real", 1);
     assertThat(problem(clone)).contains("copy of the disks");
-    assertThat(sites.run(clone, Standby::detach).role()).isEqualTo(PairRole.ALONE);
+    assertThat(sites.detach(clone, Standby.Consent.BOTH_WRITABLE).role()).isEqualTo(PairRole.ALONE);
     assertThat(sites.keys(clone, "default")).isEmpty();
     assertIntactPair();
   }
@@ -202,7 +202,7 @@ final class ClonedSiteTest {
     west.stop();
     var clone = west.startClone(image);
     sites.pass(5);
-    sites.run(clone, Standby::detach);
+    sites.detach(clone, Standby.Consent.BOTH_WRITABLE);
     west.start();
     assertIntactPair();
   }

@@ -183,7 +183,7 @@ class HandoverTest {
   void a_detached_primary_stops_when_it_hears_of_a_failover() {
     sites.follow(west, 3);
     east.mute = true;
-    sites.run(east, (standby, reply) -> standby.detach(true, false, reply));
+    sites.detach(east, Standby.Consent.STANDBY_IS_STOPPED);
     sites.put(east, "default", "lost");
     sites.failover(west, false);
     east.mute = false;

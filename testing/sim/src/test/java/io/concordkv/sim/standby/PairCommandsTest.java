@@ -162,15 +162,39 @@ class PairCommandsTest {
     sites.pass(4);
     assertThatThrownBy(() -> sites.put(east, "default", "b"))
         .hasMessageContaining("standby detach");
-    sites.run(east, (standby, reply) -> standby.detach(true, false, reply));
+    sites.detach(east, Standby.Consent.STANDBY_IS_STOPPED);
     assertThat(sites.keys(east, "default")).containsExactly("a");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 3})
+  void a_standby_does_not_detach_while_its_primary_serves_or_may_serve(int fenceSeconds) {
+    sites.follow(west, fenceSeconds);
+    assertThatThrownBy(() -> sites.detach(west))
+        .hasMessageContainingAll("east is alive", "--both-writable");
+    west.mute = true;
+    assertThatThrownBy(() -> sites.detach(west))
+        .hasMessageContainingAll("may still serve", "standby failover", "--both-writable");
+    west.mute = false;
+    sites.pass(5);
+    assertThat(TwoSites.serves(west)).isFalse();
+    assertThat(sites.run(east, Standby::status))
+        .matches(status -> status.role() == PairRole.PRIMARY && status.problem().isEmpty())
+        .matches(status -> status.fenceMillis() == fenceSeconds * 1000L);
+  }
+
+  @Test
+  void a_standby_needs_no_override_after_its_primary_has_detached() {
+    sites.follow(west, 3);
+    sites.detach(east);
+    assertThat(sites.detach(west).role()).isEqualTo(PairRole.ALONE);
   }
 
   @Test
   void a_detached_standby_keeps_its_data_and_both_clusters_serve() {
     sites.put(east, "default", "a");
     sites.follow(west, 3);
-    sites.run(west, Standby::detach);
+    sites.detach(west, Standby.Consent.BOTH_WRITABLE);
     sites.pass(5);
     assertThat(sites.put(west, "default", "b")).isGreaterThan(sites.put(east, "default", "c"));
     assertThat(sites.keys(west, "default")).containsExactly("a", "b");
@@ -241,7 +265,7 @@ class PairCommandsTest {
   void a_standby_does_not_trust_a_fence_that_its_primary_is_about_to_lift() {
     sites.follow(west, 3);
     west.mute = true;
-    sites.run(west, Standby::detach);
+    sites.detach(west, Standby.Consent.BOTH_WRITABLE);
     west.mute = false;
     sites.run(
         west,
@@ -306,7 +330,7 @@ class PairCommandsTest {
   void a_primary_detaches_from_a_standby_that_has_left() {
     sites.follow(west, 3);
     west.mute = true;
-    sites.run(west, Standby::detach);
+    sites.detach(west, Standby.Consent.BOTH_WRITABLE);
     west.mute = false;
     sites.run(east, Standby::detach);
     assertThat(sites.put(east, "default", "k")).isPositive();

@@ -93,7 +93,9 @@ class RebuiltSiteTest {
     east.stop();
     east.start();
     neverServes(sites, east);
-    assertThat(sites.run(east, Standby::detach).generation()).isEqualTo(2);
+    assertThat(problem(east)).contains("detach --both-writable");
+    assertThatThrownBy(() -> sites.detach(east)).hasMessageContaining("--both-writable");
+    assertThat(sites.detach(east, Consent.BOTH_WRITABLE).generation()).isEqualTo(2);
     assertThat(sites.put(east, "default", "k")).isPositive();
   }
 
@@ -102,7 +104,8 @@ class RebuiltSiteTest {
     sites.follow(west, 0);
     east.wipe();
     sites.pass(3);
-    sites.run(west, Standby::detach);
+    assertThatThrownBy(() -> sites.detach(west)).hasMessageContaining("--both-writable");
+    sites.detach(west, Consent.BOTH_WRITABLE);
     assertThatThrownBy(() -> sites.follow(west, 0, Consent.DISCARD)).hasMessageContaining("is new");
   }
 
@@ -165,7 +168,7 @@ class RebuiltSiteTest {
     east.start();
     sites.until(
         () -> west.is(pair -> pair.complete() && pair.fenceMillis() == 3000) && serves(east));
-    sites.run(west, Standby::detach);
+    sites.detach(west, Consent.BOTH_WRITABLE);
     sites.pass(5);
     assertThat(sites.keys(west, "default")).containsExactly("k");
   }

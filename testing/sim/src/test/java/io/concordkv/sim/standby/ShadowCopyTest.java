@@ -85,7 +85,7 @@ class ShadowCopyTest {
     enter("team", ShadowMode.CLOSED);
     sites.follow(west, 0);
     sites.pass(3);
-    sites.run(west, Standby::detach);
+    sites.detach(west, Standby.Consent.BOTH_WRITABLE);
     assertThatThrownBy(() -> sites.put(west, "team", "k")).hasMessageContaining(CLOSED);
   }
 

@@ -58,8 +58,9 @@ class StandbyProtectionTest {
     sites.run(west, (standby, reply) -> standby.follow("east", Duration.ZERO, Set.of(), reply));
     sites.pass(5);
     assertThat(TwoSites.names(west)).doesNotContain("closed");
-    assertThatThrownBy(() -> sites.run(west, Standby::detach)).hasMessageContaining("--allow-open");
-    sites.run(west, (standby, reply) -> standby.detach(false, true, reply));
+    assertThatThrownBy(() -> sites.detach(west, Standby.Consent.BOTH_WRITABLE))
+        .hasMessageContaining("--allow-open");
+    sites.detach(west, Standby.Consent.BOTH_WRITABLE, Standby.Consent.OPEN);
     assertThat(TwoSites.names(west)).contains("closed");
   }
 }

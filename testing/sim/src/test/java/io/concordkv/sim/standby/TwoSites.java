@@ -150,6 +150,10 @@ final class TwoSites {
     run(site, (standby, reply) -> standby.failover(stopped, false, reply));
   }
 
+  StandbyStatus detach(SimSite site, Standby.Consent... consents) {
+    return run(site, (standby, reply) -> standby.detach(Set.of(consents), reply));
+  }
+
   void enableUsers(SimSite site) {
     for (var change :
         List.of(

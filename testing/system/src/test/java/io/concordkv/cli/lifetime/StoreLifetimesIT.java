@@ -69,7 +69,7 @@ final class StoreLifetimesIT {
       east.ok("standby switchover");
       west.ok("keyspace drop copied");
       alone.awaitReplicas(0);
-      east.ok("standby detach --yes");
+      east.ok("standby detach --yes --both-writable");
 
       alone.awaitRelease();
     }

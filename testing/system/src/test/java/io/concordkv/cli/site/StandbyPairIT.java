@@ -135,7 +135,9 @@ final class StandbyPairIT {
       assertThat(concord(EAST, "get k --max-staleness=1h --command-timeout=600ms").err())
           .contains("not the primary");
       assertThat(concord(EAST, "standby detach").err()).contains("nothing was changed");
-      assertThat(concord(EAST, "standby detach --yes").succeeded()).contains("Role: alone");
+      assertThat(concord(EAST, "standby detach --yes").err()).contains("--both-writable");
+      assertThat(concord(EAST, "standby detach --yes --both-writable").succeeded())
+          .contains("Role: alone");
       assertThat(concord(EAST, "standby follow west --discard").succeeded())
           .contains("Role: standby");
       concord(WEST, "standby detach --yes").succeeded();
