@@ -1,5 +1,6 @@
 package io.concordkv.txn;
 
+import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
 import java.util.List;
 
@@ -30,6 +31,9 @@ public sealed interface AttemptResult {
 
   /// As [Failed], for an error other than a false condition.
   record Refused(ErrorCode code) implements AttemptResult {}
+
+  /// As [Refused]: another run of the block has committed, and has stored this result.
+  record Repeated(Bytes result) implements AttemptResult {}
 
   /// As [Committed], for a single add.
   record Added(long sum) implements AttemptResult {}

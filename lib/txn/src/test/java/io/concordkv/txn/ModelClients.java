@@ -247,7 +247,8 @@ final class ModelClients {
         return;
       }
       switch (result) {
-        case AttemptResult.Committed _, AttemptResult.Added _ -> end(true);
+        case AttemptResult.Committed _, AttemptResult.Added _, AttemptResult.Repeated _ ->
+            end(true);
         case AttemptResult.Failed _, AttemptResult.Refused _ -> end(false);
         case AttemptResult.Again _, AttemptResult.Interrupted _ ->
             run.after(

@@ -1,11 +1,14 @@
 package io.concordkv.server.rpc;
 
 import io.concordkv.base.env.Lifetime;
+import io.concordkv.mvcc.Operation;
 import io.concordkv.node.HostedShard;
 import io.concordkv.node.Node;
+import io.concordkv.node.cluster.HashBuckets;
 import io.concordkv.node.cluster.ShardRange;
 import io.concordkv.node.cluster.ShardRouter;
 import io.concordkv.node.command.WriteKey;
+import io.concordkv.node.requests.KeyspaceReads;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;
 import io.concordkv.proto.etcdserverpb.ClusterGrpc;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
@@ -59,6 +62,7 @@ import io.concordkv.server.sharded.ShardedCalls;
 import io.concordkv.server.sharded.ShardedRoles;
 import io.concordkv.server.sharded.ShardedRules;
 import io.concordkv.server.spec.EtcdMethods;
+import io.concordkv.server.store.KeyBinding;
 import io.concordkv.server.store.KeyspaceCalls;
 import io.concordkv.server.store.StoreGateway;
 import io.concordkv.server.wire.RequestLimits;
@@ -258,10 +262,25 @@ public final class EtcdServices implements KeyspaceStreams {
     if (shard.shard() == null) {
       return KvService.KeyBinder.NONE;
     }
-    return (key, mutation, call, write) ->
-        new KeyspaceCalls(
-                gateway.methods(), shard.keyspace(), call.headers(), call.attributes(), call::fail)
-            .bind(shard.keyspace(), key, WriteKey.fingerprint("", mutation), write);
+    return (key, mutation, call, write) -> {
+      var owner = gateway.keyspaces().map().keyspace(shard.keyspace());
+      int fingerprint = WriteKey.fingerprint("", mutation);
+      if (owner != null && owner.partitioning().placesKeys()) {
+        var binding =
+            new KeyBinding(new HashBuckets(owner.partitioning()), key, (Operation) mutation);
+        boolean reads =
+            mutation instanceof Operation.GuardedCommit commit && KeyspaceReads.readsOnly(commit);
+        if (reads || !binding.isNeeded()) {
+          call.useKey(reads ? null : key.atHome(fingerprint));
+          write.run();
+          return;
+        }
+        fingerprint = binding.fingerprint();
+      }
+      new KeyspaceCalls(
+              gateway.methods(), shard.keyspace(), call.headers(), call.attributes(), call::fail)
+          .bind(shard.keyspace(), key, fingerprint, write);
+    };
   }
 
   private List<ServerServiceDefinition> wholeCluster(HostedKeyspaces keyspaces) {

@@ -98,8 +98,8 @@ public final class ShardedKvService {
   }
 
   private void bindKey(BindKeyRequest request, UnaryCall<BindKeyResponse> call) {
-    int bucket = IdempotencyHeaders.binding(request).bucket();
-    new RoutedCall<>(calls, call, request).to(() -> rules.shardOfBucket(bucket));
+    var key = IdempotencyHeaders.binding(request).name();
+    new RoutedCall<>(calls, call, request).to(() -> rules.homeOfKey(key));
   }
 
   private void range(RangeRequest request, UnaryCall<RangeResponse> call) {

@@ -40,8 +40,8 @@ public final class ShardedRules {
     return router.get().home(lease).id();
   }
 
-  long shardOfBucket(int bucket) {
-    return router.get().ofBucket(bucket).id();
+  long homeOfKey(Bytes idempotencyKey) {
+    return router.get().homeOfKey(idempotencyKey).id();
   }
 
   /// Returns the id for a new lease whose home is the shard of `key`, so that it needs no copy.

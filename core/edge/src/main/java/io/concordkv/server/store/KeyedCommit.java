@@ -8,9 +8,11 @@ import io.concordkv.node.api.IdempotencyKey;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.api.RequestStep;
 import io.concordkv.node.auth.Principal;
+import io.concordkv.node.cluster.HashBuckets;
 import io.concordkv.node.command.CommitKey;
 import io.concordkv.node.command.WriteId;
 import io.concordkv.node.command.WriteKey;
+import io.concordkv.node.transaction.CommitOutcome;
 import io.concordkv.proto.v1.CommitRequest;
 import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.wire.ByteStrings;
@@ -27,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// |---|---|---|
 /// | none | the 16 bytes of the request | its coordinator |
 /// | a generated key | the bytes of its slot. The request counts as resent | its coordinator |
-/// | a chosen key | that key, with the same content | its coordinator, after a binding |
+/// | a chosen key | that key, with the same content | the key's home shard, or its coordinator after a binding |
 /// | a chosen key, with `of_block` | that key, with any content | the key's home shard |
 final class KeyedCommit {
   final CommitRequest request;
@@ -41,6 +43,14 @@ final class KeyedCommit {
     chosen = header != null && header.isChosen() ? header : null;
     if (received.getOfBlock() && chosen == null) {
       throw IdempotencyKey.invalid("a transaction needs a key that the application has chosen");
+    } else if (!received.getResult().isEmpty() && !received.getOfBlock()) {
+      throw IdempotencyKey.invalid("only a commit with of_block and a chosen key stores a result");
+    } else if (received.getResult().size() > CommitKey.MAX_RESULT_BYTES) {
+      var code = ErrorCode.REQUEST_TOO_LARGE;
+      throw new ConcordException(
+          code,
+          "%s: the result of a transaction has %d bytes, and %d are allowed"
+              .formatted(code.message(), received.getResult().size(), CommitKey.MAX_RESULT_BYTES));
     } else if (header != null && chosen == null) {
       var slot = ByteStrings.of(header.name());
       int age = (int) Math.min(header.ageMillis(), Integer.MAX_VALUE);
@@ -89,32 +99,63 @@ final class KeyedCommit {
     }
     boolean local = parts.keyspaces().equals(List.of(keyspace));
     var owner = keyspaces.map().keyspace(keyspace);
-    boolean binds = !request.getOfBlock() && (!local || owner == null || owner.isSharded());
+    if (owner == null) {
+      throw new ConcordException(ErrorCode.KEYSPACE_NOT_FOUND);
+    }
+    var buckets = new HashBuckets(owner.partitioning());
+    boolean placed = local && owner.partitioning().placesKeys();
+    // A single add needs no setting `transactions`, so no other shard may coordinate it.
+    var add =
+        placed && isSingleAdd()
+            ? new KeyBinding(buckets, chosen, parts.adds().getFirst().put())
+            : null;
+    boolean atHome = request.getOfBlock() || (placed && add == null);
+    boolean binds = !atHome && (add == null ? !local || owner.isSharded() : add.isNeeded());
     var user = users.getOrDefault(keyspace, Principal.NOBODY).name();
     // Another keyspace may have a user of the same name.
     var id = WriteId.chosen(binds && !local ? keyspace + "/" + user : user, chosen.name(), binds);
-    int home = request.getOfBlock() ? keyspaces.id(keyspace) : 0;
-    var claim = new CommitKey.Claim(id, home, chosen.bucket(), request.getWritesCount() > 0);
+    var claim =
+        new CommitKey.Claim(
+            id,
+            atHome ? keyspaces.id(keyspace) : 0,
+            buckets.homeBucket(chosen.name()),
+            request.getWritesCount() > 0,
+            ByteStrings.of(request.getResult()));
     var key = new CommitKey(random, fingerprint, claim).encode();
     if (binds) {
-      calls.bind(keyspace, chosen, fingerprint, () -> then.accept(key));
+      calls.bind(
+          keyspace, chosen, add == null ? fingerprint : add.fingerprint(), () -> then.accept(key));
     } else {
       then.accept(key);
     }
   }
 
+  private boolean isSingleAdd() {
+    return !request.getOfBlock()
+        && request.getValidateCount() + request.getConditionsCount() == 0
+        && request.getWritesCount() == 1
+        && (request.getWrites(0).hasAdd() || request.getWrites(0).hasExpiringAdd());
+  }
+
+  /// Only a client that asks for it gets an earlier result. Others would take it for a conflict.
+  ///
   /// A client resends the same commit, which may have been applied. If its fingerprint differs,
   /// authentication was turned on or off meanwhile.
-  <T> Reply<T> withDoubt(Reply<T> reply) {
-    if (!request.getResent() || chosen != null) {
-      return reply;
-    }
+  Reply<CommitOutcome> adapt(Reply<CommitOutcome> reply) {
     return new RequestStep<>(
         reply,
-        reply::done,
+        outcome -> {
+          if (outcome instanceof CommitOutcome.Repeated && !request.getWantsEarlierResult()) {
+            reply.failed(new ConcordException(ErrorCode.ALREADY_COMMITTED));
+          } else {
+            reply.done(outcome);
+          }
+        },
         error ->
             reply.failed(
                 error.code() == ErrorCode.IDEMPOTENCY_KEY_REUSED
+                        && request.getResent()
+                        && chosen == null
                     ? new ConcordException(ErrorCode.OUTCOME_FORGOTTEN)
                     : error));
   }

@@ -127,8 +127,7 @@ public final class StoreGateway {
         keyed.keyspaces(parts),
         calls,
         users -> {
-          Reply<CommitOutcome> reply =
-              keyed.withDoubt(replies.of(outcome -> response(parts, outcome)));
+          Reply<CommitOutcome> reply = keyed.adapt(replies.of(outcome -> response(parts, outcome)));
           Consumer<Bytes> start =
               key ->
                   attempt(
@@ -427,6 +426,8 @@ public final class StoreGateway {
           response.setSum(sum);
         }
       }
+      case CommitOutcome.Repeated(_, var result) ->
+          response.setEarlierResult(ByteStrings.of(result));
       case CommitOutcome.Failed failed -> {
         int place = parts.place(failed, keyspaces::id);
         if (place >= 0) {

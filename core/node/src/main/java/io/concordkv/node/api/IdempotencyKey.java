@@ -2,7 +2,6 @@ package io.concordkv.node.api;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
-import io.concordkv.base.Crc32c;
 import io.concordkv.base.ErrorCode;
 import java.time.Duration;
 import java.util.HexFormat;
@@ -17,7 +16,7 @@ import java.util.HexFormat;
 /// @param name the chosen text, or the 16 bytes of the slot
 /// @param sequence from 1 on; 0 for a chosen key
 /// @param ageMillis the time since the first request with this key, or [#FIRST]
-/// @param boundFingerprint if not 0, the request only binds the key to a write in other shards
+/// @param boundFingerprint if not 0, the request binds the key to it in the home shard of the key
 public record IdempotencyKey(Bytes name, long sequence, long ageMillis, int boundFingerprint) {
   /// The longest chosen key.
   public static final int MAX_BYTES = 255;
@@ -77,13 +76,13 @@ public record IdempotencyKey(Bytes name, long sequence, long ageMillis, int boun
     return new IdempotencyKey(name, sequence, age > 0 ? age : wallMillis, 0);
   }
 
-  /// The bucket whose shard knows all uses of a chosen key in a sharded keyspace.
-  public int bucket() {
-    return Crc32c.of(name) & 0xffff;
-  }
-
   /// This key for the request that binds it to the write with this fingerprint.
   public IdempotencyKey binding(int fingerprint) {
     return new IdempotencyKey(name, sequence, FIRST, fingerprint);
+  }
+
+  /// This key for a write in its home shard, which binds the key itself.
+  public IdempotencyKey atHome(int fingerprint) {
+    return new IdempotencyKey(name, sequence, ageMillis, fingerprint);
   }
 }

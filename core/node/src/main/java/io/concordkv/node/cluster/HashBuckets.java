@@ -29,6 +29,11 @@ public final class HashBuckets {
     return Crc32c.of(input(key)) >>> 16;
   }
 
+  /// The bucket whose shard knows all uses of a chosen idempotency key.
+  public int homeBucket(Bytes idempotencyKey) {
+    return partitioning.placesKeys() ? bucket(idempotencyKey) : Crc32c.of(idempotencyKey) & 0xffff;
+  }
+
   /// The part of a key that decides on its bucket.
   Bytes input(Bytes key) {
     return switch (partitioning.input()) {

@@ -50,12 +50,15 @@ public record KeyspaceDescriptor(
   /// @param hash whether by hash; otherwise by range
   /// @param input the hashed part of a key
   /// @param pathParts the number of parts for [HashInput#PATH]
-  public record Partitioning(boolean hash, HashInput input, int pathParts) {
-    public static final Partitioning WHOLE = new Partitioning(false, HashInput.KEY, 0);
+  /// @param placesKeys whether chosen idempotency keys are placed like the keys of data. False in
+  ///   keyspaces from before format 14, whose stored results are elsewhere
+  public record Partitioning(boolean hash, HashInput input, int pathParts, boolean placesKeys) {
+    public static final Partitioning WHOLE = new Partitioning(false, HashInput.KEY, 0, false);
 
     /// As [#WHOLE], and marks a shadow. Such a keyspace hashes nothing, so older releases keep the
     /// input and ignore it.
-    private static final Partitioning WHOLE_SHADOW = new Partitioning(false, HashInput.TAG, 0);
+    private static final Partitioning WHOLE_SHADOW =
+        new Partitioning(false, HashInput.TAG, 0, false);
 
     /// Maximum number of hashed path parts.
     public static final int MAX_PATH_PARTS = 127;
@@ -64,7 +67,11 @@ public record KeyspaceDescriptor(
     ///
     /// @param pathParts 0, except for [HashInput#PATH]
     public static Partitioning hashed(HashInput input, int pathParts) {
-      return new Partitioning(true, input, pathParts);
+      return new Partitioning(true, input, pathParts, false);
+    }
+
+    public Partitioning placingKeys() {
+      return new Partitioning(hash, input, pathParts, true);
     }
   }
 
@@ -97,6 +104,11 @@ public record KeyspaceDescriptor(
   /// serves no call.
   public boolean isHidden() {
     return name.indexOf('~') >= 0;
+  }
+
+  /// Whether its row has fields that releases before format 14 cannot read.
+  boolean needsArchive() {
+    return settings.hasRetention() || partitioning.placesKeys();
   }
 
   public boolean isSharded() {

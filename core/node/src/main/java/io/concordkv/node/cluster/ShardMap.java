@@ -99,7 +99,7 @@ public final class ShardMap {
     return index.hasClosedKeyspaces() || index.hasRankedKeyspaces();
   }
 
-  /// Whether a keyspace has its own retention of idempotency keys.
+  /// Whether a keyspace has its own retention or placement of idempotency keys.
   public boolean hasRetentions() {
     return index.hasRetentions();
   }

@@ -34,6 +34,9 @@ final class ShardMapFormat {
   /// The last byte of a row with a retention time.
   private static final int RETENTION = 0x40;
 
+  /// In that byte: the keyspace places its idempotency keys.
+  private static final int PLACES_KEYS = 1;
+
   /// The number of path parts in an etcd keyspace, which hashes no path. Older releases keep the
   /// value and ignore it.
   private static final int PINNED = 1;
@@ -183,12 +186,13 @@ final class ShardMapFormat {
             .varint(settings.quotaBytes())
             .raw(flushBytes(keyspace))
             .u8(flags);
-    if (settings.hasRateLimit() || settings.hasRetention()) {
+    if (settings.hasRateLimit() || keyspace.needsArchive()) {
       var limit = settings.rateLimit();
       out.varint(limit.callsPerSecond()).u8(limit.reportOnly() ? REPORTED_LIMIT : ENFORCED_LIMIT);
     }
-    if (settings.hasRetention()) {
-      out.varint(settings.idempotencyRetention().toSeconds()).u8(RETENTION);
+    if (keyspace.needsArchive()) {
+      out.varint(settings.idempotencyRetention().toSeconds())
+          .u8(RETENTION | (partitioning.placesKeys() ? PLACES_KEYS : 0));
     }
     return new Row(keyspaceKey(keyspace.id()), out.finish());
   }
@@ -250,6 +254,7 @@ final class ShardMapFormat {
     boolean hadTransactions = value.at(in.position() - 1) == 0;
     int flags = in.u8();
     var limit = in.remaining() == 0 ? RateLimit.NONE : rateLimit(in);
+    boolean placesKeys = in.remaining() > 0 && (value.at(value.length() - 1) & PLACES_KEYS) != 0;
     var retention = in.remaining() == 0 ? KeyspaceSettings.DEFAULT_RETENTION : retention(in);
     in.end();
     boolean pinned = kind == 1 ? pathParts == PINNED : (pathParts & PINNED_SHARDS) != 0;
@@ -272,7 +277,8 @@ final class ShardMapFormat {
               case 2 -> HashInput.PATH;
               default -> throw new CorruptionError("the shard map hashes the input " + input);
             },
-            pinned && kind == 1 ? 0 : pathParts & ~PINNED_SHARDS),
+            pinned && kind == 1 ? 0 : pathParts & ~PINNED_SHARDS,
+            placesKeys),
         new KeyspaceSettings(
             replicas,
             quotaBytes,
@@ -289,7 +295,7 @@ final class ShardMapFormat {
 
   private static Duration retention(ByteReader in) {
     long seconds = in.varint();
-    if (in.u8() != RETENTION || !KeyspaceSettings.isValidRetention(seconds)) {
+    if ((in.u8() & ~PLACES_KEYS) != RETENTION || !KeyspaceSettings.isValidRetention(seconds)) {
       throw new CorruptionError("the shard map has a keyspace with an impossible retention time");
     }
     return Duration.ofSeconds(seconds);

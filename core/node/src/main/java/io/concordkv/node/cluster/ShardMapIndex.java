@@ -119,7 +119,7 @@ final class ShardMapIndex {
     closed += keyspace.settings().closed() ? change : 0;
     ranked += keyspace.ranked() ? change : 0;
     rateLimited += keyspace.settings().hasRateLimit() ? change : 0;
-    retaining += keyspace.settings().hasRetention() ? change : 0;
+    retaining += keyspace.needsArchive() ? change : 0;
   }
 
   /// Adds or replaces shards.

@@ -28,7 +28,7 @@ public record ShardMapUpdate(long ifVersion, List<Row> rows) {
     return rows.stream().anyMatch(ShardMapFormat::isOfClosedOrRankedKeyspace);
   }
 
-  /// Whether a row is that of a keyspace with its own retention of idempotency keys.
+  /// Whether a row is that of a keyspace with its own retention or placement of idempotency keys.
   public boolean hasRetention() {
     return rows.stream().anyMatch(ShardMapFormat::isOfKeyspaceWithRetention);
   }

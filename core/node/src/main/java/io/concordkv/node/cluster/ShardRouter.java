@@ -32,6 +32,11 @@ public final class ShardRouter {
     }
   }
 
+  /// The shard that knows all uses of a chosen idempotency key.
+  public ShardDescriptor homeOfKey(Bytes idempotencyKey) {
+    return ofBucket(new HashBuckets(partitioning).homeBucket(idempotencyKey));
+  }
+
   /// The id of the keyspace.
   public int keyspace() {
     return shards.firstEntry().getValue().keyspace();

@@ -82,7 +82,9 @@ public enum CommandKind {
   FORGET_RESULTS(84, ClusterFeature.KEYED_WRITES),
   ARCHIVE_RESULTS(85, ClusterFeature.RESULT_ARCHIVE),
   /// As [#RATE_LIMITED_SHARD_MAP], with the time for which a keyspace keeps idempotency keys.
-  RETAINING_SHARD_MAP(86, ClusterFeature.RESULT_ARCHIVE);
+  RETAINING_SHARD_MAP(86, ClusterFeature.RESULT_ARCHIVE),
+  /// As [#KEYED_DECIDE], with the result of a block.
+  RESULT_DECIDE(87, ClusterFeature.RESULT_ARCHIVE);
 
   private static final @Nullable CommandKind[] BY_NUMBER = new CommandKind[256];
 
@@ -115,6 +117,7 @@ public enum CommandKind {
       case Command.Purge _ -> PURGE;
       case Command.Reclaim _ -> RECLAIM;
       case Command.Prepare step -> of(step.part(), PREPARE, ADDING_PREPARE, EXPIRING_PREPARE);
+      case Command.Decide step when CommitKey.hasResult(step.idempotencyKey()) -> RESULT_DECIDE;
       case Command.Decide step when CommitKey.isExtended(step.idempotencyKey()) -> KEYED_DECIDE;
       case Command.Decide step -> of(step.part(), DECIDE, ADDING_DECIDE, EXPIRING_DECIDE);
       case Command.Resolve _ -> RESOLVE;
@@ -154,7 +157,8 @@ public enum CommandKind {
 
   boolean isTransactionStep() {
     return (number >= PREPARE.number && number <= FORGET.number)
-        || (number >= ADDING_PREPARE.number && number <= KEYED_DECIDE.number);
+        || (number >= ADDING_PREPARE.number && number <= KEYED_DECIDE.number)
+        || this == RESULT_DECIDE;
   }
 
   boolean isAboutMembers() {
@@ -196,7 +200,8 @@ public enum CommandKind {
       case ADVANCE_SPLIT -> new SplitCommand.Advance(in.u64(), SplitCommand.Phase.read(in));
       case FILL_HALF -> SplitCommand.Fill.read(in);
       case PREPARE, ADDING_PREPARE, EXPIRING_PREPARE -> TransactionCodec.readPrepare(in);
-      case DECIDE, ADDING_DECIDE, EXPIRING_DECIDE, KEYED_DECIDE -> TransactionCodec.readDecide(in);
+      case DECIDE, ADDING_DECIDE, EXPIRING_DECIDE, KEYED_DECIDE, RESULT_DECIDE ->
+          TransactionCodec.readDecide(in);
       case RESOLVE -> TransactionCodec.readResolve(in);
       case FORGET -> TransactionCodec.readForget(in);
       case JOURNAL -> JournalCommand.read(in);

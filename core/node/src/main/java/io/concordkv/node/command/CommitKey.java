@@ -16,6 +16,9 @@ public record CommitKey(Bytes request, int fingerprint, @Nullable Claim claim) {
   /// The fingerprint of all runs of a transaction's block, whose content may differ.
   public static final int BLOCK = 1;
 
+  /// Limit of [Claim#result].
+  public static final int MAX_RESULT_BYTES = 1024;
+
   private static final int REQUEST_BYTES = 16;
   private static final int CLAIMING_BYTES = CommitAttempt.UNCLAIMED_KEY_BYTES + 16 + 4 + 2 + 1;
 
@@ -24,13 +27,14 @@ public record CommitKey(Bytes request, int fingerprint, @Nullable Claim claim) {
   /// @param keyspace the keyspace whose shard with `bucket` must coordinate; 0: any shard, because
   ///   all commits with this key have the same shards
   /// @param writes false: the commit only looks the key up
-  public record Claim(WriteId id, int keyspace, int bucket, boolean writes) {}
+  /// @param result what the block wants its repetitions to learn; empty: nothing
+  public record Claim(WriteId id, int keyspace, int bucket, boolean writes, Bytes result) {}
 
   static boolean isLength(int bytes) {
     return bytes == 0
         || bytes == REQUEST_BYTES
         || bytes == CommitAttempt.UNCLAIMED_KEY_BYTES
-        || bytes == CLAIMING_BYTES;
+        || (bytes >= CLAIMING_BYTES && bytes <= CLAIMING_BYTES + MAX_RESULT_BYTES);
   }
 
   /// Whether `key` is valid, and not empty.
@@ -43,6 +47,11 @@ public record CommitKey(Bytes request, int fingerprint, @Nullable Claim claim) {
     return key.length() > REQUEST_BYTES;
   }
 
+  /// Whether `key` has the result of a block, which releases before format 14 reject.
+  public static boolean hasResult(Bytes key) {
+    return key.length() > CLAIMING_BYTES;
+  }
+
   public static CommitKey of(Bytes key) {
     if (!isExtended(key)) {
       return new CommitKey(key, 0, null);
@@ -51,7 +60,9 @@ public record CommitKey(Bytes request, int fingerprint, @Nullable Claim claim) {
     return new CommitKey(
         in.raw(REQUEST_BYTES),
         in.u32(),
-        in.remaining() == 0 ? null : new Claim(WriteId.read(in), in.u32(), in.u16(), in.flag()));
+        in.remaining() == 0
+            ? null
+            : new Claim(WriteId.read(in), in.u32(), in.u16(), in.flag(), in.rest()));
   }
 
   public Bytes encode() {
@@ -60,7 +71,13 @@ public record CommitKey(Bytes request, int fingerprint, @Nullable Claim claim) {
     }
     var out = new ByteWriter(CLAIMING_BYTES).raw(request).u32(fingerprint);
     if (claim != null) {
-      claim.id.write(out).u32(claim.keyspace).u16(claim.bucket).flag(claim.writes);
+      claim
+          .id
+          .write(out)
+          .u32(claim.keyspace)
+          .u16(claim.bucket)
+          .flag(claim.writes)
+          .raw(claim.result);
     }
     return out.finish();
   }

@@ -82,7 +82,9 @@ public final class KeyspaceChanges {
       Reply<ShardMap> reply) {
     create(
         settings,
-        map -> map.create(name, settings, partitioning, founders(map, settings.replicas(), shards)),
+        map ->
+            map.create(
+                name, settings, newest(partitioning), founders(map, settings.replicas(), shards)),
         reply);
   }
 
@@ -127,11 +129,16 @@ public final class KeyspaceChanges {
           var creation =
               shards == 0
                   ? map.create(name, settings, founders.getFirst())
-                  : map.create(name, settings, partitioning, founders);
+                  : map.create(name, settings, newest(partitioning), founders);
 
           return creation.and(located.rows());
         },
         reply);
+  }
+
+  private Partitioning newest(Partitioning wanted) {
+    boolean known = levels.isFinalized(ClusterFeature.RESULT_ARCHIVE) || levels.isFounding();
+    return known && wanted.hash() ? wanted.placingKeys() : wanted;
   }
 
   /// Changes the datacenters of a keyspace. Its replicas and leaders follow.

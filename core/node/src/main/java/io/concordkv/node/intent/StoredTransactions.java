@@ -203,6 +203,15 @@ public final class StoredTransactions implements TransactionState {
         : Long.valueOf(new ByteReader(earlier.details()).u64());
   }
 
+  /// The result of the block that has committed with the chosen key in this key; empty: none.
+  public Bytes blockResult(Bytes idempotencyKey) {
+    var claim = CommitKey.of(idempotencyKey).claim();
+    var earlier = claim == null ? null : tables.results.find(claim.id());
+    return earlier == null || earlier.details().length() <= Long.BYTES
+        ? Bytes.EMPTY
+        : earlier.details().slice(Long.BYTES);
+  }
+
   /// Whether another request has used this key.
   public boolean isReused(Bytes idempotencyKey) {
     var key = CommitKey.of(idempotencyKey);
@@ -458,7 +467,10 @@ public final class StoredTransactions implements TransactionState {
   private void addClaim(CommitKey key, long index, @Nullable Long sum, WriteBatch batch) {
     var claim = key.claim();
     if (claim != null && claim.writes()) {
-      var details = sum == null ? Bytes.EMPTY : new ByteWriter(Long.BYTES).u64(sum).finish();
+      var details =
+          sum == null && claim.result().isEmpty()
+              ? Bytes.EMPTY
+              : new ByteWriter().u64(sum == null ? 0 : sum).raw(claim.result()).finish();
       var result = new WriteResult(index, false, 0, key.fingerprint(), 0, details);
       tables.results.add(claim.id(), result, batch);
     }

@@ -11,7 +11,8 @@ import io.concordkv.mvcc.Result;
 /// @param index the log index at which this shard has stored it; 0 in the archive
 /// @param inherited whether it is from the shard that was split, whose counts cover both halves
 /// @param details in the order of execution, a flag for each chosen branch and a varint for the
-///   count of each deletion. For a commit: the sum of a single add, or nothing
+///   count of each deletion. For a commit: nothing, or the sum of a single add or 0, and the result
+///   of its block
 public record WriteResult(
     long index, boolean inherited, long sequence, int fingerprint, long revision, Bytes details) {
   /// The memory of a result without its details. The format of bases depends on it.

@@ -251,6 +251,10 @@ final class CommitGateway {
         pending.remove(attempt);
         commit.reply.done(plan.failed(commit.rank, shard, condition));
       }
+      case AttemptResult.Repeated(var earlier) -> {
+        pending.remove(attempt);
+        commit.reply.done(new CommitOutcome.Repeated(commit.rank, earlier));
+      }
       case AttemptResult.Refused(var code) -> {
         pending.remove(attempt);
         commit.reply.failed(new ConcordException(code));

@@ -1,5 +1,6 @@
 package io.concordkv.node.transaction;
 
+import io.concordkv.base.Bytes;
 import io.concordkv.txn.TransactionRank;
 import java.util.Collections;
 import java.util.Map;
@@ -31,6 +32,10 @@ public sealed interface CommitOutcome {
       this(rank, Collections.emptySortedMap());
     }
   }
+
+  /// Another run of the block has committed with this result, so nothing was written. Without a
+  /// result, the commit fails with `ALREADY_COMMITTED` instead.
+  record Repeated(TransactionRank rank, Bytes result) implements CommitOutcome {}
 
   /// A condition was false, so nothing was written.
   ///

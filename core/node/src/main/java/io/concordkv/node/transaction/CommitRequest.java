@@ -132,6 +132,7 @@ public record CommitRequest(
   /// The feature that all members must know, apart from transactions themselves.
   ClusterFeature feature() {
     var feature = claim() == null ? ClusterFeature.BASE : ClusterFeature.KEYED_WRITES;
+    feature = CommitKey.hasResult(idempotencyKey) ? ClusterFeature.RESULT_ARCHIVE : feature;
     for (var part : parts) {
       if (Addition.isAmong(part.compares)) {
         boolean expires = Addition.hasExpiry(part.compares, part.writes);

@@ -118,7 +118,7 @@ public final class ExpiringCommit {
   }
 
   private void ended(CommitOutcome outcome) {
-    if (outcome instanceof CommitOutcome.Failed) {
+    if (!(outcome instanceof CommitOutcome.Committed)) {
       revokeAll(() -> reply.done(outcome));
     } else {
       reply.done(outcome);

@@ -144,13 +144,13 @@ final class LedShard {
     var stored = new StoredResults(shard.state(), attempt);
     var early = stored.early(term, now);
     if (early != null) {
-      gateway.accept(stored.withSum(early));
+      gateway.accept(stored.complete(early));
     } else if (transactions.accepts() && !env.fault("transaction/overloaded")) {
       var id =
           limit == null
               ? transactions.begin(attempt, now)
               : transactions.begin(attempt, limit, now);
-      gateways.put(id, result -> gateway.accept(stored.withSum(result)));
+      gateways.put(id, result -> gateway.accept(stored.complete(result)));
       perform();
     } else {
       // After an unknown attempt, only the log can exclude a commit.

@@ -38,8 +38,12 @@ record StoredResults(StoredTransactions state, CommitAttempt attempt) {
         : new AttemptResult.Refused(ErrorCode.TIMEOUT);
   }
 
-  /// Adds the new value to the result of a single add.
-  AttemptResult withSum(AttemptResult result) {
+  /// Adds the new value of a single add, or the result of an earlier run of a block.
+  AttemptResult complete(AttemptResult result) {
+    if (result.equals(new AttemptResult.Refused(ErrorCode.ALREADY_COMMITTED))) {
+      var earlier = state.blockResult(attempt.idempotencyKey());
+      return earlier.isEmpty() ? result : new AttemptResult.Repeated(earlier);
+    }
     var part = attempt.last().content();
     var sum =
         result instanceof AttemptResult.Committed

@@ -152,7 +152,7 @@ public final class TransactionDriver implements Transactions {
               why -> reply.failed(request.resent() ? new ConcordException(ErrorCode.TIMEOUT) : why);
           var feature = request.feature();
           boolean keepsKey =
-              feature == ClusterFeature.KEYED_WRITES
+              request.claim() != null
                   || (levels != null && levels.isAvailable(ClusterFeature.KEYED_WRITES));
           var sent = keepsKey ? request : request.withoutFingerprint();
           if (feature == ClusterFeature.BASE) {

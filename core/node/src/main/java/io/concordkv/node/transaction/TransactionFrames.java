@@ -296,6 +296,7 @@ final class TransactionFrames {
       case AttemptResult.Unknown _ -> out.u8(4);
       case AttemptResult.Added(var sum) -> out.u8(5).u64(sum);
       case AttemptResult.Interrupted _ -> out.u8(6);
+      case AttemptResult.Repeated(var earlier) -> out.u8(7).bytes(earlier);
     }
   }
 
@@ -309,6 +310,7 @@ final class TransactionFrames {
       case 4 -> new AttemptResult.Unknown();
       case 5 -> new AttemptResult.Added(in.u64());
       case 6 -> new AttemptResult.Interrupted();
+      case 7 -> new AttemptResult.Repeated(in.bytes().detached());
       default -> throw damaged("result", kind);
     };
   }

@@ -14,6 +14,7 @@ import io.concordkv.node.cluster.KeyspaceDescriptor.Partitioning;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.command.CommandKind;
 import io.concordkv.testkit.DecoderFuzzer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -226,11 +227,26 @@ final class ShardMapTest {
   }
 
   @Test
+  void the_retention_and_the_placement_of_keys_are_stored_each_alone() {
+    var before = Partitioning.hashed(HashInput.TAG, 0);
+    var week = KeyspaceSettings.DEFAULT.withIdempotencyRetention(Duration.ofDays(7));
+    for (var partitioning : List.of(before, before.placingKeys())) {
+      for (var settings : List.of(KeyspaceSettings.DEFAULT, week)) {
+        var keyspace = new KeyspaceDescriptor(5, "ab", Kind.SHARDED, partitioning, settings, false);
+        var row = ShardMapFormat.row(keyspace);
+        assertThat(ShardMapFormat.keyspace(5, row.value())).isEqualTo(keyspace);
+        assertThat(ShardMapFormat.isOfKeyspaceWithRetention(row))
+            .isEqualTo(partitioning.placesKeys() || settings.equals(week));
+      }
+    }
+  }
+
+  @Test
   void the_format_is_frozen() {
     var settings = new KeyspaceSettings(3, 300, 1 << 20, true);
     var hashed =
         new KeyspaceDescriptor(
-            5, "ab", Kind.SHARDED, new Partitioning(true, HashInput.PATH, 2), settings, true);
+            5, "ab", Kind.SHARDED, Partitioning.hashed(HashInput.PATH, 2), settings, true);
     var shard =
         new ShardDescriptor(
             6,

@@ -17,9 +17,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 final class ShardRouterTest {
-  private static final Partitioning BY_KEY = new Partitioning(true, HashInput.KEY, 0);
-  private static final Partitioning BY_TAG = new Partitioning(true, HashInput.TAG, 0);
-  private static final Partitioning BY_PATH = new Partitioning(true, HashInput.PATH, 2);
+  private static final Partitioning BY_KEY = Partitioning.hashed(HashInput.KEY, 0);
+  private static final Partitioning BY_TAG = Partitioning.hashed(HashInput.TAG, 0);
+  private static final Partitioning BY_PATH = Partitioning.hashed(HashInput.PATH, 2);
 
   private static ShardRouter router(Partitioning partitioning, List<Bytes> splitPoints) {
     var keyspace =
@@ -112,7 +112,7 @@ final class ShardRouterTest {
   @ParameterizedTest
   @EnumSource
   void each_key_is_in_the_range_of_one_shard(HashInput input) {
-    var partitioning = new Partitioning(true, input, input == HashInput.PATH ? 1 : 0);
+    var partitioning = Partitioning.hashed(input, input == HashInput.PATH ? 1 : 0);
     var router = router(partitioning, HashBuckets.splitPoints(5));
     for (int i = 0; i < 100; i++) {
       var key = Span.of(Bytes.of("a" + i + "/{b}/" + i));

@@ -75,7 +75,9 @@ final class JournalRecordsTest {
 
   @Test
   void a_decision_that_has_failed_is_copied_as_an_abort_without_its_writes_and_its_claim() {
-    var claim = new CommitKey.Claim(WriteId.chosen("ann", Bytes.of("order"), false), 2, 0, true);
+    var claim =
+        new CommitKey.Claim(
+            WriteId.chosen("ann", Bytes.of("order"), false), 2, 0, true, Bytes.of("7"));
     var key = new CommitKey(Bytes.of("0123456789abcdef"), 2, claim);
     var decide =
         new Command.Decide(

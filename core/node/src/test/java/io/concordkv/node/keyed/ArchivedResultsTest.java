@@ -170,7 +170,7 @@ final class ArchivedResultsTest {
               List.of(),
               List.of(add.condition()),
               List.of(add.put()));
-      var claim = new CommitKey.Claim(new WriteId(1, 2), 0, 0, true);
+      var claim = new CommitKey.Claim(new WriteId(1, 2), 0, 0, true, Bytes.EMPTY);
       var key = new CommitKey(Bytes.of("%016d".formatted(run)), 2, claim).encode();
       node()
           .transactions()

@@ -35,7 +35,10 @@ final class ChosenKeyContentionTest {
                 .toArray(Addition[]::new));
     var id = new WriteId(-1, random.nextLong());
     int keyspace = plain.parts().getFirst().keyspace();
-    var claim = chosen ? new CommitKey.Claim(id, keyspace, random.nextInt(1 << 16), true) : null;
+    var claim =
+        chosen
+            ? new CommitKey.Claim(id, keyspace, random.nextInt(1 << 16), true, Bytes.EMPTY)
+            : null;
     var key = new CommitKey(plain.idempotencyKey(), CommitKey.BLOCK, claim).encode();
     return new CommitRequest(plain.parts(), Priority.NORMAL, null, key, false, 4000);
   }

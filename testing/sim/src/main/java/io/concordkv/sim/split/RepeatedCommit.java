@@ -30,7 +30,12 @@ final class RepeatedCommit {
     var id = new WriteId(-1, number);
     claim =
         resends && number % 2 == 1
-            ? new CommitKey.Claim(id, keyspaceId, keyspace.chance.nextInt(1 << 16), true)
+            ? new CommitKey.Claim(
+                id,
+                keyspaceId,
+                keyspace.chance.nextInt(1 << 16),
+                true,
+                id.write(new ByteWriter()).finish())
             : null;
     keys = Stream.of("a", "bb", "ccc").map(name -> Bytes.of("commit/" + number + name)).toList();
     var writes = keys.stream().<Operation>map(key -> GrowingKeyspace.put(key, 0)).toList();
@@ -62,7 +67,12 @@ final class RepeatedCommit {
             request,
             keyspace.once(
                 outcome -> {
-                  acknowledged |= outcome instanceof CommitOutcome.Committed;
+                  acknowledged |= !(outcome instanceof CommitOutcome.Failed);
+                  Violation.unless(
+                      !(outcome instanceof CommitOutcome.Repeated(_, var result))
+                          || (claim != null && result.equals(claim.result())),
+                      "keyed.same-result",
+                      () -> "the block of %s has got %s".formatted(keys, outcome));
                   again.run();
                 },
                 again));

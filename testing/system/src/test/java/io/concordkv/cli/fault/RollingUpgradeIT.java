@@ -112,7 +112,8 @@ final class RollingUpgradeIT {
         replaceAll(older, load);
         awaitBackup();
         if (olderFormat >= 13) {
-          await(0, "add --idempotency-key=early kept 5", "5\n");
+          cluster.ok("keyspace create carts --shards=2 --by=hash:tag");
+          addWithKeys();
         }
         replaceAll(newer, load);
         if (!sameFormat) {
@@ -194,6 +195,15 @@ final class RollingUpgradeIT {
     awaitBackup();
   }
 
+  /// Each add counts once, although new keyspaces would look for these keys in other shards.
+  private void addWithKeys() {
+    for (var line : List.of("add kept 5", "--keyspace=carts add {a}/kept 5")) {
+      var key = "--idempotency-key={a}/early";
+      var ran = Eventually.until(() -> cluster.runAt(0, line, key), each -> each.exit() == 0);
+      assertThat(ran.out().strip()).isEqualTo("5");
+    }
+  }
+
   /// The bound makes a repeated command harmless.
   private void addOnce() {
     Eventually.until(
@@ -254,7 +264,9 @@ final class RollingUpgradeIT {
           .startsWith("7");
     }
     addOnce();
-    assertThat(await(0, "add --idempotency-key=early kept 5", "\n")).startsWith("5");
+    if (olderFormat >= 13) {
+      addWithKeys();
+    }
     assertThat(
             Ran.program(
                     Map.of(),
