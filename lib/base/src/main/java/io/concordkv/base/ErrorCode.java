@@ -479,7 +479,8 @@ public enum ErrorCode {
       Kind.UNKNOWN, "concordkv: the cluster cannot tell whether the write was applied"),
   /// The message has the revision of the write. Do not repeat it with a new key.
   RESPONSE_LOST(Kind.UNKNOWN, "concordkv: the write was applied, but its response is lost"),
-  /// This text follows that of the failed shard, whose status stays.
+  /// This text follows that of the failed shard, whose status stays. If that shard would reject a
+  /// repetition, too, the message says to correct its cause first.
   PARTLY_DELETED(
       Kind.UNAVAILABLE,
       " (some shards of the keyspace may have deleted their keys: repeat the call)");

@@ -24,6 +24,8 @@ import java.util.Set;
 /// | all apply it, but a response is missing | `RESPONSE_LOST` or `ANSWER_LEFT_OUT` |
 /// | all reject it | that rejection |
 /// | any other failure | `PARTLY_DELETED`. With its key, a repetition reaches only the other shards |
+///
+/// Of several rejections, the call reports a lasting one, since a repetition would meet it again.
 final class MergedDelete {
   private static final Comparator<KeyValue> BY_KEY =
       Comparator.comparing(KeyValue::getKey, ByteString.unsignedLexicographicalComparator());
@@ -44,6 +46,10 @@ final class MergedDelete {
           Status.Code.UNKNOWN,
           Status.Code.INTERNAL,
           Status.Code.DEADLINE_EXCEEDED);
+
+  /// These rejections end by themselves, as do those with the status `ABORTED`.
+  private static final Set<ErrorCode> TEMPORARY =
+      EnumSet.of(ErrorCode.TOO_MANY_REQUESTS, ErrorCode.TOO_MANY_INTENTS);
 
   /// The errors of the shards that have deleted their keys without a response.
   private final List<Status> applied = new ArrayList<>();
@@ -67,13 +73,16 @@ final class MergedDelete {
     try {
       answers = requests.each(shards, method, request, memory, failures::note);
     } catch (StatusException e) {
-      throw OF_THE_KEY.contains(ErrorStatuses.codeOf(e.getStatus())) ? e : partly(e.getStatus());
+      throw OF_THE_KEY.contains(ErrorStatuses.codeOf(e.getStatus()))
+          ? e
+          : partly(e.getStatus(), "");
     }
     if (!failures.rejections.isEmpty()) {
-      var rejection = failures.rejections.getFirst();
+      var lasting = failures.rejections.stream().filter(MergedDelete::isLasting).findFirst();
+      var rejection = lasting.orElse(failures.rejections.getFirst());
       throw answers.isEmpty() && failures.applied.isEmpty()
           ? rejection.asException()
-          : partly(rejection);
+          : partly(rejection, lasting.isPresent() ? "; correct this cause first" : "");
     } else if (!failures.applied.isEmpty()) {
       throw failures.applied.getFirst().asException();
     }
@@ -102,9 +111,15 @@ final class MergedDelete {
     }
   }
 
-  private static StatusException partly(Status ofShard) {
+  private static boolean isLasting(Status rejection) {
+    return rejection.getCode() != Status.Code.ABORTED
+        && !TEMPORARY.contains(ErrorStatuses.codeOf(rejection));
+  }
+
+  /// The advice precedes the text of `PARTLY_DELETED`, which members and clients expect at the end.
+  private static StatusException partly(Status ofShard, String advice) {
     return ofShard
-        .withDescription(ofShard.getDescription() + ErrorCode.PARTLY_DELETED.message())
+        .withDescription(ofShard.getDescription() + advice + ErrorCode.PARTLY_DELETED.message())
         .asException();
   }
 }

@@ -24,6 +24,7 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import java.util.Collections;
 import java.util.List;
+import java.util.stream.LongStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -69,23 +70,50 @@ final class MergedDeleteTest {
     "IDEMPOTENCY_KEY_REUSED, IDEMPOTENCY_KEY_REUSED, IDEMPOTENCY_KEY_REUSED"
   })
   void the_error_holds_for_all_shards_in_any_order(String one, String other, ErrorCode expected) {
-    var methods = new KeyspaceMethods();
-    methods.searchWith(
-        (name, found, _) -> found.accept(shard(name.equals(ShardName.of("s", 1)) ? one : other)));
-    for (var shards : List.of(List.of(1L, 2L), List.of(2L, 1L))) {
-      var requests = new ShardRequests(methods, "s", new Metadata(), Attributes.EMPTY);
-      try (var memory =
-          new AssembledAnswer(MemoryBudget.ofHeap(BUDGET_BYTES).account(MemoryUse.ANSWERS, ""))) {
-        var request = DeleteRangeRequest.getDefaultInstance();
-        var failure =
-            catchThrowableOfType(
-                StatusException.class,
-                () ->
-                    MergedDelete.run(
-                        requests, shards, KVGrpc.getDeleteRangeMethod(), request, memory));
+    assertThat(failures(one, other)).extracting(ErrorStatuses::codeOf).containsOnly(expected);
+  }
 
-        assertThat(ErrorStatuses.codeOf(failure.getStatus())).isEqualTo(expected);
-      }
+  @ParameterizedTest
+  @CsvSource({"PERMISSION_DENIED, ok", "NO_SPACE, RESPONSE_LOST", "UPGRADE_NOT_FINALIZED, large"})
+  void a_lasting_rejection_must_be_corrected_before_the_repetition(ErrorCode cause, String other) {
+    var advice =
+        cause.message() + "; correct this cause first" + ErrorCode.PARTLY_DELETED.message();
+    assertThat(failures(cause.name(), other))
+        .extracting(Status::getDescription)
+        .containsOnly(advice);
+    assertThat(failures("TOO_MANY_REQUESTS", cause.name(), other))
+        .extracting(Status::getDescription)
+        .containsOnly(advice);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"TOO_MANY_REQUESTS", "TOO_MANY_INTENTS", "LOCK_HELD", "NO_LEADER"})
+  void a_temporary_failure_needs_only_the_repetition(ErrorCode cause) {
+    assertThat(failures(cause.name(), "ok"))
+        .extracting(Status::getDescription)
+        .containsOnly(cause.message() + ErrorCode.PARTLY_DELETED.message());
+  }
+
+  /// The failures of two calls, which ask shards with these fates in opposite orders.
+  private static List<Status> failures(String... fates) {
+    var shards = LongStream.rangeClosed(1, fates.length).boxed().toList();
+    var names = shards.stream().map(shard -> ShardName.of("s", shard)).toList();
+    var methods = new KeyspaceMethods();
+    methods.searchWith((name, found, _) -> found.accept(shard(fates[names.indexOf(name)])));
+    return List.of(failure(methods, shards), failure(methods, shards.reversed()));
+  }
+
+  private static Status failure(KeyspaceMethods methods, List<Long> shards) {
+    var requests = new ShardRequests(methods, "s", new Metadata(), Attributes.EMPTY);
+    try (var memory =
+        new AssembledAnswer(MemoryBudget.ofHeap(BUDGET_BYTES).account(MemoryUse.ANSWERS, ""))) {
+      var request = DeleteRangeRequest.getDefaultInstance();
+      return catchThrowableOfType(
+              StatusException.class,
+              () ->
+                  MergedDelete.run(
+                      requests, shards, KVGrpc.getDeleteRangeMethod(), request, memory))
+          .getStatus();
     }
   }
 }
