@@ -43,6 +43,7 @@ Error explain_unsupported_add(const v1::CommitRequest& commit, Error error) {
 void StoreRun::restart() {
   commit_.clear_validate();
   commit_.clear_writes();
+  commit_.clear_result();
   shards_.clear();
 }
 
@@ -209,6 +210,7 @@ Result<void> StoreRun::look_up_key() {
 
 Result<v1::CommitResponse> StoreRun::send(const KeySlot& slot) {
   commit_.set_idempotency_key(slot.id);
+  commit_.set_wants_earlier_result(commit_.of_block());
   KeyedWrite write{.key = key_.value_or(""), .chosen = key_.has_value(), .store_commit = true};
   const std::function<void()> set_age = [&] {
     commit_.set_resent(write.resent);
@@ -231,6 +233,14 @@ Result<v1::CommitResponse> StoreRun::send(const KeySlot& slot) {
   if (!done) {
     const bool explained = key_ || done.error().may_be_applied();
     return unexpected(explained ? done.error() : explain_unsupported_add(commit_, done.error()));
+  }
+  if (!answer.earlier_result().empty()) {
+    return unexpected(Error{.kind = ErrorKind::rejected,
+                            .call = "Commit",
+                            .cause = "concordkv: a transaction with this idempotency key was committed before",
+                            .code = Code::failed_precondition,
+                            .name = "ALREADY_COMMITTED",
+                            .earlier_result = answer.earlier_result()});
   }
   return answer;
 }

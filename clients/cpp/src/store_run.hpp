@@ -3,6 +3,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -31,6 +32,8 @@ class StoreRun {
   void write(const std::string& keyspace, const std::string& key, const std::optional<std::string>& value,
              const PutOptions& options);
   void add(const std::string& keyspace, const Addition& addition);
+  /// Sets the bytes that the commit of this run stores with the chosen key.
+  void set_result(std::string_view result) { commit_.set_result(std::string(result)); }
   /// Returns false after a conflict.
   Result<bool> commit();
   /// Fails with `ALREADY_COMMITTED` if a transaction with the chosen key has written. Call it on a new object.

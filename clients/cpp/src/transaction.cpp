@@ -37,6 +37,7 @@ namespace {
 
 /// The default of `--max-txn-ops`.
 constexpr std::size_t max_batched_reads = 128;
+constexpr std::size_t max_result_bytes = 1024;
 
 /// Reports a failure that more time could have avoided as a timeout. It keeps the cause.
 Error as_timeout(Error error) {
@@ -68,8 +69,9 @@ class TransactLoop {
 
   Result<void> run(bool across, const std::function<const Error*(Keyspaces&)>& block);
   Transaction& part(std::string_view keyspace);
+  Result<void> set_result(std::string_view result);
 
-  /// Notes the failure of a read, a guard or an add. The first one decides the run.
+  /// Notes the failure of a read, a guard, an add or a result. The first one decides the run.
   /// @param conflict whether the reads have changed or their revision was compacted, so that the block runs again
   auto fail(Error error, bool conflict = false) {
     outdated_ = outdated_ || (conflict && !failure);
@@ -422,6 +424,8 @@ Result<void> Transaction::guard(const Leadership& leadership) {
   return state_->guard(leadership.key(), leadership.fencing_revision());
 }
 
+Result<void> Transaction::set_result(std::string_view result) { return state_->loop.set_result(result); }
+
 Transaction& Keyspaces::in(std::string_view keyspace) { return loop_->part(keyspace); }
 
 namespace detail {
@@ -431,9 +435,8 @@ namespace {
 /// Whether an error leaves nothing to learn from a lookup of the chosen key: it is the result of the lookup, or fails
 /// each call of the client.
 bool settles_key(const Error& error) {
-  return is_one_of(error.name, {"ALREADY_COMMITTED", "IDEMPOTENCY_KEY_REUSED", "UPGRADE_NOT_FINALIZED", "LOGIN_FAILED",
-                                "LOGIN_WITHOUT_PASSWORD", "USER_EMPTY", "INVALID_AUTH_TOKEN", "KEYSPACE_NOT_FOUND",
-                                "KEYSPACE_CLOSING"});
+  return is_one_of(error.name, {"ALREADY_COMMITTED", "IDEMPOTENCY_KEY_REUSED", "LOGIN_FAILED", "LOGIN_WITHOUT_PASSWORD",
+                                "USER_EMPTY", "INVALID_AUTH_TOKEN", "KEYSPACE_NOT_FOUND", "KEYSPACE_CLOSING"});
 }
 
 /// Runs a transaction with a chosen key. A repeated block sees its own earlier writes, so it may fail or write nothing.
@@ -470,7 +473,8 @@ Result<void> run_keyed(Core& core, std::chrono::milliseconds timeout, const Tran
     return ended;
   }
   auto error = std::move(found).error();
-  if (!settles_key(error) && error.code != Code::unimplemented) {
+  // At a commit, an upgrade may reject only the result. Here it says that no key is stored.
+  if (!settles_key(error) && error.name != "UPGRADE_NOT_FINALIZED" && error.code != Code::unimplemented) {
     error.next_step =
         (is_lasting(error) ? error.next_step + ", and " : "") + "repeat the transaction with its idempotency key";
     error.kind = ErrorKind::outcome_unknown;
@@ -567,6 +571,22 @@ Transaction& TransactLoop::part(std::string_view keyspace) {
     parts_.emplace(name, Transaction(std::make_unique<Transaction::State>(Transaction::State{*this, name})));
   }
   return parts_.at(name);
+}
+
+Result<void> TransactLoop::set_result(std::string_view result) {
+  if (!key_ || !store) {
+    return fail({.call = "set_result",
+                 .cause = "only a transaction with an idempotency key stores a result",
+                 .next_step = "set TransactOptions::idempotency_key"});
+  }
+  if (result.size() > max_result_bytes) {
+    return fail({.call = "set_result",
+                 .cause = "the result has " + std::to_string(result.size()) + " bytes, and at most " +
+                          std::to_string(max_result_bytes) + " are allowed",
+                 .next_step = "put larger data into a key"});
+  }
+  store->set_result(result);
+  return {};
 }
 
 Result<bool> TransactLoop::commit() {

@@ -301,6 +301,9 @@ class Driver {
     if (command == "last_key") {
       return {last_key_.empty() ? "-" : last_key_};
     }
+    if (command == "last_result") {
+      return {last_result_};
+    }
     if (command == "calls") {
       const auto calls = concordkv::test::PublicCalls::in(CONCORDKV_HEADERS);
       Words results{"cpp"};
@@ -346,7 +349,10 @@ class Driver {
     return locks_.contains(handle) ? ask_holder(locks_.at(handle), words) : ask_holder(leaders_.at(handle), words);
   }
 
-  void note(const Error& error) { last_key_ = error.may_be_applied() ? error.idempotency_key : last_key_; }
+  void note(const Error& error) {
+    last_key_ = error.may_be_applied() ? error.idempotency_key : last_key_;
+    last_result_ = error.earlier_result;
+  }
 
  private:
   void close(const std::string& handle) {
@@ -514,6 +520,9 @@ class Driver {
     } else if (verb == "add") {
       transaction.put(key, std::to_string(std::stoll(found->value_or("0")) + std::stoll(value)));
     } else if (const auto& stored = *found) {
+      if (verb == "result") {
+        return transaction.set_result(*stored);
+      }
       results.push_back(shown(key, *stored));
     }
     return {};
@@ -598,6 +607,7 @@ class Driver {
   }
 
   std::string last_key_;
+  std::string last_result_;
   std::map<std::string, Client> clients_;
   std::map<std::string, concordkv::Watch> watches_;
   std::map<std::string, CountedCopy> copies_;

@@ -513,9 +513,9 @@ func judge(r request, t *trace, err error) verdict {
 
 // failure describes the end of a call. The context is that of the call, which also ends with the client.
 func (c *Client) failure(ctx context.Context, r request, m *member, cause error, unclear bool) error {
-	name, limit := nameOf(cause), ""
+	name, limit, earlierResult := nameOf(cause), "", ""
 	if e, ok := cause.(*statusError); ok {
-		cause, limit = e.err, e.limit
+		cause, limit, earlierResult = e.err, e.limit, e.earlierResult
 	}
 	switch {
 	case c.ctx.Err() != nil:
@@ -529,7 +529,7 @@ func (c *Client) failure(ctx context.Context, r request, m *member, cause error,
 	default:
 		cause = fmt.Errorf("%w: %w", ctx.Err(), plainError{cause})
 	}
-	e := &Error{Op: r.op, Name: name, Limit: limit, MayHaveApplied: unclear, Err: cause, Next: nextStep(cause)}
+	e := &Error{Op: r.op, Name: name, Limit: limit, MayHaveApplied: unclear, Err: cause, Next: nextStep(cause), earlierResult: earlierResult}
 	if m != nil {
 		e.Endpoint = m.endpoint
 	}

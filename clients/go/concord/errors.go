@@ -102,10 +102,17 @@ type Error struct {
 	// IdempotencyKey is the key of a write with an unknown outcome, for [WithIdempotencyKey]. It is empty for other
 	// errors, and for a transaction without a chosen key.
 	IdempotencyKey string
+
+	// earlierResult is a string, so that errors stay comparable.
+	earlierResult string
 }
 
 // Temporary tells whether the cause can end by itself, as an election or an overload does.
 func (e *Error) Temporary() bool { return temporary(e) }
+
+// EarlierResult returns what the committed run has passed to [Tx.SetResult], if the name is "ALREADY_COMMITTED". It is
+// empty if that run has set no result, and for other errors.
+func (e *Error) EarlierResult() []byte { return []byte(e.earlierResult) }
 
 func (e *Error) Error() string {
 	var text strings.Builder

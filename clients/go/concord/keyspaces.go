@@ -42,6 +42,9 @@ type Keyspaces struct {
 	// key is the idempotency key from the application, or nil. It needs across.
 	key *string
 
+	// result is that of [Tx.SetResult].
+	result []byte
+
 	// wrote tells whether the commit of this run has applied writes.
 	wrote bool
 
@@ -206,7 +209,7 @@ func (k *Keyspaces) send() (bool, error) {
 		}
 		return done, err
 	}
-	commit := &storepb.CommitRequest{Validate: k.versions, Writes: k.writes(), Rank: k.rank, OfBlock: k.key != nil}
+	commit := &storepb.CommitRequest{Validate: k.versions, Writes: k.writes(), Rank: k.rank, OfBlock: k.key != nil, Result: k.result}
 	if len(commit.Writes) == 0 && !k.doubtful() {
 		return true, nil
 	}
@@ -267,6 +270,7 @@ func (k *Keyspaces) writes() []*storepb.Write {
 func (c *Client) commitOnce(
 	ctx context.Context, op string, chosen *string, commit *storepb.CommitRequest,
 ) (*storepb.CommitResponse, string, error) {
+	commit.WantsEarlierResult = commit.OfBlock
 	own, header := newSlot(), ""
 	if commit.IdempotencyKey = own.id[:]; chosen != nil {
 		header = *chosen
@@ -303,8 +307,12 @@ func callStore[A any](ctx context.Context, c *Client, r request, method string, 
 				commit.Resent, commit.AgeMillis = true, uint64(r.write.ageMillis())
 			}
 			answer := new(A)
-			return answer, etcd.ActiveConnection().Invoke(metadata.AppendToOutgoingContext(ctx, headers...),
+			err := etcd.ActiveConnection().Invoke(metadata.AppendToOutgoingContext(ctx, headers...),
 				"/concordkv.v1.Store/"+method, message, answer, grpc.MaxCallRecvMsgSize(math.MaxInt32))
+			if response, ok := any(answer).(*storepb.CommitResponse); ok && err == nil && len(response.EarlierResult) > 0 {
+				return nil, alreadyCommitted(response.EarlierResult)
+			}
+			return answer, err
 		})
 		var e *Error
 		if !errors.As(err, &e) || e.MayHaveApplied || !asksForLogin(e) || logins > len(c.others) {

@@ -92,6 +92,9 @@ type statusError struct {
 	// trailer tells whether the member itself has named the error.
 	trailer bool
 
+	// earlierResult is that of [Error.EarlierResult].
+	earlierResult string
+
 	// err matches the errors of package rpctypes. That package derives the code from the text.
 	err error
 }
@@ -117,6 +120,12 @@ func responded(status error, name string) error {
 		status = errWatchEnded
 	}
 	return t.named(status)
+}
+
+// alreadyCommitted returns the error that a member has replaced by a response with earlierResult.
+func alreadyCommitted(earlierResult []byte) error {
+	err := status.Error(codes.FailedPrecondition, "concordkv: a transaction with this idempotency key was committed before")
+	return &statusError{code: codes.FailedPrecondition, name: "ALREADY_COMMITTED", earlierResult: string(earlierResult), err: err}
 }
 
 func (t *trace) named(err error) error {

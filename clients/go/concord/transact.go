@@ -28,6 +28,8 @@ const (
 	// maxBatchedReads is the default of --max-txn-ops.
 	maxBatchedReads = 128
 
+	maxResultBytes = 1024
+
 	// storePause is the time for which transactions avoid Store after etcd or an older member has rejected it.
 	storePause = time.Minute
 )
@@ -106,7 +108,8 @@ func (c *Client) Transact(ctx context.Context, f func(tx *Tx) error) error {
 
 // TransactWith is [Client.Transact] with options. The key of [WithIdempotencyKey] must not start with "concord.". If a
 // transaction with this key has written within 24 hours, the error has the name "ALREADY_COMMITTED", whatever f returns.
-// If the client cannot find that out, as after the end of ctx, the error matches [ErrOutcomeUnknown] and that of f.
+// That error has the result of [Tx.SetResult]. If the client cannot look the key up, as after the end of ctx, the error
+// matches [ErrOutcomeUnknown] and that of f.
 func (c *Client) TransactWith(ctx context.Context, f func(tx *Tx) error, options ...TxnOption) error {
 	inOne := func(all *Keyspaces) error { return f(all.In("")) }
 	if key := chosenKeyOf(options); key != nil {
@@ -132,9 +135,9 @@ func (c *Client) transactKeyed(ctx context.Context, key string, f func(*Keyspace
 		last, own = all, f(all)
 		return own
 	})
-	// These errors answer the lookup, or fail each call of this client.
+	// These errors answer the lookup, or fail each call of this client. An upgrade may reject only the result of a commit.
 	settles := func(err error) bool {
-		return isNamed(err, "ALREADY_COMMITTED", "IDEMPOTENCY_KEY_REUSED", "UPGRADE_NOT_FINALIZED",
+		return isNamed(err, "ALREADY_COMMITTED", "IDEMPOTENCY_KEY_REUSED",
 			"LOGIN_FAILED", "LOGIN_WITHOUT_PASSWORD", "USER_EMPTY", "INVALID_AUTH_TOKEN", "KEYSPACE_NOT_FOUND", "KEYSPACE_CLOSING")
 	}
 	if err == nil && last.wrote || own == nil && (settles(err) || errors.Is(err, ErrOutcomeUnknown)) {
@@ -143,7 +146,7 @@ func (c *Client) transactKeyed(ctx context.Context, key string, f func(*Keyspace
 	_, _, found := c.commitOnce(ctx, op, &key, &storepb.CommitRequest{OfBlock: true})
 	if found == nil {
 		return err
-	} else if settles(found) || codeOf(found) == codes.Unimplemented {
+	} else if settles(found) || isNamed(found, "UPGRADE_NOT_FINALIZED") || codeOf(found) == codes.Unimplemented {
 		return withKey(found, key)
 	}
 	cause := fmt.Errorf("the lookup of an earlier commit has failed: %w", found)
@@ -363,6 +366,22 @@ func (tx *Tx) Put(key string, value []byte, options ...PutOption) error {
 
 // Delete removes a key when the transaction is applied.
 func (tx *Tx) Delete(key string) error { return tx.buffer("delete", key, write{deleted: true}) }
+
+// SetResult attaches at most 1,024 bytes, such as a generated ID, to the commit of a transaction with an idempotency key.
+// If this run writes, a repetition of the transaction gets them from [Error.EarlierResult]. Each run starts without a
+// result, and the last call in any keyspace counts.
+func (tx *Tx) SetResult(result []byte) error {
+	const op = "set the result"
+	if tx.run.key == nil {
+		cause := errors.New("only a transaction with an idempotency key stores a result")
+		return tx.fail(&Error{Op: op, Err: cause, Next: "pass WithIdempotencyKey to TransactWith"})
+	} else if len(result) > maxResultBytes {
+		cause := fmt.Errorf("the result has %d bytes, and at most %d are allowed", len(result), maxResultBytes)
+		return tx.fail(&Error{Op: op, Err: cause, Next: "put larger data into a key"})
+	}
+	tx.run.result = slices.Clone(result)
+	return nil
+}
 
 // buffer keeps a write for the commit. An add that the write replaces must still be valid.
 func (tx *Tx) buffer(op, key string, w write) error {

@@ -77,6 +77,7 @@ class Commands:
         self.chosen: dict[str, str] = {}
         """The option for the idempotency key, while `keyed` runs its command."""
         self.unknown_key: str | None = None
+        self.earlier_result = b""
 
     def keyed(self, key: str, command: str, *words: str) -> object:
         self.chosen = {"idempotency_key": "" if key == "-" else key}
@@ -87,6 +88,9 @@ class Commands:
 
     def last_key(self) -> str:
         return self.unknown_key or "-"
+
+    def last_result(self) -> str:
+        return self.earlier_result.decode()
 
     def open(self, client: str, endpoints: str, *words: str) -> None:
         given = dict(word.split("=", 1) for word in words)
@@ -226,6 +230,8 @@ class Commands:
                 tx.delete(key)
             elif verb == "guard":
                 tx.guard(self.handles[key])
+            elif verb == "result" and (stored := tx.get(key)) is not None:
+                tx.set_result(stored.decode())
             elif verb == "fail" or (verb == "unless" and tx.get(key) is not None):
                 raise BlockError("the block has failed")
         return found
@@ -390,6 +396,8 @@ def main() -> None:
         except Exception as error:
             if isinstance(error, kv.OutcomeUnknownError):
                 commands.unknown_key = error.idempotency_key
+            elif isinstance(error, kv.RejectedError):
+                commands.earlier_result = error.earlier_result
             name = error.name if isinstance(error, kv.ConcordError) else ""
             print("error", kind_of(error), name or "-", *str(error).split(), flush=True)
         else:

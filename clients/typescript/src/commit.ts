@@ -39,9 +39,14 @@ export async function sendCommit(
   options: RequestOptions,
 ): Promise<CommitResponse> {
   request.idempotencyKey = randomBytes(16);
+  request.wantsEarlierResult = request.ofBlock;
   const resendMillis = request.writes.length + request.validate.length > 0 ? RESEND_MILLIS : 0;
   try {
-    return await calls.send("write", Store.method.commit, request, { ...options, resendMillis });
+    const response = await calls.send("write", Store.method.commit, request, { ...options, resendMillis });
+    if (response.earlierResult.length === 0) return response;
+    const reason = "concordkv: a transaction with this idempotency key was committed before";
+    const result = Buffer.from(response.earlierResult);
+    throw new RejectedError(reason, status.FAILED_PRECONDITION, "", "", "ALREADY_COMMITTED", result);
   } catch (error) {
     const has = (kind: string) => request.writes.some((each) => each.change.case === kind);
     if (!isNamed(error, "KEY_NOT_FOUND") || !(has("add") || has("expiringAdd"))) throw error;

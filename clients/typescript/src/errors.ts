@@ -33,6 +33,8 @@ export class RejectedError extends ConcordError {
     readonly limit = "",
     /** The trailer `concord-error`; empty from etcd and older members. */
     readonly trailer = "",
+    /** For `ALREADY_COMMITTED`, what the committed run has passed to `setResult`. Otherwise it is empty. */
+    readonly earlierResult: Buffer = Buffer.alloc(0),
   ) {
     super(limit ? `${reason} (${limit})` : reason, { errorName: trailer || nameOf(reason) });
     this.temporary = code === status.UNAVAILABLE || code === status.ABORTED || this.errorName === "TOO_MANY_REQUESTS";

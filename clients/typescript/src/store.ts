@@ -39,6 +39,7 @@ type Span = KeyRange & { keyspace: string };
 export class StoreProtocol implements Protocol {
   sendsAdds = true;
   readonly takesTurns: boolean;
+  readonly keyed: boolean;
   readonly #written = new Map<string, Span>();
   readonly #asked = new Map<string, Span>();
   readonly #early = new Map<string, pb.RangeResult | undefined>();
@@ -62,7 +63,8 @@ export class StoreProtocol implements Protocol {
     }
     this.options = options;
     this.#key = idempotencyKey;
-    this.#needsLookup = Boolean(idempotencyKey);
+    this.keyed = Boolean(idempotencyKey);
+    this.#needsLookup = this.keyed;
     this.#place = { priority: choose(PRIORITIES, options.priority ?? "normal") };
     this.takesTurns = options.priority !== "high";
   }
@@ -94,18 +96,18 @@ export class StoreProtocol implements Protocol {
     return { pairs: pairs.map((kv) => new KeyValue(kv)), count: Number(count) };
   }
 
-  async commit(writes: Write[]): Promise<boolean> {
+  async commit(writes: Write[], result?: Buffer): Promise<boolean> {
     // A key can appear and vanish between the checks of two stores. Only the locks of a commit exclude this.
     const doubtful = this.#stores.size > 1 && this.#versions.some((each) => !each.count || each.range?.rangeEnd.length);
-    const committed = (writes.length === 0 && (this.#exact || !doubtful)) || (await this.#send(writes));
+    const committed = (writes.length === 0 && (this.#exact || !doubtful)) || (await this.#send(writes, result));
     if (committed && writes.length === 0) await this.lookUp(undefined);
     return committed;
   }
 
-  async #send(writes: Write[]): Promise<boolean> {
+  async #send(writes: Write[], result?: Buffer): Promise<boolean> {
     const idempotencyKey = writes.length > 0 ? this.#key : undefined;
     const fields = { ...this.#place, validate: this.#versions, writes: writes.map(toWrite) };
-    const request = create(pb.CommitRequestSchema, { ...fields, ofBlock: Boolean(idempotencyKey) });
+    const request = create(pb.CommitRequestSchema, idempotencyKey ? { ...fields, ofBlock: true, result } : fields);
     const options = { ...this.options, idempotencyKey, pinned: this.#locked };
     const answer = await sendCommit(this.calls, request, options).catch((error) => {
       if (idempotencyKey && (error instanceof OutcomeUnknownError || settlesKey(error))) this.#needsLookup = false;
@@ -124,7 +126,8 @@ export class StoreProtocol implements Protocol {
       const { committed } = await sendCommit(this.calls, request, { ...this.options, idempotencyKey });
       if (!committed) throw new ConflictError("the lookup was aborted");
     } catch (error) {
-      if (settlesKey(error)) throw error;
+      // At a commit, this error may concern only the result. Here it says that no key is stored.
+      if (settlesKey(error) || isNamed(error, "UPGRADE_NOT_FINALIZED")) throw error;
       const reason = messageOf(error instanceof OutcomeUnknownError ? error.cause : error);
       const text = "this call has written nothing, but an earlier one may have committed the transaction";
       const options = { errorName: errorNameOf(error), cause: failure ?? error, idempotencyKey };
@@ -162,6 +165,6 @@ export class StoreProtocol implements Protocol {
 
 /** Whether the error says that a commit has used the key or that none can have, or fails each call of the client. */
 function settlesKey(error: unknown): boolean {
-  const names = ["ALREADY_COMMITTED", "IDEMPOTENCY_KEY_REUSED", "UPGRADE_NOT_FINALIZED", ...NO_ACCESS];
+  const names = ["ALREADY_COMMITTED", "IDEMPOTENCY_KEY_REUSED", ...NO_ACCESS];
   return error instanceof KeysUnsupportedError || isNamed(error, ...names);
 }

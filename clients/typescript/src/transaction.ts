@@ -27,14 +27,15 @@ import { positive, settles, sleep } from "./waiting.js";
 
 const MAX_RUNS = 100;
 export const MAX_SCANNED_KEYS = 10_000n;
+const MAX_RESULT_BYTES = 1024;
 /** The default of `--max-txn-ops`. */
 const MAX_BATCHED_READS = 128;
 /** The time for which transactions avoid `Store` after etcd or an older member has rejected it. */
 const TXN_MILLIS = 60_000;
 
 /**
- * The keys of one keyspace in one run of a block. Reads see one point in time, and the own writes. A failed read, guard
- * or add prevents the commit, even if the block catches the error.
+ * The keys of one keyspace in one run of a block. Reads see one point in time, and the own writes. A failed read,
+ * guard, add or result prevents the commit, even if the block catches the error.
  */
 export interface Transaction {
   get(key: Data): Promise<Entry | undefined>;
@@ -48,6 +49,12 @@ export interface Transaction {
   delete(key: Data): void;
   /** Adds to a decimal integer, as `Client.add` does. A failed add ends the transaction without a write. */
   add(key: Data, delta: bigint | number, options?: AddOptions): void;
+  /**
+   * Attaches at most 1,024 bytes, such as a generated ID, to the commit of a transaction with an idempotency key. If
+   * this run writes, a repetition of the transaction gets them as `RejectedError.earlierResult`. Each run starts
+   * without a result, and the last call in any keyspace counts.
+   */
+  setResult(result: Data): void;
 }
 
 export interface TransactionOptions extends CallOptions {
@@ -73,14 +80,16 @@ export interface Protocol {
   /** Whether the commit can carry adds. */
   sendsAdds: boolean;
   readonly takesTurns: boolean;
+  /** Whether the transaction has an idempotency key from the application. */
+  readonly keyed: boolean;
   /** Forgets the reads of the last run, whose written keys it gets. */
   prepare(written: ScopedKey[]): Promise<void>;
   /** Precedes the read of keys that other transactions may have changed during the wait for a turn. */
   catchUp?(keys: KeyRange): Promise<void>;
   /** Sends at most one request. Returns `undefined` after a conflict. */
   read(keyspace: string, ranges: KeyRange[]): Promise<Found[] | undefined>;
-  /** Returns false after a conflict. */
-  commit(writes: Write[]): Promise<boolean>;
+  /** Returns false after a conflict. Only a keyed transaction can have a result. */
+  commit(writes: Write[], result?: Buffer): Promise<boolean>;
   /** Follows each failure. It throws another error if an earlier call has committed, or may have. */
   lookUp?(failure: unknown): Promise<void>;
   end?(): Promise<void>;
@@ -142,7 +151,7 @@ export async function transact<T>(
 class Run {
   /** Whether this run cannot succeed, even if its block has caught the error. */
   outdated = false;
-  /** Reads, guards and invalid adds. A failed one prevents the commit, even if the block has ignored it. */
+  /** Reads, guards, and invalid adds and results. A failed one prevents the commit, even if the block has ignored it. */
   readonly checks: Promise<unknown>[] = [];
   /** The keys that this run has read alone, or has found in a scan. */
   readonly #stored = new Map<string, KeyValue | undefined>();
@@ -151,6 +160,7 @@ class Run {
   readonly #changes = new Map<string, [Write, ...Write[]]>();
   #lastRead: Promise<unknown> = Promise.resolve();
   #ended = false;
+  #result?: Buffer;
 
   constructor(
     private readonly protocol: Protocol,
@@ -171,16 +181,13 @@ class Run {
         write(key, Buffer.from(toBuffer(value)), options.lease);
       },
       delete: (key) => write(key),
-      add: (key, delta, options = {}) => {
-        try {
+      add: (key, delta, options = {}) =>
+        this.#noteFailure(() => {
           checkNames(options, ...ADD_OPTIONS);
           const add = toAddition(key, delta, options);
           this.#change({ keyspace, key: add.key, add });
-        } catch (error) {
-          this.#check(Promise.reject(error));
-          throw error;
-        }
-      },
+        }),
+      setResult: (result) => this.#noteFailure(() => this.#setResult(toBuffer(result))),
     };
   }
 
@@ -207,7 +214,7 @@ class Run {
     );
     this.turn.wrote(computed);
     for (const write of writes) if (write.ttl) write.lease = await grant(write.keyspace, write.ttl);
-    return this.protocol.commit(writes).catch((error) => {
+    return this.protocol.commit(writes, this.#result).catch((error) => {
       if (!isNamed(error, "ADD_TO_VALIDATED_KEY") || !this.protocol.sendsAdds) throw error;
       this.protocol.sendsAdds = false; // a validator can check the sum of the next run
       return false;
@@ -227,6 +234,27 @@ class Run {
     operation.catch(() => {}); // the commit reports it
     this.checks.push(operation);
     return operation;
+  }
+
+  #noteFailure(operation: () => void): void {
+    try {
+      operation();
+    } catch (error) {
+      this.#check(Promise.reject(error));
+      throw error;
+    }
+  }
+
+  #setResult(result: Buffer): void {
+    this.#requireRunning();
+    if (!this.protocol.keyed) {
+      throw new TypeError("only a transaction with an idempotency key stores a result: pass idempotencyKey");
+    }
+    if (result.length > MAX_RESULT_BYTES) {
+      const limit = `at most ${MAX_RESULT_BYTES} are allowed`;
+      throw new RangeError(`the result has ${result.length} bytes, and ${limit}: put larger data into a key`);
+    }
+    this.#result = Buffer.from(result); // the caller may reuse its buffer
   }
 
   #change(write: Write): void {
@@ -355,6 +383,7 @@ class Run {
 export class RevisionProtocol implements Protocol {
   sendsAdds: boolean;
   readonly takesTurns = true;
+  readonly keyed = false;
   #revision = 0n;
   #conditions: Condition[] = [];
   #versions: ReadVersion[] = [];

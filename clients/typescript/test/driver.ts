@@ -31,6 +31,7 @@ const changes = new Map<string, number>();
 /** The option for the idempotency key, while `keyed` runs its command. */
 let chosen: { idempotencyKey?: string } = {};
 let unknownKey: string | undefined;
+let earlierResult = "";
 
 function handle<T = Client>(name: string): T {
   if (!handles.has(name)) throw new Error(`there is no handle ${name}`);
@@ -96,6 +97,7 @@ const commands: Record<string, (...words: string[]) => unknown> = {
     }
   },
   last_key: () => unknownKey ?? "-",
+  last_result: () => earlierResult,
   async close(name) {
     await handle<Lock>(name).close();
   },
@@ -271,6 +273,7 @@ for await (const line of createInterface(process.stdin)) {
     console.log(["ok", (await command(...words)) ?? []].flat().join(" "));
   } catch (error) {
     if (error instanceof concord.OutcomeUnknownError) unknownKey = error.idempotencyKey;
+    if (error instanceof concord.RejectedError) earlierResult = error.earlierResult.toString();
     const code = (error instanceof concord.ConcordError && error.errorName) || "-";
     console.log(`error ${kindOf(error)} ${code} ${String(error).replaceAll("\n", " ")}`);
   }

@@ -42,6 +42,8 @@ export async function run(part: InKeyspace, steps: string[], handle: Handles): P
     if (verb === "sum") tx.add(key, ...addition(value.split(","), handle));
     if (verb === "delete") tx.delete(key);
     if (verb === "guard") await tx.guard(handle<Lock>(key));
+    const result = verb === "result" && (await tx.get(key));
+    if (result) tx.setResult(result.text);
     if (verb === "fail" || (verb === "unless" && (await tx.get(key)))) throw new BlockError("the block has failed");
     if (verb === "sleep") await setTimeout(Number(key));
   }

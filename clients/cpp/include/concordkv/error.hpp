@@ -49,6 +49,8 @@ struct [[nodiscard]] Error {
   /// The key of a write with an unknown outcome. Repeat the call with it as the option `idempotency_key` to get the
   /// result. It is empty for other errors, and for a transaction without a chosen key.
   std::string idempotency_key = {};
+  /// For `ALREADY_COMMITTED`, what the committed run has passed to `Transaction::set_result`. Otherwise it is empty.
+  std::string earlier_result = {};
 
   /// Whether the cluster may have executed a change. If not, the change can be repeated safely.
   [[nodiscard]] bool may_be_applied() const noexcept { return kind == ErrorKind::outcome_unknown; }

@@ -165,6 +165,10 @@ class Transaction {
   /// change and without another run, even if its block ignores the error.
   Result<void> guard(const Lock& lock);
   Result<void> guard(const Leadership& leadership);
+  /// Attaches at most 1,024 bytes, such as a generated ID, to the commit of a transaction with an idempotency key. If
+  /// this run writes, a repetition of the transaction gets them as `Error::earlier_result`. Each run starts without a
+  /// result, and the last call in any keyspace counts. A failure prevents the commit, even if the block ignores it.
+  Result<void> set_result(std::string_view result);
 
  private:
   friend class detail::TransactLoop;

@@ -273,6 +273,8 @@ func runStep(tx *concord.Tx, verb, key, value string) ([]concord.KeyValue, error
 		return nil, tx.Put(key, []byte(value))
 	case err == nil && verb == "unless":
 		return nil, errOfBlock
+	case err == nil && verb == "result":
+		return nil, tx.SetResult(kv.Value)
 	case missing:
 		return nil, nil
 	case err == nil && verb == "add":

@@ -37,7 +37,7 @@ var (
 	// chosen has the idempotency key of the current command, if it has one.
 	chosen []concord.KeyOption
 
-	lastKey string
+	lastKey, lastResult string
 )
 
 func main() {
@@ -48,6 +48,8 @@ func main() {
 		results, err := run(words[0], words[1:])
 		if e := (*concord.Error)(nil); errors.As(err, &e) && e.MayHaveApplied {
 			lastKey = e.IdempotencyKey
+		} else if e != nil {
+			lastResult = string(e.EarlierResult())
 		}
 		if err != nil {
 			fmt.Println("error", kindOf(err), codeOf(err), strings.ReplaceAll(err.Error(), "\n", " "))
@@ -100,6 +102,8 @@ func run(command string, words []string) ([]string, error) {
 		return run(words[1], words[2:])
 	case "last_key":
 		return one(cmp.Or(lastKey, "-")), nil
+	case "last_result":
+		return one(lastResult), nil
 	case "open":
 		return nil, open(words[0], words[1], words[2:])
 	case "close":

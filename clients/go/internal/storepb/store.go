@@ -91,13 +91,15 @@ type Write struct {
 // CommitRequest is the request of Store/Commit.
 type CommitRequest struct {
 	tagged
-	Validate       []*ReadVersion `protobuf:"bytes,1,rep,name=validate,proto3"`
-	Writes         []*Write       `protobuf:"bytes,3,rep,name=writes,proto3"`
-	Rank           []byte         `protobuf:"bytes,5,opt,name=rank,proto3"`
-	IdempotencyKey []byte         `protobuf:"bytes,6,opt,name=idempotency_key,proto3"`
-	Resent         bool           `protobuf:"varint,7,opt,name=resent,proto3"`
-	AgeMillis      uint64         `protobuf:"varint,8,opt,name=age_millis,proto3"`
-	OfBlock        bool           `protobuf:"varint,9,opt,name=of_block,proto3"`
+	Validate           []*ReadVersion `protobuf:"bytes,1,rep,name=validate,proto3"`
+	Writes             []*Write       `protobuf:"bytes,3,rep,name=writes,proto3"`
+	Rank               []byte         `protobuf:"bytes,5,opt,name=rank,proto3"`
+	IdempotencyKey     []byte         `protobuf:"bytes,6,opt,name=idempotency_key,proto3"`
+	Resent             bool           `protobuf:"varint,7,opt,name=resent,proto3"`
+	AgeMillis          uint64         `protobuf:"varint,8,opt,name=age_millis,proto3"`
+	OfBlock            bool           `protobuf:"varint,9,opt,name=of_block,proto3"`
+	Result             []byte         `protobuf:"bytes,10,opt,name=result,proto3"`
+	WantsEarlierResult bool           `protobuf:"varint,11,opt,name=wants_earlier_result,proto3"`
 }
 
 // Ranges returns all validated and written keys.
@@ -125,9 +127,10 @@ func (c *CommitRequest) Ranges() (all []*KeyRange) {
 // CommitResponse is the answer of Store/Commit. The rank stays encoded.
 type CommitResponse struct {
 	tagged
-	Committed bool   `protobuf:"varint,1,opt,name=committed,proto3"`
-	Rank      []byte `protobuf:"bytes,3,opt,name=rank,proto3"`
-	Sum       *int64 `protobuf:"varint,4,opt,name=sum"`
+	Committed     bool   `protobuf:"varint,1,opt,name=committed,proto3"`
+	Rank          []byte `protobuf:"bytes,3,opt,name=rank,proto3"`
+	Sum           *int64 `protobuf:"varint,4,opt,name=sum"`
+	EarlierResult []byte `protobuf:"bytes,5,opt,name=earlier_result,proto3"`
 }
 
 // WatchPosition tells how far a watch has come in one shard.

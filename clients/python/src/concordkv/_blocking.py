@@ -37,6 +37,7 @@ class Transaction(Blocking[AsyncTransaction]):
     put = direct(AsyncTransaction.put)
     delete = direct(AsyncTransaction.delete)
     add = direct(AsyncTransaction.add)
+    set_result = direct(AsyncTransaction.set_result)
 
     def get_many(self, keys: Iterable[Data]) -> list[KeyValue | None]:
         """Returns one result for each key, with at most one request. The numbers in the pair of an own write are 0."""

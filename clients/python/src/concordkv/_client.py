@@ -187,7 +187,7 @@ class AsyncClient(Resource):
         the call raises `OverdueError` and writes nothing, or `OutcomeUnknownError` if its commit is unresolved.
 
         If a call with the same `idempotency_key` has committed, this one writes nothing. It raises a `RejectedError`
-        with the name `ALREADY_COMMITTED`, also in place of an error of the block.
+        with the name `ALREADY_COMMITTED`, also in place of an error of the block. It has the result of `set_result`.
         """
         runs = await self._runs(timeout, idempotency_key)
         return await runs.run(lambda: block(runs.view("")))

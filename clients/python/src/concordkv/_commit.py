@@ -23,9 +23,10 @@ async def send_commit(
 ) -> pb.CommitResponse:
     """Sends a commit with new random bytes, and with the key of the application if there is one."""
     request.idempotency_key = secrets.token_bytes(16)
+    request.wants_earlier_result = request.of_block
     extra = _RESEND_SECONDS if request.writes or request.validate else 0
     try:
-        return await calls.write_keyed(Store.Commit, request, key, can_ask, pinned=locked, extra_seconds=extra)
+        response = await calls.write_keyed(Store.Commit, request, key, can_ask, pinned=locked, extra_seconds=extra)
     except RejectedError as error:
         kinds = {each.WhichOneof("change") for each in request.writes}
         if error.name == "KEY_NOT_FOUND" and kinds & {"add", "expiring_add"}:
@@ -34,6 +35,12 @@ async def send_commit(
             reason = f"a member of release {lack}: upgrade the members"
             raise RejectedError(reason, StatusCode.UNIMPLEMENTED, error.endpoint) from None
         raise
+    if response.earlier_result:
+        reason = "concordkv: a transaction with this idempotency key was committed before"
+        repeated = RejectedError(reason, StatusCode.FAILED_PRECONDITION, name="ALREADY_COMMITTED")
+        repeated.earlier_result = response.earlier_result
+        raise repeated
+    return response
 
 
 async def commit_add(calls: Calls, add: Addition, key: str | None = None) -> int:

@@ -63,6 +63,9 @@ class ConcordError(Exception):
 class RejectedError(ConcordError):
     """A member refused the call, which has changed nothing."""
 
+    earlier_result: bytes = b""
+    """For `ALREADY_COMMITTED`, what the committed run has passed to `set_result`. Otherwise it is empty."""
+
     def __init__(
         self, reason: str, code: StatusCode = StatusCode.UNKNOWN, endpoint: str = "", limit: str = "", name: str = ""
     ) -> None:

@@ -45,7 +45,7 @@ class StoreRuns(Runs):
         if key and key.startswith(GENERATED_PREFIX):
             raise ValueError(f"the idempotency_key of a transaction must not start with {GENERATED_PREFIX!r}")
         self._key = key
-        self._needs_lookup = bool(key)
+        self.keyed = self._needs_lookup = bool(key)
         self._plain_calls = calls.within(None)
         self._priority = priority.upper()
         self._rank: pb.TransactionRank | None = None
@@ -105,7 +105,8 @@ class StoreRuns(Runs):
         request = pb.CommitRequest(validate=self._versions, writes=writes, priority=self._priority, rank=self._rank)
         # A key can appear and vanish between the checks of two stores. Only the locks of a commit exclude this.
         doubtful = len(self._stores) > 1 and any(each.range.range_end or not each.count for each in self._versions)
-        request.of_block = bool(writes and self._key)
+        if writes and self.keyed:
+            request.of_block, request.result = True, self.result
         committed = (not writes and (self._exact or not doubtful)) or await self._send(request)
         if committed and not writes:
             await self.look_up(None)
@@ -133,7 +134,8 @@ class StoreRuns(Runs):
             if not (await send_commit(self.calls, pb.CommitRequest(of_block=True), self._key)).committed:
                 raise ConflictError("the lookup was aborted")
         except Exception as error:  # a function for the password can raise anything
-            if _settles_key(error):
+            # At a commit, this error may concern only the result. Here it says that no key is stored.
+            if _settles_key(error) or (isinstance(error, RejectedError) and error.name == "UPGRADE_NOT_FINALIZED"):
                 raise error from failure
             text = "this call has written nothing, but an earlier one may have committed the transaction"
             reason = error.__cause__ if isinstance(error, OutcomeUnknownError) else error
@@ -156,5 +158,5 @@ def _to_range(keyspace: str, keys: KeyRange) -> pb.KeyRange:
 
 def _settles_key(error: Exception) -> bool:
     """Whether the error says that a commit has used the key or that none can have, or fails each call of the client."""
-    names = ("ALREADY_COMMITTED", "IDEMPOTENCY_KEY_REUSED", "UPGRADE_NOT_FINALIZED", *_NO_ACCESS)
+    names = ("ALREADY_COMMITTED", "IDEMPOTENCY_KEY_REUSED", *_NO_ACCESS)
     return isinstance(error, KeysUnsupportedError) or (isinstance(error, RejectedError) and error.name in names)

@@ -29,6 +29,7 @@ from .proto.etcd.rpc_pb2 import RangeRequest, RequestOp, TxnRequest
 
 MAX_RUNS = 100
 MAX_SCANNED_KEYS = 10_000
+_MAX_RESULT_BYTES = 1024
 # The default of `--max-txn-ops`.
 _MAX_BATCHED_READS = 128
 # The time for which transactions avoid `Store` after etcd or an older member has rejected it.
@@ -41,7 +42,7 @@ type Change = tuple[str, Addition | Put | Delete]
 class AsyncTransaction:
     """The keys of one keyspace in one run of a block. Reads see one point in time, and the own writes.
 
-    A failed read, guard or add prevents the commit, even if the block catches the error.
+    A failed read, guard, add or result prevents the commit, even if the block catches the error.
     """
 
     def __init__(self, runs: Runs, keyspace: str) -> None:
@@ -98,6 +99,21 @@ class AsyncTransaction:
         """Adds to a decimal integer, as `AsyncClient.add` does. A failed add ends the transaction without a write."""
         with self._noting_failure():
             self._change(to_bytes(key), Addition(to_bytes(key), delta, min, max, lease, ttl))
+
+    def set_result(self, result: Data) -> None:
+        """Attaches at most 1,024 bytes, such as a generated ID, to the commit of a transaction with an idempotency key.
+
+        If this run writes, a repetition of the transaction gets them as `RejectedError.earlier_result`. Each run starts
+        without a result, and the last call in any keyspace counts.
+        """
+        with self._noting_failure():
+            self._require_running()
+            if not self._runs.keyed:
+                raise ValueError("only a transaction with an idempotency key stores a result: pass idempotency_key")
+            if len(data := to_bytes(result)) > _MAX_RESULT_BYTES:
+                limit = f"at most {_MAX_RESULT_BYTES} are allowed"
+                raise ValueError(f"the result has {len(data)} bytes, and {limit}: put larger data into a key")
+            self._runs.result = data
 
     @contextmanager
     def _noting_failure(self) -> Iterator[None]:
@@ -178,6 +194,8 @@ class Runs(Resource, ABC):
 
     sends_adds = False
     """Whether the commit can carry adds."""
+    keyed = False
+    """Whether the transaction has an idempotency key from the application."""
 
     def __init__(self, calls: Calls, takes_turns: bool = True) -> None:
         self.calls = calls.outlasting_overload()
@@ -185,6 +203,8 @@ class Runs(Resource, ABC):
         self.reading = asyncio.Lock()
         self.outdated = False
         """Whether this run cannot succeed, even if its block has caught the error."""
+        self.result = b""
+        """The bytes that the commit of this run stores with the idempotency key."""
         self._count = 0
         self._timeout = min(calls.timeout, calls.deadline - time.monotonic()) if takes_turns else 0
         self._identity = object()
@@ -237,7 +257,7 @@ class Runs(Resource, ABC):
             await self.prepare()
             self.calls.require_time()
             self._count += 1
-            self.views, self.outdated = {}, False
+            self.views, self.outdated, self.result = {}, False, b""
 
     async def finish(self) -> bool:
         """Ends a run whose block has returned. Returns false if the block must run again."""

@@ -1,5 +1,6 @@
 package io.concordkv.client;
 
+import com.google.protobuf.ByteString;
 import io.concordkv.client.failure.ErrorNames;
 import io.concordkv.client.failure.FailureText;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
@@ -44,6 +45,7 @@ public abstract sealed class ClientException extends RuntimeException {
     private final Status.Code code;
     private final Endpoint endpoint;
     private final boolean connectionLost;
+    private ByteString earlierResult = ByteString.EMPTY;
 
     Rejected(
         Status.Code code,
@@ -66,6 +68,16 @@ public abstract sealed class ClientException extends RuntimeException {
       return new Rejected(status.getCode(), FailureText.of(status), endpoint, failure, false);
     }
 
+    /// Returns the error that a member has replaced by a response with `earlierResult`.
+    static Rejected alreadyCommitted(ByteString earlierResult, Endpoint endpoint) {
+      var status =
+          Status.FAILED_PRECONDITION.withDescription(
+              "concordkv: a transaction with this idempotency key was committed before");
+      var error = of(status.asRuntimeException(ErrorNames.trailers("ALREADY_COMMITTED")), endpoint);
+      error.earlierResult = earlierResult;
+      return error;
+    }
+
     Rejected withAdvice(String advice) {
       var cause = Objects.requireNonNull(getCause());
       return new Rejected(code, getMessage() + ": " + advice, endpoint, cause, connectionLost);
@@ -83,6 +95,13 @@ public abstract sealed class ClientException extends RuntimeException {
       return Optional.ofNullable(getCause())
           .map(Status::trailersFromThrowable)
           .map(trailers -> trailers.get(LIMIT));
+    }
+
+    /// For `ALREADY_COMMITTED`, the
+    /// [result][io.concordkv.client.kv.OptimisticTransaction#setResult(ByteString)] of the run that
+    /// has committed. Empty if that run has set none, and for other errors.
+    public ByteString earlierResult() {
+      return earlierResult;
     }
 
     /// The message with the limit. [#getMessage()] is the text of etcd, which programs compare.

@@ -265,7 +265,8 @@ public final class ConcordClient implements AutoCloseable {
   /// @throws IllegalArgumentException unless the key has 1 to 255 bytes in UTF-8, or if it starts
   ///   with `concord.`
   /// @throws ClientException.Rejected with `ALREADY_COMMITTED` if a transaction with this key has
-  ///   committed, whatever the block returns or throws this time
+  ///   committed, whatever the block returns or throws this time. It has the
+  ///   [result][OptimisticTransaction#setResult(String)] of that commit
   /// @throws ClientException.OutcomeUnknown if the commit is unresolved, or if the block has
   ///   written nothing and the key cannot be looked up. Repeat the call with the same key
   public <T extends @Nullable Object> T transact(

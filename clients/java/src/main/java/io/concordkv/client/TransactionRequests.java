@@ -55,11 +55,22 @@ record TransactionRequests(
 
   /// Sends a commit without content, which fails if the chosen key was committed.
   void lookUpKey() {
-    var request = CommitRequest.newBuilder().setOfBlock(true).build();
+    var request = withBlockFlags(CommitRequest.getDefaultInstance());
     var header = KeyedWrite.header(Objects.requireNonNull(block).key());
     var method = StoreGrpc.getKeyedCommitMethod();
-    var unused =
-        repeat(() -> CallRouter.await(calls.call(method, request, CallKind.READ, calls, header)));
+    rejectRepetition(
+        repeat(() -> CallRouter.await(calls.call(method, request, CallKind.READ, calls, header))));
+  }
+
+  private CommitRequest withBlockFlags(CommitRequest request) {
+    return request.toBuilder().setOfBlock(isKeyed()).setWantsEarlierResult(isKeyed()).build();
+  }
+
+  private void rejectRepetition(CommitResponse response) {
+    if (!response.getEarlierResult().isEmpty()) {
+      throw ClientException.Rejected.alreadyCommitted(
+          response.getEarlierResult(), calls.preferred());
+    }
   }
 
   private <A> A repeat(Supplier<A> request) {
@@ -118,7 +129,7 @@ record TransactionRequests(
   }
 
   @Override
-  public boolean needsStore() {
+  public boolean isKeyed() {
     return block != null;
   }
 
@@ -169,9 +180,8 @@ record TransactionRequests(
 
   private CommitResponse commit(CommitRequest request, long lockNode) {
     try {
-      var response =
-          repeat(
-              () -> store.commit(request.toBuilder().setOfBlock(block != null).build(), lockNode));
+      var response = repeat(() -> store.commit(withBlockFlags(request), lockNode));
+      rejectRepetition(response);
       if (block != null && response.getCommitted() && request.getWritesCount() > 0) {
         block.wrote();
       }

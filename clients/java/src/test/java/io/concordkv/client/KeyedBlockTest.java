@@ -26,7 +26,8 @@ final class KeyedBlockTest extends ScriptedClient {
   private static final String KEY = "order 7";
   private static final MethodDescriptor<CommitRequest, CommitResponse> COMMIT =
       StoreGrpc.getKeyedCommitMethod();
-  private static final CommitRequest LOOKUP = CommitRequest.newBuilder().setOfBlock(true).build();
+  private static final CommitRequest LOOKUP =
+      CommitRequest.newBuilder().setOfBlock(true).setWantsEarlierResult(true).build();
   private static final CommitResponse COMMITTED =
       CommitResponse.newBuilder().setCommitted(true).build();
 

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 /// Reads go to the cluster once for each key. Writes stay in memory until the block ends; reads see
 /// them. The commit is one request: it compares the keys that were read and writes all changes if
 /// none of them was changed by another client. An object is valid in its block only, and for one
-/// thread. A failed read, guard or add prevents the commit, also if the block catches the
+/// thread. A failed read, guard, add or result prevents the commit, also if the block catches the
 /// exception.
 ///
 /// The keys may be in any shards, and with [#in] in other keyspaces. Such a transaction needs the
@@ -206,5 +206,20 @@ public final class OptimisticTransaction {
   /// As [#add(String, long, long, long, Duration)], without bounds.
   public void add(String key, long delta, Duration timeToLive) {
     add(key, delta, Long.MIN_VALUE, Long.MAX_VALUE, timeToLive);
+  }
+
+  /// Attaches a result, such as a generated ID, to the commit. If this run writes, a repetition of
+  /// the transaction gets it from [io.concordkv.client.ClientException.Rejected#earlierResult()].
+  /// Each run starts without a result, and the last call in any keyspace counts.
+  ///
+  /// @throws IllegalArgumentException if the transaction has no idempotency key, or if `result` has
+  ///   more than 1,024 bytes
+  public void setResult(ByteString result) {
+    run.setResult(result);
+  }
+
+  /// As [#setResult(ByteString)], with the text encoded as UTF-8.
+  public void setResult(String result) {
+    setResult(ByteString.copyFromUtf8(result));
   }
 }

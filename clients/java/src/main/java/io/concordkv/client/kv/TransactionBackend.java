@@ -1,5 +1,6 @@
 package io.concordkv.client.kv;
 
+import com.google.protobuf.ByteString;
 import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.proto.v1.Condition;
 import io.concordkv.proto.v1.KeyRange;
@@ -54,6 +55,9 @@ public interface TransactionBackend {
 
     /// Locks a key until the transaction ends.
     void lock(KeyRange key);
+
+    /// Sets the bytes that the commit of this run stores with its idempotency key.
+    void setResult(ByteString result);
 
     /// Reads ranges in one request. The next scan of each needs none.
     void prefetch(Collection<KeyRange> ranges);

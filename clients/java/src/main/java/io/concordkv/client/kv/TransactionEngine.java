@@ -28,6 +28,10 @@ public record TransactionEngine(
     return route == null ? null : route.keyspace();
   }
 
+  boolean isKeyed() {
+    return route != null && route.isKeyed();
+  }
+
   long grant(String keyspace, long ttlSeconds) {
     return Objects.requireNonNull(route).grant(keyspace, ttlSeconds);
   }

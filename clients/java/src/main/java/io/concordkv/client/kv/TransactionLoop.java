@@ -26,8 +26,9 @@ public final class TransactionLoop {
       return "";
     }
 
-    /// Whether all commits must use the service `Store`, also those in one shard.
-    default boolean needsStore() {
+    /// Whether the transaction has a chosen idempotency key. All its commits then use the service
+    /// `Store`, also those in one shard.
+    default boolean isKeyed() {
       return false;
     }
 

@@ -31,13 +31,14 @@ import org.jspecify.annotations.Nullable;
 /// A run starts with the [ShardBackend]. Once it needs a second shard or keyspace, or a lock, it
 /// *spans*: it keeps its buffer and continues with the [Spanning] backend, as do all later runs.
 ///
-/// The first failure of a read, a guard or an add prevents the commit, also if the block catches
-/// it.
+/// The first failure of a read, a guard, an add or a result prevents the commit, also if the block
+/// catches it.
 public final class TransactionRun {
   static final Comparator<KeyRange> ORDER =
       Comparator.comparing(KeyRange::getKeyspace)
           .thenComparing(KeyRange::getKey, ByteString.unsignedLexicographicalComparator());
 
+  private static final int MAX_RESULT_BYTES = 1024;
   private static final String DEFAULT = "default";
   private static final ByteString ENDLESS = ByteString.copyFrom(new byte[1]);
   private static final KeyValue MISSING = KeyValue.getDefaultInstance();
@@ -214,6 +215,20 @@ public final class TransactionRun {
       resolve(List.of(key));
     }
     adds.put(key, merged.orElse(add));
+  }
+
+  void setResult(ByteString result) {
+    if (!engine.isKeyed()) {
+      throw note(
+          new IllegalArgumentException(
+              "only a transaction with an idempotency key stores a result: pass a key to transact"));
+    } else if (result.size() > MAX_RESULT_BYTES) {
+      throw note(
+          new IllegalArgumentException(
+              "the result has %d bytes, and at most %d are allowed: put larger data into a key"
+                  .formatted(result.size(), MAX_RESULT_BYTES)));
+    }
+    span().setResult(result);
   }
 
   /// Reads the keys without a buffered write in one request, and computes their adds.

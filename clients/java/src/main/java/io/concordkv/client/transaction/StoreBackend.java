@@ -2,6 +2,7 @@ package io.concordkv.client.transaction;
 
 import static io.concordkv.client.transaction.ClientTransaction.MAX_SCANNED_KEYS;
 
+import com.google.protobuf.ByteString;
 import io.concordkv.client.kv.TransactionBackend;
 import io.concordkv.client.kv.TransactionTurn;
 import io.concordkv.proto.mvccpb.KeyValue;
@@ -73,6 +74,9 @@ final class StoreBackend implements TransactionBackend.Spanning {
 
   /// Whether adopted pairs may come from different points in time, and no read has checked them.
   private boolean unchecked;
+
+  /// The result that the block has set in this run.
+  private ByteString blockResult = ByteString.EMPTY;
 
   /// A store with revisions of its own: an etcd keyspace, or a shard of a sharded one.
   ///
@@ -171,6 +175,11 @@ final class StoreBackend implements TransactionBackend.Spanning {
     boolean first = versions.isEmpty() && early.isEmpty() && checksReads;
     var reads = first ? range : List.<KeyRange>of();
     expect(reads, locks.lock(range, reads));
+  }
+
+  @Override
+  public void setResult(ByteString result) {
+    blockResult = result;
   }
 
   private void awaitTurn(List<KeyRange> keys) {
@@ -345,7 +354,11 @@ final class StoreBackend implements TransactionBackend.Spanning {
     if (writes.isEmpty() && conditions.isEmpty() && !mayHaveRecurred()) {
       return read(List.of(), true).getUnchanged();
     }
-    var request = CommitRequest.newBuilder().addAllConditions(conditions).addAllWrites(writes);
+    var request =
+        CommitRequest.newBuilder()
+            .addAllConditions(conditions)
+            .addAllWrites(writes)
+            .setResult(blockResult);
     return locks.commit(checksReads ? request.addAllValidate(versions.values()) : request);
   }
 }

@@ -118,8 +118,7 @@ public final class StoreTransactions {
       boolean checksReads = level != IsolationLevel.READ_COMMITTED;
       var store = new StoreBackend(calls, checksReads, locks, contended, turn);
       // Only the service `Store` has priorities, and keys for whole transactions.
-      boolean spans =
-          priority != TransactionPriority.NORMAL || (route != null && route.needsStore());
+      boolean spans = priority != TransactionPriority.NORMAL || (route != null && route.isKeyed());
       return new TransactionEngine(level, route, turn, conflict).run(store, spans, block);
     }
   }

@@ -57,6 +57,9 @@ public final class ContractDriver {
   /// The idempotency key of the last unknown outcome.
   private String lastKey = "-";
 
+  /// The earlier result of the last rejection.
+  private String lastResult = "";
+
   /// A lock or a leadership.
   private record Hold(
       BooleanSupplier held,
@@ -100,6 +103,8 @@ public final class ContractDriver {
       } catch (Exception failure) {
         if (failure instanceof ClientException.OutcomeUnknown unknown) {
           driver.lastKey = unknown.idempotencyKey().orElse("-");
+        } else if (failure instanceof ClientException.Rejected rejected) {
+          driver.lastResult = rejected.earlierResult().toStringUtf8();
         }
         System.out.println("error " + describe(failure).replace('\n', ' '));
       }
@@ -141,6 +146,8 @@ public final class ContractDriver {
       return "java " + String.join(" ", PublicCalls.names());
     } else if (words[0].equals("last_key")) {
       return lastKey;
+    } else if (words[0].equals("last_result")) {
+      return lastResult;
     } else if (words[0].equals("keyed")) {
       var client = (ConcordClient) Objects.requireNonNull(handles.get(words[3]));
       return new DataCommands(client, handles::get, words[1].equals("-") ? "" : words[1])

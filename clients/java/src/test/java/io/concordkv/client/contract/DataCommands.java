@@ -188,6 +188,7 @@ record DataCommands(
               .filter(found::containsKey)
               .forEach(key -> read.add(key + "=" + found.get(key)));
         }
+        case "result" -> tx.get(parts[1]).ifPresent(tx::setResult);
         case "fail" -> throw new IllegalStateException("the block has failed");
         case "unless" -> {
           if (tx.get(parts[1]).isPresent()) {

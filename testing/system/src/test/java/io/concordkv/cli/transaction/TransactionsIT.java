@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
@@ -62,7 +63,7 @@ final class TransactionsIT {
             .replaceAll("\\s", "");
     var page = Files.readString(CHECKOUT.resolve("docs/develop/transactions.md"));
     var examples = EXAMPLE.matcher(page).results().map(found -> found.group(1)).toList();
-    assertThat(examples).hasSize(4);
+    assertThat(examples).hasSize(5);
     for (var example : examples) {
       var body =
           example
@@ -157,6 +158,37 @@ final class TransactionsIT {
         stop.set(true);
         writer.join();
       }
+    }
+  }
+
+  @Test
+  void example_of_a_repeated_transaction() {
+    try (var client = ConcordClient.open(plain(1))) {
+      for (int call = 0; call < 2; call++) {
+        var id = UUID.randomUUID().toString();
+        try {
+          client.transact(
+              "order/17",
+              tx -> {
+                tx.put("invoices/" + id, "apples");
+                tx.setResult(id);
+                return null;
+              });
+          IO.println("new invoice " + id);
+        } catch (ClientException.Rejected rejected) {
+          if (!rejected.errorName().equals("ALREADY_COMMITTED")) {
+            throw rejected;
+          }
+          IO.println("earlier invoice " + rejected.earlierResult().toStringUtf8());
+        }
+      }
+      var invoices = client.transact(tx -> tx.scanTexts("invoices/"));
+      assertThatThrownBy(() -> client.transact("order/17", tx -> 0))
+          .isInstanceOfSatisfying(
+              ClientException.Rejected.class,
+              repeated ->
+                  assertThat(invoices)
+                      .containsOnlyKeys("invoices/" + repeated.earlierResult().toStringUtf8()));
     }
   }
 
