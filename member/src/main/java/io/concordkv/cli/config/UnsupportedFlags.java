@@ -116,7 +116,7 @@ final class UnsupportedFlags {
           "strict-peer-cluster",
           new Fixed(
               true,
-              "an unused cluster always waits for its --peer-cluster",
+              "an unused or restored cluster always waits for its --peer-cluster",
               "start both new clusters, or run `concord standby detach`"),
           "tls-provider-fallback",
           new Fixed(

@@ -46,7 +46,8 @@ public final class IdAssignment {
     var random = new ByteReader(Bytes.wrap(context.env().entropy(2 * Long.BYTES)));
     // Even and not 0: see HistoryIds.isFromBeforeFinalization.
     long founding = (random.u64() | 2) & ~1L;
-    return new HistoryChange.Assign(
-        new HistoryIds(founding, random.u64(), founding, !founds && context.copies().isUsed()));
+    var copies = context.copies();
+    boolean upgraded = !founds && copies.isUsed() && !copies.pair().isRestored();
+    return new HistoryChange.Assign(new HistoryIds(founding, random.u64(), founding, upgraded));
   }
 }

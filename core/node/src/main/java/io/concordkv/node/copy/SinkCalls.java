@@ -138,12 +138,16 @@ final class SinkCalls {
 
   private SinkState continued(RestoreSink.@Nullable Plan plan, long freeBytes) {
     var sink = copies.sink();
+    var waiting = context.shards().cluster().clusterRefusal();
     if (sink.phase() == Phase.COPYING && Objects.equals(plan, sink.plan())) {
       return sink;
     } else if (plan == null) {
       throw new ConcordException(ErrorCode.COPY_OUTDATED);
     } else if (copies.pair().role() != PairRole.ALONE && copies.pair().role() != PairRole.PRIMARY) {
       throw refusal("this cluster is not the primary. Restore into " + copies.pair().peer());
+    } else if (copies.pair().role() == PairRole.ALONE && waiting != null) {
+      // With data, a new cluster would no longer wait for its peer.
+      throw refusal(String.valueOf(waiting.getMessage()));
     } else if (sink.phase() == Phase.COPYING) {
       throw refusal("another restore is in progress: " + copies.describeRestore());
     } else if (sink.phase() != Phase.IDLE) {

@@ -15,7 +15,8 @@ import io.concordkv.node.command.StoredNames;
 /// @param fenceMillis the fence that the primary obeys, as far as this cluster knows; 0: none
 /// @param attempt the number of the last switchover that was asked for or begun. In a new cluster
 ///   that waits, the generation of its peer
-/// @param complete whether a standby has its first complete copy
+/// @param complete whether a standby has its first complete copy. With the role `ALONE`, see
+///   [#RESTORED]
 /// @param cut the positions of the old primary that the last failover has kept, as
 ///   [SinkShard#cutWithFingerprints]
 public record PairState(
@@ -30,6 +31,9 @@ public record PairState(
     boolean complete,
     ShardPositions cut) {
   public static final PairState NONE = of(PairRole.ALONE, 0, 0, "", 0, 0);
+
+  /// The state of a cluster from a snapshot, until it is known that no peer has taken over.
+  public static final PairState RESTORED = NONE.completed();
 
   /// The state at the start of the replication between two clusters.
   public static PairState of(
@@ -50,6 +54,11 @@ public record PairState(
         0,
         false,
         ShardPositions.NONE);
+  }
+
+  /// Whether this is [#RESTORED], perhaps with the name of a peer that expects the cluster.
+  public boolean isRestored() {
+    return generation == 0 && complete;
   }
 
   public PairState as(PairRole next) {

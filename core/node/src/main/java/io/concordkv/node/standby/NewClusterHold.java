@@ -16,8 +16,10 @@ import org.jspecify.annotations.Nullable;
 /// may have its data. On the loop.
 ///
 /// Each member asks the clusters in its settings, and serves nobody until each call has ended. An
-/// unused cluster also waits while a peer is unreachable or has data. The leader stores the name of
-/// a peer that expects this cluster. Only `follow` and `detach` end that.
+/// unused or restored cluster also waits while a peer is unreachable or has data. The leader stores
+/// the name of a peer that expects this cluster. Only `follow` and `detach` end that.
+///
+/// A cluster counts as restored until its leader finds no reason to wait.
 final class NewClusterHold {
   private static final Duration PERIOD = Duration.ofMillis(500);
   private static final Duration AFTER_REFUSAL = Duration.ofSeconds(5);
@@ -32,6 +34,7 @@ final class NewClusterHold {
   /// The cluster that a new one follows by itself, or empty if there is none.
   private String standbyOf = "";
 
+  private boolean connected;
   private boolean storing;
 
   /// The questions to one cluster, with the last answer and the last failure.
@@ -77,23 +80,21 @@ final class NewClusterHold {
     boolean expectsThis() {
       return facts != null
           && facts.pair().role() != PairRole.ALONE
-          && (isUnused() || facts.pair().peerCluster() == context.clusterId());
+          && (isNew() || facts.pair().peerCluster() == context.clusterId());
     }
 
     /// Empty: this peer is no reason to wait.
     String doubt() {
       if (facts != null) {
-        return isUnused() && facts.written()
-            ? "this cluster is new, and %s has data. Run `concord standby follow %s` here"
-                    .formatted(name, name)
-                + OR_ALONE
+        return isNew() && facts.written()
+            ? "%s, and %s has data. Run %s here".formatted(origin(), name, follow(name)) + OR_ALONE
             : "";
       } else if (error == null) {
         return "this cluster waits for the first response from " + name + ". Try again";
       }
-      return isUnused()
-          ? "this cluster is new, and %s, which may have its data, does not respond (%s). Start it, and check --peer-cluster and its login"
-                  .formatted(name, error.getMessage())
+      return isNew()
+          ? "%s, and %s, which may have its data, does not respond (%s). Start it, and check --peer-cluster and its login"
+                  .formatted(origin(), name, error.getMessage())
               + OR_ALONE
           : "";
     }
@@ -107,6 +108,7 @@ final class NewClusterHold {
   }
 
   void connect(String primary) {
+    connected = true;
     standbyOf = primary;
     inquiries = watch.names().stream().map(Inquiry::new).toList();
   }
@@ -125,8 +127,22 @@ final class NewClusterHold {
     return self == null || !self.witness();
   }
 
-  private boolean isUnused() {
-    return !PeerFacts.isWritten(context) && !context.shards().cluster().auth().enabled();
+  private boolean isRestored() {
+    return context.copies().pair().isRestored();
+  }
+
+  /// Whether the cluster is restored or unused.
+  private boolean isNew() {
+    return isRestored()
+        || (!PeerFacts.isWritten(context) && !context.shards().cluster().auth().enabled());
+  }
+
+  private String origin() {
+    return isRestored() ? "this cluster was restored" : "this cluster is new";
+  }
+
+  private String follow(String peer) {
+    return "`concord standby follow %s%s`".formatted(peer, isRestored() ? " --discard" : "");
   }
 
   boolean hasAsked() {
@@ -174,38 +190,43 @@ final class NewClusterHold {
                 each.name.equals(partner)
                     && each.facts != null
                     && each.facts.pair().role().follows());
-    return "this cluster is new, and %s has the existing data. Run %s`concord standby follow %s` here"
+    return "%s, and %s has the existing data. Run %s%s here"
             .formatted(
-                partner, follows ? "`concord standby failover` there, and then " : "", partner)
+                origin(),
+                partner,
+                follows ? "`concord standby failover` there, and then " : "",
+                follow(partner))
         + ". To accept writes here regardless, run `concord standby detach --both-writable`";
   }
 
   void sweep(boolean leads) {
-    if (!applies()) {
-      return;
+    if (applies()) {
+      for (var each : inquiries) {
+        if (!each.pending && (each.facts == null || isNew() || each.expectsThis())) {
+          each.ask();
+        }
+      }
     }
-    for (var each : inquiries) {
-      if (!each.pending && (each.facts == null || isUnused() || each.expectsThis())) {
-        each.ask();
-      }
-      if (leads && !storing && !rowsFor(each).isEmpty()) {
-        storing = true;
-        context.update(
-            () -> rowsFor(each), Completion.of(_ -> storing = false, _ -> storing = false));
-      }
+    if (leads && !storing && !rows().isEmpty()) {
+      storing = true;
+      context.update(this::rows, Completion.of(_ -> storing = false, _ -> storing = false));
     }
   }
 
-  private List<Row> rowsFor(Inquiry peer) {
-    var facts = peer.facts;
-    return facts != null
-            && peer.expectsThis()
-            && context.ids().isKnown()
-            && context.copies().pair().equals(PairState.NONE)
-        ? List.of(
-            ClusterCopies.row(
-                PairState.of(PairRole.ALONE, 0, 0, peer.name, 0, 0)
-                    .as(PairRole.ALONE, facts.pair().generation())))
-        : List.of();
+  /// The rows that store the peer that expects this cluster, or end its state as a restored one.
+  private List<Row> rows() {
+    var pair = context.copies().pair();
+    if (!connected || pair.generation() > 0 || !pair.peer().isEmpty() || !context.ids().isKnown()) {
+      return List.of();
+    }
+    for (var each : inquiries) {
+      var facts = each.facts;
+      if (facts != null && each.expectsThis()) {
+        var expected = pair.withPeer(each.name, 0).as(PairRole.ALONE, facts.pair().generation());
+        return List.of(ClusterCopies.row(expected));
+      }
+    }
+    boolean isCleared = inquiries.isEmpty() || (applies() && reason().isEmpty());
+    return isRestored() && isCleared ? List.of(ClusterCopies.row(PairState.NONE)) : List.of();
   }
 }

@@ -4,9 +4,12 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Clock;
 import io.concordkv.node.command.ShadowMode;
+import io.concordkv.node.command.UpdateCopies;
 import io.concordkv.node.intent.ResultArchive;
 import io.concordkv.node.intent.TransactionKeys;
 import io.concordkv.node.intent.WriteResults;
+import io.concordkv.node.journal.ClusterCopies;
+import io.concordkv.node.journal.PairState;
 import io.concordkv.node.journal.ShardJournal;
 import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.raft.Configuration;
@@ -71,6 +74,9 @@ public final class MembershipReset {
     // Nothing could end their intents, which would block the keys for ever.
     TransactionKeys.OF_COMMITS.forEach(batch::deleteRange);
     founders.forEach(founder -> tables.members().put(founder, batch));
+    // The snapshot may be that of a primary whose standby has taken over since.
+    var restored = List.of(ClusterCopies.row(PairState.RESTORED));
+    tables.copies().apply(new UpdateCopies(UpdateCopies.ANY_VERSION, restored), batch);
     leaseTimes.forEach((lease, seconds) -> tables.leaseTimes().put(lease, seconds, batch));
     var voters = Configuration.of(founders.stream().map(Member::id).toList());
     var mark = new SnapshotMark(stored.last(), voters);

@@ -182,20 +182,23 @@ public final class SimSite {
     // Frames of the old members must not reach the new ones.
     simulation.runFor(Duration.ofMillis(200));
     wipes++;
-    image.files.forEach((member, saved) -> {
-      var files = simulation.env(machine(member)).files();
-      saved.forEach((path, content) -> {
-        var directory = path.substring(0, Math.max(0, path.lastIndexOf('/')));
-        files.createDirectories(directory);
-        try (var file = files.open(path, FileSystem.Mode.CREATE)) {
-          file.write(0, ByteBuffer.wrap(content));
-          file.sync();
-        }
-        files.syncDirectory(directory);
-      });
-      simulation.kill(machine(member));
-    });
+    image.files.forEach(this::place);
     start();
+  }
+
+  /// Writes files to the disk of a stopped member.
+  void place(String member, Map<String, byte[]> saved) {
+    var files = simulation.env(machine(member)).files();
+    saved.forEach((path, content) -> {
+      var directory = path.substring(0, Math.max(0, path.lastIndexOf('/')));
+      files.createDirectories(directory);
+      try (var file = files.open(path, FileSystem.Mode.CREATE)) {
+        file.write(0, ByteBuffer.wrap(content));
+        file.sync();
+      }
+      files.syncDirectory(directory);
+    });
+    simulation.kill(machine(member));
   }
 
   /// Starts further machines with the settings of this site and the files of `image`. They call the

@@ -1,0 +1,131 @@
+package io.concordkv.sim.standby;
+
+import static io.concordkv.sim.standby.TwoSites.node;
+import static io.concordkv.sim.standby.TwoSites.serves;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.node.RestoredRevision;
+import io.concordkv.node.SnapshotRestoration;
+import io.concordkv.node.api.Bootstrap;
+import io.concordkv.node.copy.ClusterLink;
+import io.concordkv.node.copy.ClusterSink;
+import io.concordkv.node.maintenance.NodeSnapshots;
+import io.concordkv.node.standby.Standby;
+import io.concordkv.node.standby.Standby.Consent;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// The primary `east` is lost, and its replacement `north` gets its data from a snapshot.
+final class RestoredSiteTest {
+  private final TwoSites sites = new TwoSites(1 << 20);
+  private final SimSite east = sites.east;
+  private final SimSite west = sites.west;
+  private final SimSite north = new SimSite(sites.simulation, "north", 1, sites.config);
+
+  @BeforeEach
+  void saveSnapshot() {
+    sites.put(east, "default", "k");
+    sites.follow(west, 0);
+    sites.<NodeSnapshots.Saved>ask(
+        reply -> node(east).defaultShard().snapshots().save("saved", "", true, reply));
+    east.stop();
+  }
+
+  private void restore(RestoredRevision revision) {
+    var disk = east.copyDisks().files().values().iterator().next();
+    var saved = new TreeMap<>(disk);
+    saved.keySet().removeIf(path -> !path.startsWith("snapshots/"));
+    north.place("north0", saved);
+    var env = sites.simulation.env("north0");
+    SnapshotRestoration.place(env.files(), "snapshots/saved", "state");
+    var members = new TreeMap<>(Map.of("north0", List.of("http://north0:2380")));
+    var bootstrap = new Bootstrap("north0", "north", members, List.of());
+    sites.<SnapshotRestoration.Done>call(done ->
+        env.loop()
+            .post(
+                () -> SnapshotRestoration.run(env, sites.config, bootstrap, revision, done::done)));
+    sites.simulation.kill("north0");
+  }
+
+  /// Starts or restarts `north` while its peer is down.
+  private void startWithSilentPeer() {
+    north.stop();
+    west.stop();
+    north.pairWith(west);
+    north.start();
+    sites.pass(10);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_restored_cluster_waits_for_its_silent_peer_until_it_is_detached(boolean raised) {
+    restore(raised ? RestoredRevision.RAISED : RestoredRevision.KEPT);
+    for (int start = 0; start < 2; start++) {
+      startWithSilentPeer();
+      assertThatThrownBy(() -> sites.put(north, "default", "stray"))
+          .hasMessageContainingAll("was restored", "does not respond", "standby detach");
+    }
+    sites.detach(north);
+    assertThat(sites.keys(north, "default")).containsExactly("k");
+    assertThat(TwoSites.ids(north).upgraded()).isFalse();
+  }
+
+  @Test
+  void a_restored_cluster_follows_the_peer_that_has_taken_over() {
+    restore(RestoredRevision.RAISED);
+    sites.failover(west, true);
+    sites.put(west, "default", "later");
+    startWithSilentPeer();
+    west.start();
+    sites.pass(10);
+    assertThat(serves(north)).isFalse();
+    assertThat(sites.run(north, Standby::status).problem()).contains("follow west --discard");
+    startWithSilentPeer();
+    assertThatThrownBy(() -> sites.detach(north)).hasMessageContaining("--both-writable");
+  }
+
+  @Test
+  void a_restored_cluster_waits_for_a_former_standby_that_serves_alone() {
+    restore(RestoredRevision.RAISED);
+    sites.detach(west, Consent.BOTH_WRITABLE);
+    north.pairWith(west);
+    north.start();
+    sites.pass(10);
+    assertThatThrownBy(() -> sites.put(north, "default", "stray"))
+        .hasMessageContaining("west has data");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_restored_cluster_that_has_served_no_longer_waits(boolean hasEmptyPeer) {
+    restore(RestoredRevision.RAISED);
+    if (hasEmptyPeer) {
+      north.pairWith(west);
+      west.wipe();
+    }
+    north.start();
+    sites.pass(10);
+    sites.put(north, "default", "new");
+    startWithSilentPeer();
+    assertThat(sites.keys(north, "default")).containsExactly("k", "new");
+  }
+
+  /// Its data would end the wait.
+  @Test
+  void a_waiting_cluster_refuses_the_restore_of_a_backup() {
+    startWithSilentPeer();
+    ClusterLink link = (call, request, reply) -> node(north).journals().send(call, request, reply);
+    var plan = new RestoreSink.Plan("backup", RestoreSink.Scope.EMPTY_CLUSTER, true, 0);
+    var sink = new ClusterSink(north.envs().getFirst(), link, plan);
+    assertThatThrownBy(() -> sites.call(sink::open)).hasMessageContaining("standby detach");
+    sites.detach(north);
+    sites.call(sink::open);
+  }
+}
