@@ -215,14 +215,10 @@ public final class AccessControl {
     requests.start(reply, sent -> prove(sent, next));
   }
 
-  /// A signed token outlives the password and the external user that it was issued for.
+  /// A signed token outlives the password that it was issued for.
   private @Nullable ErrorCode userRefusal(Caller caller) {
     var user = auth.user(caller.principal().name());
-    boolean deleted =
-        user == null
-            && caller.credentials() instanceof CallerCredentials.Token
-            && auth.enrollRefusal(caller.principal().name(), 0) != null;
-    return deleted || (user != null && caller.principal().revision() < user.since())
+    return user != null && caller.principal().revision() < user.since()
         ? ErrorCode.INVALID_AUTH_TOKEN
         : nobody(caller);
   }
@@ -345,7 +341,8 @@ public final class AccessControl {
     var token = SessionToken.parse(text);
     if (token == null && verifier != null) {
       var principal = verifier.verify(text, scope());
-      return principal == null || principal.name().isEmpty() ? null : principal;
+      // The token outlives its user, which a deletion or a restore can remove.
+      return principal == null || auth.user(principal.name()) == null ? null : principal;
     }
     var login = token == null ? null : auth.sessions().find(token.secret(), token.index(), uses);
     return login == null || isExternal(login)

@@ -175,6 +175,22 @@ final class SignedTokensTest {
     assertThat(access.scope().since()).isEqualTo(nodes.leader().env().clock().wall());
   }
 
+  /// A restore can remove a user, and take the revision of users back behind that of its token.
+  @Test
+  void a_token_whose_user_does_not_exist_admits_no_call() {
+    issued.put("before the restore", new Principal("bob", 1000));
+    var deleted = token("ann");
+    change(new AuthChange.DeleteUser("ann"));
+
+    for (var caller : List.of(AsUser.token("before the restore"), deleted)) {
+      assertThat(asUser(caller)).isEqualTo(ErrorCode.INVALID_AUTH_TOKEN);
+      assertThat(
+              this.<Boolean>refusal(
+                  caller, reply -> shard.guard().listLeases(reply, () -> reply.done(true))))
+          .isEqualTo(ErrorCode.INVALID_AUTH_TOKEN);
+    }
+  }
+
   @Test
   void the_token_of_a_deleted_external_user_proves_no_user() {
     change(new AuthChange.Enroll("ldap/eve", List.of(AuthRole.ROOT), 1));
