@@ -183,6 +183,25 @@ final class LostFilesIT {
     assertThat(faults).isEmpty();
   }
 
+  @ParameterizedTest
+  @MethodSource("engines")
+  void a_checkpoint_of_release_1_2_reports_the_loss_of_its_engine(String engine)
+      throws IOException {
+    var checkpoint = fresh();
+    try (var db = openWithData(fresh(), SMALL.withEngine(engine))) {
+      db.checkpoint(checkpoint);
+    }
+    // That release wrote no such file.
+    Files.delete(checkpoint.resolve("HISTORY"));
+    assertThat(keys(copy(checkpoint, fresh()), false)).isEqualTo(100);
+
+    remove(checkpoint.resolve("engine"));
+
+    var faults = new ArrayList<String>();
+    examine(checkpoint, engine, 100, "without engine/", faults);
+    assertThat(faults).isEmpty();
+  }
+
   private ConcordDb openWithData(Path store, Options options) {
     try (var db = ConcordDb.open(store, options)) {
       put(db, 0, 50);

@@ -11,6 +11,7 @@ import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.FileSystem;
 import java.nio.ByteBuffer;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// The file STORE, which makes a directory a store. It names the engine and its directory. It gets
@@ -47,7 +48,8 @@ public record StoreIdentity(long id, EngineDirectory current, @Nullable EngineDi
   }
 
   /// As [#openOrCreate], before the store is opened. This is the first file of a store: throws a
-  /// [CorruptionError] if it is missing while others exist.
+  /// [CorruptionError] if it is missing while others exist. Only the engine's empty directory
+  /// precedes it, so that a store without that directory is never taken for a new one.
   public static StoreIdentity open(Env env, String engine) {
     var files = env.files();
     if (files.exists(NAME)) {
@@ -58,11 +60,17 @@ public record StoreIdentity(long id, EngineDirectory current, @Nullable EngineDi
           files.list("").stream()
               .filter(name -> name.equals(StoreLayout.LOG) || EngineDirectory.isDirectory(name))
               .toList();
-      if (!left.isEmpty()) {
+      boolean isNew =
+          left.isEmpty()
+              || (left.equals(List.of(StoreLayout.ENGINE))
+                  && files.list(StoreLayout.ENGINE).isEmpty());
+      if (!isNew) {
         throw new CorruptionError(
             "%s has %s of a store, but its file %s is missing: restore that file or a backup, or build a new store from the rest with concord engine repair --engine=NAME"
                 .formatted(files.describe(""), String.join(", ", left), NAME));
       }
+      files.createDirectories(StoreLayout.ENGINE);
+      files.syncDirectory("");
     }
     return openOrCreate(env, "", engine);
   }

@@ -3,6 +3,7 @@ package io.concordkv.embedded.store;
 import io.concordkv.base.env.Env;
 import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.engine.budget.ResizableEngine;
+import io.concordkv.storage.engine.budget.VersionedEngine;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -12,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// Owned by the store's loop.
 final class EngineMemory {
   private final @Nullable ResizableEngine engine;
+  private final Engine measured;
   private final boolean fixedBuffers;
   private final boolean fixedCache;
   private long bufferLimit;
@@ -19,6 +21,7 @@ final class EngineMemory {
 
   private EngineMemory(Engine engine, Map<String, String> settings) {
     this.engine = engine instanceof ResizableEngine resizable ? resizable : null;
+    measured = engine;
     fixedBuffers = settings.containsKey("memtable-bytes") || settings.containsKey("delta-bytes");
     fixedCache = settings.containsKey("block-cache-bytes") || settings.containsKey("cache-bytes");
   }
@@ -57,7 +60,24 @@ final class EngineMemory {
   }
 
   /// The size of the flushed memtables that views still hold.
-  long retainedBytes() {
+  long retainedBufferBytes() {
     return engine == null ? 0 : engine.retainedBytes();
+  }
+
+  /// The size of all old data that views still hold.
+  long retainedBytes() {
+    return measured instanceof VersionedEngine versioned
+        ? versioned.retainedBytes()
+        : retainedBufferBytes();
+  }
+
+  /// As [VersionedEngine#supersededBytes()]; 0 for other engines.
+  long supersededBytes() {
+    return measured instanceof VersionedEngine versioned ? versioned.supersededBytes() : 0;
+  }
+
+  /// The size of an engine that has all its data in memory; 0 for other engines.
+  long residentBytes() {
+    return measured instanceof VersionedEngine ? measured.sizes().memory() : 0;
   }
 }

@@ -105,7 +105,7 @@ public record OfflineStore(
     if (hasLog) {
       try {
         var inventory = StoreInventory.read(files, id);
-        inventory.requireLog();
+        inventory.requireFiles();
         if (lastCommit >= 0) {
           inventory.requireCommits(lastCommit);
         }

@@ -41,7 +41,7 @@ public final class SharedMemory {
     /// Memory that the store cannot give back.
     private long heldBytes;
 
-    /// The size of the flushed memtables that old readers of the store hold.
+    /// The size of the old data that readers of the store hold.
     private long retainedBytes;
 
     private Share(long limitBytes, long defaultBytes, Runnable shrunk) {

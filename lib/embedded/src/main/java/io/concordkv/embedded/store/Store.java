@@ -164,7 +164,7 @@ public final class Store {
     boolean almostFull = DiskSpace.freeReserve(files, config.segmentBytes());
     var identity = StoreIdentity.open(env, config.engine());
     var inventory = StoreInventory.read(files, identity.id());
-    inventory.requireLog();
+    inventory.requireFiles();
     OpenEngine.discardInactive(files, identity);
     var archived = ArchiveLocation.open(new FileSystemDirectory(files, ""), archive, identity.id());
     var current = OpenEngine.open(env, identity.current(), config.settings());
@@ -379,7 +379,7 @@ public final class Store {
     var sizes = own.sizes();
     return own.withSizes(
         new EngineSizes(
-            sizes.memory() + current.memory.retainedBytes(), sizes.disk(), sizes.live()));
+            sizes.memory() + current.memory.retainedBufferBytes(), sizes.disk(), sizes.live()));
   }
 
   private void tick() {

@@ -3,6 +3,7 @@ package io.concordkv.embedded.store;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.embedded.files.FileSystemDirectory;
+import io.concordkv.embedded.files.StoreIdentity.EngineDirectory;
 import io.concordkv.embedded.files.StoreLayout;
 import io.concordkv.embedded.log.CommitHistory;
 import io.concordkv.storage.wal.WalRescue;
@@ -11,8 +12,10 @@ import io.concordkv.storage.wal.WalRescue;
 /// it, a deleted log would look like that of a checkpoint, and a deleted engine like a new one.
 ///
 /// @param lacksLog whether the store was opened before, and has no segment of a log
+/// @param lacksEngine whether the store has neither a log nor the directory of an engine. That is
+///   the only trace of the loss in a checkpoint of release 1.2, which has no record of its commits
 /// @param leastCommit the store had this commit on disk
-record StoreInventory(FileSystem files, boolean lacksLog, long leastCommit) {
+record StoreInventory(FileSystem files, boolean lacksLog, boolean lacksEngine, long leastCommit) {
   static final String ADVICE =
       "Put the missing files back, restore a backup, or build a new store from the rest with concord engine repair";
 
@@ -28,16 +31,25 @@ record StoreInventory(FileSystem files, boolean lacksLog, long leastCommit) {
             : files.exists(DiskSpace.RESERVE);
     var logStart = WalRescue.start(files, StoreLayout.LOG);
     boolean isTrimmed = logStart.orElse(0L) > 0;
+    boolean lacksEngine =
+        logStart.isEmpty() && files.list("").stream().noneMatch(EngineDirectory::isDirectory);
     return new StoreInventory(
-        files, wasOpened && logStart.isEmpty(), Math.max(history.leastCommit(), isTrimmed ? 1 : 0));
+        files,
+        wasOpened && logStart.isEmpty(),
+        lacksEngine,
+        Math.max(history.leastCommit(), isTrimmed ? 1 : 0));
   }
 
-  /// Throws a [CorruptionError] if the log is gone.
-  void requireLog() {
+  /// Throws a [CorruptionError] if the log is gone, or the engine of a store without a log.
+  void requireFiles() {
     if (lacksLog) {
       throw new CorruptionError(
           "the write-ahead log in %s is missing, and with it the latest commits of the store. %s"
               .formatted(files.describe(StoreLayout.LOG), ADVICE));
+    } else if (lacksEngine) {
+      throw new CorruptionError(
+          "the directory %s is missing, and with it the data of the store. Put it back, or restore a backup. If the store never had data, delete it"
+              .formatted(files.describe(StoreLayout.ENGINE)));
     }
   }
 

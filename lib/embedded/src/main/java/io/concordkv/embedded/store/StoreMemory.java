@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
 /// The demand for write buffers follows the rate of writes. That for the cache is twice its
 /// content, so a cache grows as long as others leave it room.
 ///
-/// Old readers hold flushed memtables. At their limit, new snapshots are refused, so that writes
-/// can continue. Cursors and transactions can exceed it; a quarter above it, writes are refused.
+/// Old readers hold flushed memtables, or old versions in an engine in memory. At their limit, new
+/// snapshots are refused, so that writes can continue. Cursors and transactions can exceed it; a
+/// quarter above it, writes are refused.
 ///
 /// Owned by the store's loop, except for [#mayRefuseSnapshots()].
 final class StoreMemory {
@@ -24,6 +25,9 @@ final class StoreMemory {
 
   /// The log has one such part of the write buffers, and the memtables have the others.
   private static final int BUFFER_PARTS = 4;
+
+  /// The readers of an engine in memory are measured again after this many bytes of old versions.
+  private static final int MEASURE_BYTES = 256 << 10;
 
   private final SharedMemory shared;
   private final SharedMemory.Share share;
@@ -37,8 +41,14 @@ final class StoreMemory {
   private long durableCommit;
   private volatile boolean left;
 
-  /// The memory of old readers that counts for this store, as of the last flush or second.
+  /// The memory of old readers that counts for this store, as of the last measurement.
   private volatile long readerBytes;
+
+  /// The size of the current data of an engine in memory, at the same time.
+  private volatile long residentBytes;
+
+  /// The engine's [EngineMemory#supersededBytes()] at the same time.
+  private long supersededBytes;
 
   StoreMemory(Env env, SharedMemory shared, long limitBytes, OpenEngine current) {
     this.shared = shared;
@@ -79,7 +89,8 @@ final class StoreMemory {
 
   /// A new view has replaced the previous one. After a flush, older views may hold its memtable.
   void published() {
-    if (durableCommit != current.durableCommit()) {
+    if (durableCommit != current.durableCommit()
+        || current.memory.supersededBytes() - supersededBytes >= MEASURE_BYTES) {
       durableCommit = current.durableCommit();
       resize();
     }
@@ -107,17 +118,24 @@ final class StoreMemory {
 
   /// Whether [#snapshotRejection] may return an error. Any thread may call it.
   boolean mayRefuseSnapshots() {
-    return readerBytes >= share.readerLimitBytes();
+    return readerBytes >= readerLimitBytes();
+  }
+
+  /// Readers get three eighths of the heap, so data in memory lowers their limit by that part of
+  /// its size.
+  private long readerLimitBytes() {
+    long limit = share.readerLimitBytes();
+    return Math.max(limit / 8, limit - residentBytes / 8 * 3);
   }
 
   /// The reason to refuse a new snapshot; null if there is none.
   @Nullable ConcordException snapshotRejection(ViewPublisher readers) {
-    return rejection("snapshots", share.readerLimitBytes(), readers);
+    return rejection("snapshots", readerLimitBytes(), readers);
   }
 
   /// The reason to refuse a write; null if there is none.
   @Nullable ConcordException writeRejection(ViewPublisher readers) {
-    long limit = share.readerLimitBytes();
+    long limit = readerLimitBytes();
     return rejection("writes", limit + limit / 4, readers);
   }
 
@@ -130,7 +148,7 @@ final class StoreMemory {
     }
     return new ConcordException(
         ErrorCode.MEMORY_LIMIT,
-        ("open snapshots, cursors and transactions hold %d bytes of old write buffers, and the"
+        ("open snapshots, cursors and transactions hold %d bytes of old data, and the"
                 + " limit for new %s is %d. The oldest is %s. Close old readers, or raise -Xmx")
             .formatted(readerBytes, what, limit, readers.oldestReader()));
   }
@@ -148,7 +166,10 @@ final class StoreMemory {
   }
 
   private void resize() {
-    readerBytes = shared.retain(share, current.memory.retainedBytes());
+    long retained = current.memory.retainedBytes();
+    readerBytes = shared.retain(share, retained);
+    residentBytes = Math.max(0, current.memory.residentBytes() - retained);
+    supersededBytes = current.memory.supersededBytes();
     current.memory.limit(share.bufferBytes() - logBytes(), share.cacheBytes());
   }
 

@@ -21,30 +21,33 @@ public final class OldReadersProgram {
 
   private OldReadersProgram() {}
 
-  /// @param arguments the directory and the engine
+  /// @param arguments the directory, the engine, and the megabytes of other data
   public static void main(String[] arguments) throws Exception {
     var options =
         Options.DEFAULT
             .withEngine(arguments[1])
             .withDurability(Durability.interval(Duration.ofSeconds(1)));
     try (var db = ConcordDb.open(Path.of(arguments[0]), options)) {
+      for (int i = Integer.parseInt(arguments[2]); i > 0; i--) {
+        write(db, "other" + i + "/");
+      }
       for (int round = 0; round < 3; round++) {
         keepUntilRefused(db, db::snapshot);
-        write(db);
+        write(db, "k");
         closeReaders();
       }
       keepUntilRefused(db, () -> db.prefix(Bytes.of("k")));
       closeReaders();
-      write(db);
+      write(db, "k");
       System.out.println("works again");
     }
   }
 
-  private static void write(ConcordDb db) {
+  private static void write(ConcordDb db, String prefix) {
     for (int first = 0; first < 1000; first += 100) {
       var batch = new WriteBatch();
       for (int i = first; i < first + 100; i++) {
-        batch.put(Bytes.of("k" + i), Bytes.wrap(new byte[1000]));
+        batch.put(Bytes.of(prefix + i), Bytes.of("v".repeat(1000)));
       }
       db.write(batch);
     }
@@ -53,7 +56,7 @@ public final class OldReadersProgram {
   private static void keepUntilRefused(ConcordDb db, Supplier<AutoCloseable> reader) {
     try {
       for (int i = 0; i < MAX_MEGABYTES; i++) {
-        write(db);
+        write(db, "k");
         READERS.add(reader.get());
       }
     } catch (ConcordException refused) {

@@ -288,6 +288,7 @@ final class SortedArray implements MemoryContent {
     }
     System.arraycopy(prefixes, old, allPrefixes, merged, first - old);
     System.arraycopy(references, old, allReferences, merged, first - old);
+    epochs.replaced(born, 16L * prefixes.length);
     prefixes = allPrefixes;
     references = allReferences;
     born = epochs.now();
@@ -326,6 +327,7 @@ final class SortedArray implements MemoryContent {
   }
 
   private void resize(int capacity) {
+    epochs.replaced(born, 16L * prefixes.length);
     prefixes = Arrays.copyOf(prefixes, capacity);
     references = Arrays.copyOf(references, capacity);
     born = epochs.now();

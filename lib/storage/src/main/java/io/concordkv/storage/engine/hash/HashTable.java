@@ -173,6 +173,7 @@ final class HashTable implements MemoryContent {
     for (var page : old) {
       if (page != before) {
         before = page;
+        epochs.replaced(page.born, page.bytes());
         long[] references = new long[page.size()];
         page.collect(references, 0);
         for (long reference : references) {
@@ -260,6 +261,7 @@ final class HashTable implements MemoryContent {
     if (page.born > epochs.newest()) {
       return page;
     }
+    epochs.replaced(page.born, page.bytes());
     var copy = page.copy(epochs.now());
     replace(page, hash, copy, copy);
     return copy;
@@ -268,6 +270,7 @@ final class HashTable implements MemoryContent {
   /// Replaces a page by two, the first in the lower half of its directory entries.
   private void replace(SlotPage old, long hash, SlotPage low, SlotPage high) {
     if (born <= epochs.newest()) {
+      epochs.replaced(born, 4L * directory.length);
       directory = directory.clone();
       born = epochs.now();
     }

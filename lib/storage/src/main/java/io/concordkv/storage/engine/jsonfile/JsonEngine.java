@@ -18,6 +18,7 @@ import io.concordkv.storage.engine.View;
 import io.concordkv.storage.engine.WriteAhead;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.storage.engine.bplustree.memory.MemoryTreeProvider;
+import io.concordkv.storage.engine.budget.VersionedEngine;
 import io.concordkv.storage.engine.memory.MemoryEngine;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -29,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A batch that would make the file larger than allowed is refused as one unit with
 /// [ErrorCode#NO_SPACE]. A batch that does not enlarge the file is always accepted.
-public final class JsonEngine implements Engine {
+public final class JsonEngine implements Engine, VersionedEngine {
   private static final int ORDER = 64;
 
   private final Env env;
@@ -226,6 +227,16 @@ public final class JsonEngine implements Engine {
   @Override
   public long count() {
     return pairs.count();
+  }
+
+  @Override
+  public long retainedBytes() {
+    return pairs.retainedBytes();
+  }
+
+  @Override
+  public long supersededBytes() {
+    return pairs.supersededBytes();
   }
 
   @Override

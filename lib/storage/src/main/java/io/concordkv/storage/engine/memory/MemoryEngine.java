@@ -14,6 +14,7 @@ import io.concordkv.storage.engine.Replacement;
 import io.concordkv.storage.engine.View;
 import io.concordkv.storage.engine.WriteAhead;
 import io.concordkv.storage.engine.WriteBatch;
+import io.concordkv.storage.engine.budget.VersionedEngine;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -21,7 +22,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// An engine in memory. It writes nothing to a disk, so both marks are always equal.
-public final class MemoryEngine implements Engine {
+public final class MemoryEngine implements Engine, VersionedEngine {
   private final Env env;
   private final Function<Epochs, MemoryContent> empty;
   private Epochs epochs = new Epochs();
@@ -180,6 +181,16 @@ public final class MemoryEngine implements Engine {
   @Override
   public long count() {
     return content.count();
+  }
+
+  @Override
+  public long retainedBytes() {
+    return epochs.retainedBytes();
+  }
+
+  @Override
+  public long supersededBytes() {
+    return epochs.supersededBytes();
   }
 
   @Override

@@ -274,7 +274,7 @@ public final class PairHeap {
       dead[segment] = null;
     }
     victim = segment == victim ? -1 : victim;
-    emptied.add(segment);
+    emptied.add(segment, segments[segment].length);
   }
 
   private void collect() {

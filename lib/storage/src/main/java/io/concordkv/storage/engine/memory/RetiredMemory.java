@@ -5,6 +5,9 @@ import java.util.Arrays;
 /// A queue of retired items, such as memory blocks. An item can be reused when no open epoch can
 /// access it any more.
 public final class RetiredMemory {
+  /// The memory of an item in this queue.
+  private static final int ITEM_BYTES = 2 * Long.BYTES;
+
   private final Epochs epochs;
   private long[] items = new long[16];
   private long[] numbers = new long[16];
@@ -15,8 +18,9 @@ public final class RetiredMemory {
     this.epochs = epochs;
   }
 
-  /// Retires `item`, which must not be negative.
-  public void add(long item) {
+  /// Retires `item`, which must not be negative, and stands for `bytes` of memory.
+  public void add(long item, long bytes) {
+    epochs.retired(bytes + ITEM_BYTES);
     if (size == items.length) {
       long[] moreItems = Arrays.copyOf(items, 2 * size);
       long[] moreNumbers = Arrays.copyOf(numbers, 2 * size);

@@ -101,7 +101,7 @@ final class RedBlackNodes {
     }
     int copy = makeLike(chunks, node);
     setLinks(copy, links(chunks, node));
-    deferred.add(node);
+    deferred.add(node, 4 * Long.BYTES);
     return copy;
   }
 

@@ -180,6 +180,7 @@ final class RedBlackTree implements MemoryContent {
   public void reclaim() {
     heap.reclaim(this::move);
     var old = nodes.chunks();
+    epochs.retired(nodes.bytes());
     nodes = new RedBlackNodes(epochs);
     root = copy(old, RedBlackNodes.black(root)) >>> 1;
     end = -1;

@@ -313,6 +313,8 @@ final class ArenaSkipList {
     heap.setIntRelease(node, NEWEST, version);
     if (replaces) {
       giveBackVersion(newest);
+    } else {
+      epochs.retired(versionSize(newest));
     }
     cut(version, Math.min(epochs.oldest(), epochs.now()));
     return value == null || heap.getInt(version, OLDER) != NOWHERE;
@@ -350,7 +352,11 @@ final class ArenaSkipList {
   }
 
   private void giveBackVersion(int version) {
-    heap.giveBack(version, VALUE + Math.max(0, heap.getInt(version, LENGTH)));
+    heap.giveBack(version, versionSize(version));
+  }
+
+  private int versionSize(int version) {
+    return VALUE + Math.max(0, heap.getInt(version, LENGTH));
   }
 
   /// Every fourth node gets one more level (xorshift; Marsaglia, 2003).

@@ -91,7 +91,7 @@ final class OffHeap {
 
   /// Frees a block that was allocated with `size` bytes.
   void giveBack(int block, int size) {
-    deferred.add((long) units(size) << 32 | (block & 0xFFFF_FFFFL));
+    deferred.add((long) units(size) << 32 | (block & 0xFFFF_FFFFL), size);
   }
 
   /// Moves blocks without readers to the free lists.

@@ -16,6 +16,9 @@ final class SkipListContent implements MemoryContent {
   /// The number of keys that a write cleans up in addition to the number of its own changes.
   private static final int TRIMS_PER_WRITE = 4;
 
+  /// The memory of a [Superseded], in addition to its key.
+  private static final int SUPERSEDED_BYTES = 72;
+
   private record Superseded(Bytes key, long number) {}
 
   private final Epochs epochs;
@@ -77,6 +80,7 @@ final class SkipListContent implements MemoryContent {
         copy.put(list.key(node), list.value(version));
       }
     }
+    epochs.retired(list.bytes());
     list = copy;
     superseded = new ArrayDeque<>();
   }
@@ -105,6 +109,7 @@ final class SkipListContent implements MemoryContent {
     changes++;
     if (list.put(key, value)) {
       superseded.addLast(new Superseded(key.detached(), epochs.now()));
+      epochs.retired(SUPERSEDED_BYTES + key.length());
     }
   }
 

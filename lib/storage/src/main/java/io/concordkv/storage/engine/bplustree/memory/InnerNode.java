@@ -155,6 +155,7 @@ final class InnerNode extends TreeNode {
         || common.length == KeyPrefix.common(separators[1], separators[size - 1]);
   }
 
+  @Override
   long bytes() {
     return 64 + 64L * children.length;
   }

@@ -279,6 +279,7 @@ final class LeafNode extends TreeNode {
     return capacity / GROUP;
   }
 
+  @Override
   long bytes() {
     return OBJECT_BYTES + 8L * slots.length;
   }

@@ -231,6 +231,7 @@ final class MemoryTree implements MemoryContent {
     if (page.born > epochs.newest()) {
       return page;
     }
+    epochs.replaced(page.born, page.bytes());
     var copy = page.copy(epochs.now());
     last = page == last ? (LeafNode) copy : last;
     return copy;

@@ -14,4 +14,7 @@ abstract sealed class TreeNode permits LeafNode, InnerNode {
 
   /// The number of pairs or children.
   abstract int size();
+
+  /// The approximate memory size.
+  abstract long bytes();
 }
