@@ -2,8 +2,8 @@ package io.concordkv.cli;
 
 import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.command.RootCommand;
+import io.concordkv.cli.config.CommandEnvironment;
 import io.concordkv.cli.config.ConfigException;
-import io.concordkv.cli.config.EncryptionSettings;
 import io.concordkv.cli.join.InitCommand;
 import io.concordkv.cli.local.ClusterCommand;
 import io.concordkv.cli.logging.LogProvider;
@@ -49,7 +49,7 @@ public final class Concord {
     }
     if (!List.of("server", "etcd").contains(words.isEmpty() ? "" : words.getFirst())) {
       try {
-        EncryptionSettings.use(System.getenv());
+        CommandEnvironment.use(System.getenv());
       } catch (ConfigException e) {
         System.err.println("Error: " + e.getMessage());
         System.exit(ExitCode.BAD_ARGUMENTS.number());

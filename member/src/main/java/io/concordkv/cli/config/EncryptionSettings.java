@@ -23,7 +23,7 @@ public final class EncryptionSettings {
   }
 
   /// Lets any other command read and write encrypted files if the environment names keys.
-  public static void use(Map<String, String> environment) {
+  static void use(Map<String, String> environment) {
     use(
         environment.getOrDefault(PREFIX + ServerSetting.ENCRYPTION_KEY_FILE.name(), ""),
         environment.getOrDefault(PREFIX + ServerSetting.ENCRYPTION_KEY_COMMAND.name(), ""));

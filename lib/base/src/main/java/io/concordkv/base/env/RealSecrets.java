@@ -6,12 +6,16 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /// Reads secrets from outside of the process. Messages contain no part of them.
 public final class RealSecrets {
   private static final int MAX_BYTES = 1 << 20;
   private static final int COMMAND_SECONDS = 30;
+
+  /// The wait for the end of the error output, which a daemon of the command may keep open.
+  private static final Duration LAST_ERRORS = Duration.ofSeconds(1);
 
   private RealSecrets() {}
 
@@ -31,17 +35,21 @@ public final class RealSecrets {
   }
 
   /// The output of `command`, which the shell `/bin/sh` runs within 30 seconds. Its error output
-  /// goes to that of this process. Messages do not contain the command, which may have a token in
-  /// it.
+  /// goes to that of this process. Neither that nor the messages contain the command, which may
+  /// have a token in it.
   public static String ofCommand(String command) {
     Process process = null;
     try {
       process =
           new ProcessBuilder("/bin/sh", "-c", withCallerFileLimit(command))
               .redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()))
-              .redirectError(ProcessBuilder.Redirect.INHERIT)
               .start();
       var running = process;
+      var errors =
+          Thread.ofPlatform()
+              .name("key-command")
+              .daemon()
+              .start(() -> showErrors(running, command));
       process
           .onExit()
           .orTimeout(COMMAND_SECONDS, TimeUnit.SECONDS)
@@ -52,6 +60,7 @@ public final class RealSecrets {
       var output = process.getInputStream().readNBytes(MAX_BYTES + 1);
       var text = text(output, "the output of the encryption key command");
       int exit = process.waitFor();
+      var _ = errors.join(LAST_ERRORS);
       if (exit != 0) {
         throw bad(
             "the encryption key command failed or took over "
@@ -70,6 +79,14 @@ public final class RealSecrets {
       if (process != null) {
         process.destroyForcibly();
       }
+    }
+  }
+
+  private static void showErrors(Process process, String command) {
+    try (var errors = process.errorReader(StandardCharsets.UTF_8)) {
+      new CommandRedaction(command).copy(errors, System.err);
+    } catch (IOException _) {
+      // The stream is closed when the command is killed, and the caller reports that.
     }
   }
 

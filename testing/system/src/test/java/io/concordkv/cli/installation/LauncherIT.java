@@ -56,6 +56,30 @@ final class LauncherIT {
         .contains("Format Version: " + newest.split(" ")[1]);
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"\"echo hunter2\"", "env 'echo hun'ter2", "set -x; ls --token=hunter2"})
+  void a_failing_key_command_shows_its_diagnostics_but_not_its_text(String command) {
+    var script = "echo \"$REASON\" >&2; " + command;
+    var ran =
+        run(
+            Map.of("CONCORD_ENCRYPTION_KEY_COMMAND", script, "REASON", "vault is sealed (503)"),
+            "concord",
+            "version");
+    assertThat(ran.err())
+        .contains("vault is sealed (503)", "the encryption key command failed")
+        .doesNotContain("hunter2");
+  }
+
+  @Test
+  void a_command_refuses_to_ignore_the_proxy_variables() {
+    var ran = run(Map.of("CONCORD_PROXY_FROM_ENV", "false"), "concord", "version");
+    assertThat(ran.exit()).isEqualTo(128);
+    assertThat(ran.err()).contains("CONCORD_PROXY_FROM_ENV (false) is not supported", "NO_PROXY");
+    var safe = run(Map.of("CONCORD_PROXY_FROM_ENV", "true"), "concord", "version");
+    assertThat(safe.exit()).isZero();
+    assertThat(safe.err()).isEmpty();
+  }
+
   @Test
   void concord_lists_its_commands() {
     var said = run(Map.of(), "concord", "--help");
