@@ -24,8 +24,10 @@ final class KeyspaceMessages {
 
   private KeyspaceMessages() {}
 
+  /// @param authenticates whether `default` has authentication
   /// @param leader the leader of a shard; 0: unknown
-  static Keyspace keyspace(ShardMap map, KeyspaceDescriptor keyspace, LongUnaryOperator leader) {
+  static Keyspace keyspace(
+      ShardMap map, KeyspaceDescriptor keyspace, boolean authenticates, LongUnaryOperator leader) {
     var settings = keyspace.settings();
     var message =
         Keyspace.newBuilder()
@@ -45,7 +47,7 @@ final class KeyspaceMessages {
     if (settings.rateLimit().reportOnly()) {
       message.getSettingsBuilder().setRateLimitReportOnly(true);
     }
-    if (keyspace.isTenant() || keyspace.isSharded()) {
+    if (authenticates && (keyspace.isTenant() || keyspace.isSharded())) {
       message.getSettingsBuilder().setClosed(true);
     }
     if (keyspace.isSharded()) {

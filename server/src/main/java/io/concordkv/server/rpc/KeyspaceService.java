@@ -108,6 +108,9 @@ final class KeyspaceService {
   private final KeyspaceMethods methods;
   private final AccessControl users;
 
+  /// Whether `default` has authentication. Written by the loop, read by any thread.
+  private volatile boolean authenticates;
+
   KeyspaceService(
       KeyspaceChanges keyspaces,
       ClusterPlacement placement,
@@ -119,6 +122,7 @@ final class KeyspaceService {
     this.keyspaces = keyspaces;
     this.placement = placement;
     this.hosted = hosted;
+    users.observe(enforced -> authenticates = enforced);
   }
 
   ServerServiceDefinition bind(ServiceBuilder service) {
@@ -276,7 +280,10 @@ final class KeyspaceService {
     if (routed != null && routed.isSharded()) {
       var routes =
           KeyspaceMessages.keyspace(
-              local, routed, shard -> hosted.leaderHint(ShardName.of(routed.name(), shard)));
+              local,
+              routed,
+              authenticates,
+              shard -> hosted.leaderHint(ShardName.of(routed.name(), shard)));
       call.answer(ListKeyspacesResponse.newBuilder().addKeyspaces(routes).build());
       return;
     }
@@ -310,7 +317,9 @@ final class KeyspaceService {
     for (var each : all) {
       var fewest = copies.getOrDefault(each.name(), ShardCopies.UNKNOWN);
       response.addKeyspaces(
-          KeyspaceMessages.keyspace(map, each, shard -> leaders.getOrDefault(shard, 0L)).toBuilder()
+          KeyspaceMessages.keyspace(
+                  map, each, authenticates, shard -> leaders.getOrDefault(shard, 0L))
+              .toBuilder()
               .mergeFrom(use.getOrDefault(each.name(), Keyspace.newBuilder()).build())
               .setCopies(fewest.present())
               .addAllCriticalDatacenters(placement.datacenters().critical(map, each))
@@ -335,7 +344,7 @@ final class KeyspaceService {
 
   private Keyspace message(ShardMap map, KeyspaceDescriptor keyspace) {
     var planned = placement.plannedCopies(map, keyspace);
-    return KeyspaceMessages.keyspace(map, keyspace, _ -> 0).toBuilder()
+    return KeyspaceMessages.keyspace(map, keyspace, authenticates, _ -> 0).toBuilder()
         .setCopies(planned.present())
         .addAllCriticalDatacenters(placement.datacenters().critical(map, keyspace))
         .setWantedCopies(planned.wanted())

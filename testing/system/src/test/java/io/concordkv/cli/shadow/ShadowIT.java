@@ -185,6 +185,27 @@ final class ShadowIT {
   }
 
   @Test
+  void a_keyspace_without_users_is_closed_to_a_switch_only_while_default_has_authentication() {
+    target.ok("keyspace create team");
+    target.ok("user add root:pw");
+    assertThat(target.ok("keyspace describe team")).contains("\"Closed\" : false");
+    assertThat(target.ok("keyspace describe team -w json")).doesNotContain("closed");
+    target.ok("auth enable");
+    assertThat(target.ok("keyspace describe team --user=root:pw")).contains("\"Closed\" : true");
+
+    var root = " --keyspace=team --user=root:pw";
+    try (var _ = follower(root)) {
+      var _ =
+          Eventually.until(
+              () -> target.run("shadow status" + root).out(),
+              text -> text.contains("State: following"));
+      assertThat(target.run("shadow switch --yes --wait=0s" + root).err())
+          .contains("admits only the cluster's root", "--root-password");
+      etcd.ok("put unfenced 1");
+    }
+  }
+
+  @Test
   void the_switch_warns_that_a_keyspace_with_its_own_users_may_deny_clients() {
     target.ok("user add root:pw");
     target.ok("auth enable");
