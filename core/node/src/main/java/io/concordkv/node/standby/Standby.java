@@ -4,6 +4,7 @@ import io.concordkv.node.api.Reply;
 import io.concordkv.node.copy.ClusterLink;
 import io.concordkv.node.journal.PairRole;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -92,7 +93,7 @@ public interface Standby {
 
   /// As [#detach(Set, Reply)], without an override.
   default void detach(Reply<StandbyStatus> reply) {
-    detach(Set.of(), reply);
+    detach(EnumSet.noneOf(Consent.class), reply);
   }
 
   /// On a fenced cluster: the changes that the failover has lost, at most `limit` and 1,000.
