@@ -127,7 +127,12 @@ function DetachDialog({ status, onClose }: PairProps) {
       danger
       confirmName={status.peer || "detach"}
       keyspace={DEFAULT_KEYSPACE}
-      command={["standby", "detach", ...(stopped ? ["--standby-is-stopped"] : []), ...(both ? ["--both-writable"] : [])]}
+      command={[
+        "standby",
+        "detach",
+        ...(stopped ? ["--standby-is-stopped"] : []),
+        ...(both ? ["--both-writable"] : []),
+      ]}
       run={() => call("Standby/Detach", { standby_is_stopped: stopped, both_writable: both }, patiently(status))}
       done="Replication has ended"
       onClose={onClose}
