@@ -6,6 +6,7 @@ import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.Workers.Lane;
 import io.concordkv.mvcc.store.MvccStore.KeyspaceHash;
 import io.concordkv.node.Node;
+import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.maintenance.NodeSnapshots;
 import io.concordkv.sim.cluster.SimCluster;
@@ -268,8 +269,10 @@ public final class SnapshotOperator {
     boolean right =
         switch (why.code()) {
           case NOT_SUPPORTED_FOR_WITNESS -> save.node.witness();
+          // A save waits among the linearizable reads, whose queue can be short.
           case TOO_MANY_REQUESTS ->
-              saves.stream().anyMatch(each -> each != save && each.node == save.node);
+              swarm.config().maxPending() < NodeConfig.DEFAULT.maxPending()
+                  || saves.stream().anyMatch(each -> each != save && each.node == save.node);
           case UNHEALTHY, STOPPED -> true;
           // Faults can keep a member from its quorum, or a transaction from its end.
           case SNAPSHOT_FAILED ->
