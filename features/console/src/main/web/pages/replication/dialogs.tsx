@@ -141,7 +141,7 @@ function DetachDialog({ status, onClose }: PairProps) {
       {status.role === "PRIMARY" && status.fence_millis > 0n && (
         <Checkbox label="I have stopped all members of the standby" checked={stopped} onChange={setStopped} />
       )}
-      {status.role !== "PRIMARY" && status.peer !== "" && (
+      {status.role !== "PRIMARY" && (
         <Checkbox label="Let both clusters accept writes" checked={both} onChange={setBoth} />
       )}
     </ActionDialog>

@@ -184,8 +184,11 @@ public final class CommandRunner {
     return unknown
         .idempotencyKey()
         .map(key ->
-            ". Or ask again within 10 minutes: repeat the command with %s=%s"
-                .formatted(IdempotencyOption.NAME, key))
+            ". Or ask again%s: repeat the command with %s=%s"
+                .formatted(
+                    key.startsWith("concord.") ? " within 10 minutes" : "",
+                    IdempotencyOption.NAME,
+                    key))
         .orElse("");
   }
 

@@ -244,9 +244,11 @@ public final class HostedShard implements EtcdStore {
     loop.post(() -> context.headers().answer(reply, status()));
   }
 
-  /// The size of the keys and leases, with their history if there is a quota. On the loop.
-  public long keyBytes() {
-    return parts.maintenance.quota().keyBytes();
+  /// The size of the keys, leases and archived results, with the history if there is a quota. On
+  /// the loop.
+  public long storedBytes() {
+    return parts.maintenance.quota().keyBytes()
+        + stateMachine().transactions().results().archive().bytes();
   }
 
   /// The time for which this replica is certain to have all idempotency keys. On the loop.

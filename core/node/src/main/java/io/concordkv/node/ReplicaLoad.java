@@ -53,7 +53,7 @@ public final class ReplicaLoad {
         shard.id(),
         status.hardState().term(),
         status.role() == Role.LEADER,
-        shard.keyBytes(),
+        shard.storedBytes(),
         status.applied(),
         commits,
         new ArrayList<>(voters),

@@ -15,6 +15,7 @@ import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.TestNodes.One;
 import io.concordkv.node.api.Header;
+import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.KeyspaceDescriptor.HashInput;
@@ -51,7 +52,7 @@ import org.junit.jupiter.api.Test;
 final class KeyspacesTest {
   private static final List<String> NAMES = List.of("n0", "n1", "n2");
 
-  private final TestNodes nodes = TestNodes.found(3, NodeConfig.DEFAULT);
+  private TestNodes nodes = TestNodes.found(3, NodeConfig.DEFAULT);
 
   /// Sends a change of the keyspaces and waits for the new map; throws a refusal.
   private ShardMap change(Consumer<Reply<ShardMap>> request) {
@@ -463,6 +464,11 @@ final class KeyspacesTest {
 
   @Test
   void a_member_without_an_answer_prevents_the_first_sharded_keyspace() {
+    // A finalized cluster needs no answers.
+    var rules = new MemberRules(true, 1, 0, MemberRules.REPLACE_AFTER, null, 0, false);
+    nodes = TestNodes.of(3, NodeConfig.builder().members(rules).build());
+    List.of("n0", "n1", "n2").forEach(nodes::startUpgraded);
+    nodes.settle();
     create(nodes.one("n0"), "a");
     nodes.kill("n2");
     // An earlier answer counts for two seconds.

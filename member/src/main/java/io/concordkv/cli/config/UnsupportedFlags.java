@@ -117,7 +117,7 @@ final class UnsupportedFlags {
           new Fixed(
               true,
               "an unused or restored cluster always waits for its --peer-cluster",
-              "start both new clusters, or run `concord standby detach`"),
+              "start both new clusters, or run `concord standby detach --both-writable`"),
           "tls-provider-fallback",
           new Fixed(
               false,

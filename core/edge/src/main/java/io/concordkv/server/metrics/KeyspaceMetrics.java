@@ -35,7 +35,7 @@ final class KeyspaceMetrics {
 
     void add(HostedShard shard) {
       var state = shard.stateMachine();
-      long bytes = shard.keyBytes();
+      long bytes = shard.storedBytes();
       usedBytes += bytes;
       quotaBytes += (double) shard.quotaBytes();
       if (shard.quotaBytes() > 0) {

@@ -24,7 +24,7 @@ final class NewClusterHold {
   private static final Duration PERIOD = Duration.ofMillis(500);
   private static final Duration AFTER_REFUSAL = Duration.ofSeconds(5);
   private static final String OR_ALONE =
-      ". To serve alone instead, run `concord standby detach` here";
+      ". To accept writes here regardless, run `concord standby detach --both-writable`";
 
   private final CopyContext context;
   private final PeerWatch watch;
@@ -196,7 +196,7 @@ final class NewClusterHold {
                 partner,
                 follows ? "`concord standby failover` there, and then " : "",
                 follow(partner))
-        + ". To accept writes here regardless, run `concord standby detach --both-writable`";
+        + OR_ALONE;
   }
 
   void sweep(boolean leads) {

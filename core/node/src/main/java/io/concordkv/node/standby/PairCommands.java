@@ -264,7 +264,7 @@ final class PairCommands {
     boolean standbyIsStopped = consents.contains(Consent.STANDBY_IS_STOPPED);
     boolean bothWritable = consents.contains(Consent.BOTH_WRITABLE);
     if (!hold.reason().isEmpty()) {
-      require(bothWritable || hold.partner().isEmpty(), hold.reason());
+      require(bothWritable, hold.reason());
       // Clients refuse a lower generation than they have seen.
       var alone = PairState.of(PairRole.ALONE, 0, Math.max(1, hold.generation()), "", 0, 0);
       context.update(
@@ -327,7 +327,7 @@ final class PairCommands {
                 mayServe.accept("the cluster at its address is not paired with this one");
               } else if (facts.names(context)) {
                 refuse.accept(
-                    "is alive. Use `concord standby switchover`, or run `concord standby detach` there first");
+                    "is alive. Use `concord standby switchover`, or take this cluster out of the load balancer, and run `concord standby detach` there first");
               } else {
                 next.run();
               }

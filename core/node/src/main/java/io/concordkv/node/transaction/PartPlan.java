@@ -130,7 +130,8 @@ record PartPlan(List<TransactionPart> parts, List<Origin> origins) {
       throw new ConcordException(ErrorCode.KEYSPACE_CLOSING);
     }
     if (!alone && !keyspace.settings().transactions()) {
-      throw new ConcordException(ErrorCode.KEYSPACE_WITHOUT_TRANSACTIONS);
+      var code = ErrorCode.KEYSPACE_WITHOUT_TRANSACTIONS;
+      throw new ConcordException(code, code.message() + ": " + keyspace.name());
     }
     return keyspace.isSharded()
         ? ShardPart.divide(part, routers.of(map, keyspace))

@@ -155,6 +155,7 @@ final class ArchivedResultsTest {
     IntStream.range(0, 1000).forEach(i -> send("w" + i, nothing));
     archive(shard());
     assertThat(send("b", put("k", "2"))).isEqualTo(ErrorCode.NO_SPACE);
+    assertThat(shard().storedBytes()).as("the size in reports").isGreaterThan(20_000);
     assertThat(send("a", put("k", "1"))).isEqualTo(response);
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.base.ByteWriter;
+import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.protocol.FrameKind;
@@ -46,7 +47,8 @@ final class TransactionFramesTest {
           new AttemptResult.Again(),
           new AttemptResult.Unknown(),
           new AttemptResult.Added(-5),
-          new AttemptResult.Interrupted());
+          new AttemptResult.Interrupted(),
+          new AttemptResult.Repeated(Bytes.of("7")));
 
   private static final List<LockAnswer> LOCKS =
       List.of(

@@ -106,7 +106,7 @@ final class ReplicaStore implements SeriesStore {
   Space space() {
     return inspect(() ->
         new Space(
-            shard.keyBytes() + shard.stateMachine().auth().bytes(),
+            shard.storedBytes() + shard.stateMachine().auth().bytes(),
             shard.quotaBytes() > 0 ? shard.quotaBytes() : Long.MAX_VALUE,
             shard.stateMachine().notices().alarms().stream()
                 .filter(each -> each.type() == Alarm.NO_SPACE)

@@ -72,7 +72,8 @@ final class RestoredSiteTest {
       assertThatThrownBy(() -> sites.put(north, "default", "stray"))
           .hasMessageContainingAll("was restored", "does not respond", "standby detach");
     }
-    sites.detach(north);
+    assertThatThrownBy(() -> sites.detach(north)).hasMessageContaining("--both-writable");
+    sites.detach(north, Consent.BOTH_WRITABLE);
     assertThat(sites.keys(north, "default")).containsExactly("k");
     assertThat(TwoSites.ids(north).upgraded()).isFalse();
   }
@@ -125,7 +126,8 @@ final class RestoredSiteTest {
     var plan = new RestoreSink.Plan("backup", RestoreSink.Scope.EMPTY_CLUSTER, true, 0);
     var sink = new ClusterSink(north.envs().getFirst(), link, plan);
     assertThatThrownBy(() -> sites.call(sink::open)).hasMessageContaining("standby detach");
-    sites.detach(north);
+    assertThatThrownBy(() -> sites.detach(north)).hasMessageContaining("--both-writable");
+    sites.detach(north, Consent.BOTH_WRITABLE);
     sites.call(sink::open);
   }
 }

@@ -124,6 +124,7 @@ class ShadowCopyTest {
     sites.put(east, keyspace, "saved");
     enter(keyspace, ShadowMode.CLOSED);
     sites.pass(3);
+    sites.detach(west, Standby.Consent.BOTH_WRITABLE);
     var sink = stage();
     var ended = new ArrayList<Boolean>();
     var accepted = new ArrayList<Boolean>();

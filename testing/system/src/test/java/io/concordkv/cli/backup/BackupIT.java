@@ -39,14 +39,14 @@ final class BackupIT {
       old.ok("put leased 1 --lease", lease);
       old.client.kv().put("large", "x".repeat(1_500_000));
       old.ok("keyspace create team --quota-bytes=123456789");
-      old.ok("keyspace create orders --shards=3");
-      old.ok("--keyspace=orders put o 1");
       for (var line : List.of("put k 1", "put k 2", "user add root:secret")) {
         old.ok("--keyspace=team " + line);
       }
       assertThat(old.ok("doctor")).contains("The cluster has no backup");
       assertThat(old.refused("backup save", repository)).contains("--yes");
       assertThat(repository).doesNotExist();
+      old.ok("keyspace create orders --shards=3");
+      old.ok("--keyspace=orders put o 1");
       old.ok("keyspace alter team --rate-limit=5000");
       assertThat(old.ok("backup save --yes", repository)).contains("3 keyspaces");
       assertThat(old.ok("doctor")).doesNotContain("backup");

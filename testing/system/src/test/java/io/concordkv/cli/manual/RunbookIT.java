@@ -291,7 +291,7 @@ final class RunbookIT {
         var west = cluster("west", 1).withUsers();
         var runbook = new Runbook("Lost site", west)) {
       startPaired(east, "west", west);
-      east.ok("standby detach --yes");
+      east.ok("standby detach --both-writable --yes");
       east.ok("user add root:" + TestCluster.PASSWORD);
       east.ok("auth enable");
       fill(east);

@@ -165,11 +165,15 @@ final class DataChecks {
   }
 
   private static String usage(ShardDescription shard) {
-    return "%s stores %s%s."
+    return "%s stores %s%s.%s"
         .formatted(
             shard.getSharded() ? "Its shard " + shard.getId() : "It",
             size(shard.getUsedBytes()),
-            shard.getQuotaBytes() == 0 ? "" : " of " + size(shard.getQuotaBytes()));
+            shard.getQuotaBytes() == 0 ? "" : " of " + size(shard.getQuotaBytes()),
+            shard.getResultBytes() == 0
+                ? ""
+                : " Results of idempotency keys take %s of that. No deletion frees them: they expire after the keyspace's --idempotency-retention."
+                    .formatted(size(shard.getResultBytes())));
   }
 
   /// Names no revision, because the operator deletes keys after the diagnosis.

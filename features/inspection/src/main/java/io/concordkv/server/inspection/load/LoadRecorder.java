@@ -213,7 +213,7 @@ public final class LoadRecorder implements ServerFeature {
         view.shards().put(shard.id(), facts);
         var store = shard.stateMachine().store();
         sample
-            .setUsedBytes(sample.getUsedBytes() + shard.keyBytes())
+            .setUsedBytes(sample.getUsedBytes() + shard.storedBytes())
             .setKeys(sample.getKeys() + store.count(ALL_KEYS))
             .setWatchers(sample.getWatchers() + shard.stateMachine().watches().watchers())
             .setLeaders(sample.getLeaders() + (facts.leader() == node.id() ? 1 : 0));
