@@ -370,6 +370,10 @@ class ClusterDiagnosisTest {
     three.shard(2, shard -> shard.setCompactRevision(7));
     assertThat(only(three, "alarm-nospace", SERIOUS).getCommand())
         .startsWith("concord keyspace compact a && ");
+    assertThat(only(three, "alarm-nospace", SERIOUS).getCause()).doesNotContain("idempotency");
+    three.shard(2, shard -> shard.setResultBytes(700));
+    assertThat(only(three, "alarm-nospace", SERIOUS).getCause())
+        .contains("Results of idempotency keys take 700 B");
   }
 
   @Test
