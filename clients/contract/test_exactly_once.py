@@ -382,6 +382,6 @@ def test_a_key_hides_no_error_of_the_login_or_the_keyspace(do, server, name, cau
 @pytest.mark.parametrize("failure", ["RESPONSE_LOST", "ANSWER_LEFT_OUT", "OUTCOME_FORGOTTEN"])
 def test_an_error_advises_no_repetition_that_cannot_succeed(do, server, stop_later, name, failure):
     member = stop_later(PassingMember(server.endpoint))
-    member.on_request = lambda method, call: method.endswith("/Put") and reject(call, "UNKNOWN", failure)
+    member.on_response = lambda method, _, call: method.endswith("/Put") and reject(call, "UNKNOWN", failure)
     error = do.failure("put", do.open(member.endpoint), name, 1)
     assert (error.kind, error.code, "retry" in error.message) == ("unknown", failure, False), error

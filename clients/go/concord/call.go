@@ -497,11 +497,12 @@ func judge(r request, t *trace, err error) verdict {
 	case answered && refusal(err) && (r.change || code != codes.Unavailable):
 		return refused
 	case !t.sent.Load():
-		// Other codes are failures of this process, such as an invalid message.
 		if code == codes.Unavailable || code == codes.Canceled || code == codes.DeadlineExceeded {
 			return moveOn
+		} else if answered && r.change { // a status can overtake the request
+			return unclear
 		}
-		return refused
+		return refused // a failure of this process, such as an invalid message
 	// A brief attempt has a limit of its own, and the headers of a stream come before its answer.
 	case r.repeatable && (!answered || code == codes.Unavailable || r.brief && code == codes.DeadlineExceeded):
 		return repeat
