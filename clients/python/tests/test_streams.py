@@ -16,7 +16,7 @@ from servers import PATIENCE
 
 from concordkv import AsyncClient, Tls, prefix
 from concordkv._watch import MAX_UNREAD_BYTES
-from concordkv.proto.etcd import rpc, rpc_pb2
+from concordkv.proto.etcd import rpc_pb2
 
 
 async def until(condition: Callable[[], object]) -> None:
@@ -125,9 +125,7 @@ async def test_watches_stay_on_the_stream_of_an_earlier_login(secure: str, tls: 
         AsyncClient(secure, tls=tls, user="app", password="secret", timeout=PATIENCE) as client,
         client.watch("login") as older,
     ):
-        await client.call(
-            rpc.Auth.UserChangePassword, rpc_pb2.AuthUserChangePasswordRequest(name="app", password="secret")
-        )
+        client._calls._own[0].token = "expired.1"  # a new password would also end the stream
         await client.get("login")
         call = older._receiver._call
         async with client.watch("login") as newer:
