@@ -25,7 +25,6 @@ import io.concordkv.node.transaction.TransactionFrames.Revisions;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
 import io.concordkv.txn.AttemptResult;
-import io.concordkv.txn.DeadlockRule;
 import io.concordkv.txn.LockAnswer;
 import io.concordkv.txn.Priority;
 import io.concordkv.txn.ReadBarrier;
@@ -75,32 +74,6 @@ public final class TransactionDriver implements Transactions {
 
   private @Nullable Timer timer;
   private boolean closed;
-
-  /// @deprecated use the constructor with [LeaderRules]
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public TransactionDriver(
-      Env env,
-      long self,
-      Supplier<ShardMap> map,
-      LongFunction<@Nullable LocalShard> shards,
-      Transport transport,
-      DeadlockRule deadlocks) {
-    this(env, self, map, shards, transport, new LeaderRules(0, 0, deadlocks));
-  }
-
-  /// @deprecated use the constructor with [FeatureLevels]; without them, adds are rejected
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public TransactionDriver(
-      Env env,
-      long self,
-      Supplier<ShardMap> map,
-      LongFunction<@Nullable LocalShard> shards,
-      Transport transport,
-      LeaderRules rules) {
-    this(env, self, map, shards, transport, rules, null);
-  }
 
   /// @param self the id of this node
   /// @param map returns the latest known shard map
