@@ -171,16 +171,34 @@ public sealed interface Command {
   ///   too, so that no earlier attempt can commit later
   /// @param abort whether a participant has refused its part. The transaction fails, and its
   ///   outcome is stored
+  /// @param keptApart whether the outcome is stored among those of resent commits, where other
+  ///   commits cannot displace it
   record Decide(
       TransactionId transaction,
       List<Long> participants,
       Bytes idempotencyKey,
       boolean resent,
       boolean abort,
-      Operation.GuardedCommit part)
+      Operation.GuardedCommit part,
+      boolean keptApart)
       implements TransactionStep {
     public Decide {
       participants = List.copyOf(participants);
+    }
+
+    /// A decision whose outcome is stored among those of first requests.
+    public Decide(
+        TransactionId transaction,
+        List<Long> participants,
+        Bytes idempotencyKey,
+        boolean resent,
+        boolean abort,
+        Operation.GuardedCommit part) {
+      this(transaction, participants, idempotencyKey, resent, abort, part, false);
+    }
+
+    public Decide withPart(Operation.GuardedCommit other) {
+      return new Decide(transaction, participants, idempotencyKey, resent, abort, other, keptApart);
     }
   }
 

@@ -84,7 +84,9 @@ public enum CommandKind {
   /// As [#RATE_LIMITED_SHARD_MAP], with the time for which a keyspace keeps idempotency keys.
   RETAINING_SHARD_MAP(86, ClusterFeature.RESULT_ARCHIVE),
   /// As [#KEYED_DECIDE], with the result of a block.
-  RESULT_DECIDE(87, ClusterFeature.RESULT_ARCHIVE);
+  RESULT_DECIDE(87, ClusterFeature.RESULT_ARCHIVE),
+  /// As [#RESULT_DECIDE], for a resent commit whose outcome is kept apart.
+  RESENT_DECIDE(88, ClusterFeature.RESENT_OUTCOMES);
 
   private static final @Nullable CommandKind[] BY_NUMBER = new CommandKind[256];
 
@@ -117,6 +119,7 @@ public enum CommandKind {
       case Command.Purge _ -> PURGE;
       case Command.Reclaim _ -> RECLAIM;
       case Command.Prepare step -> of(step.part(), PREPARE, ADDING_PREPARE, EXPIRING_PREPARE);
+      case Command.Decide step when step.keptApart() -> RESENT_DECIDE;
       case Command.Decide step when CommitKey.hasResult(step.idempotencyKey()) -> RESULT_DECIDE;
       case Command.Decide step when CommitKey.isExtended(step.idempotencyKey()) -> KEYED_DECIDE;
       case Command.Decide step -> of(step.part(), DECIDE, ADDING_DECIDE, EXPIRING_DECIDE);
@@ -158,7 +161,8 @@ public enum CommandKind {
   boolean isTransactionStep() {
     return (number >= PREPARE.number && number <= FORGET.number)
         || (number >= ADDING_PREPARE.number && number <= KEYED_DECIDE.number)
-        || this == RESULT_DECIDE;
+        || this == RESULT_DECIDE
+        || this == RESENT_DECIDE;
   }
 
   boolean isAboutMembers() {
@@ -201,7 +205,8 @@ public enum CommandKind {
       case FILL_HALF -> SplitCommand.Fill.read(in);
       case PREPARE, ADDING_PREPARE, EXPIRING_PREPARE -> TransactionCodec.readPrepare(in);
       case DECIDE, ADDING_DECIDE, EXPIRING_DECIDE, KEYED_DECIDE, RESULT_DECIDE ->
-          TransactionCodec.readDecide(in);
+          TransactionCodec.readDecide(in, false);
+      case RESENT_DECIDE -> TransactionCodec.readDecide(in, true);
       case RESOLVE -> TransactionCodec.readResolve(in);
       case FORGET -> TransactionCodec.readForget(in);
       case JOURNAL -> JournalCommand.read(in);

@@ -96,7 +96,7 @@ public final class TransactionCodec {
     return new Command.Prepare(readId(in), readRank(in), readPart(in));
   }
 
-  static Command.Decide readDecide(ByteReader in) {
+  static Command.Decide readDecide(ByteReader in, boolean keptApart) {
     var transaction = readId(in);
     int flags = in.u8();
     if (flags > (RESENT | ABORT)) {
@@ -113,7 +113,8 @@ public final class TransactionCodec {
         idempotencyKey,
         (flags & RESENT) != 0,
         (flags & ABORT) != 0,
-        readPart(in));
+        readPart(in),
+        keptApart);
   }
 
   static Command.Resolve readResolve(ByteReader in) {

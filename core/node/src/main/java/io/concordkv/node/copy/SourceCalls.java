@@ -231,8 +231,10 @@ public final class SourceCalls {
     var tables = context.shards().cluster().tables();
     // From the finalization on, any record and any base can have idempotency keys.
     var least = tables.hasFinalizedKeys() ? ClusterFeature.KEYED_WRITES : ClusterFeature.JOURNALS;
-    var archive = ClusterFeature.RESULT_ARCHIVE;
-    var feature = tables.contentFeature().max(tables.uses(archive) ? archive : least);
+    for (var later : List.of(ClusterFeature.RESULT_ARCHIVE, ClusterFeature.RESENT_OUTCOMES)) {
+      least = tables.uses(later) ? later : least;
+    }
+    var feature = tables.contentFeature().max(least);
     return new ClusterCatalog(
         context.clusterId(), map.version(), feature.level(), encodedKeyspaces);
   }

@@ -190,12 +190,12 @@ public final class StoredTransactions implements TransactionState {
 
   /// Whether the commit with this key took effect; null: unknown.
   public @Nullable Boolean outcome(Bytes idempotencyKey) {
-    return tables.outcome(idempotencyKey);
+    return tables.outcomes.find(idempotencyKey);
   }
 
   /// The result of the single add with this key; null: unknown.
   public @Nullable Long sum(Bytes idempotencyKey) {
-    var sum = tables.outcomes().sum(idempotencyKey);
+    var sum = tables.outcomes.sum(idempotencyKey);
     var claim = sum == null ? CommitKey.of(idempotencyKey).claim() : null;
     var earlier = claim == null ? null : tables.results.find(claim.id());
     return earlier == null || earlier.details().length() != Long.BYTES
@@ -214,8 +214,12 @@ public final class StoredTransactions implements TransactionState {
 
   /// Whether another request has used this key.
   public boolean isReused(Bytes idempotencyKey) {
-    var key = CommitKey.of(idempotencyKey);
-    return tables.outcomes().isOfOther(key.request(), key.fingerprint());
+    return tables.outcomes.isReused(CommitKey.of(idempotencyKey));
+  }
+
+  /// The outcomes of commits. A snapshot or a base replaces this object.
+  public StoredOutcomes outcomes() {
+    return tables.outcomes;
   }
 
   /// The results of keyed writes. A snapshot or a base replaces this object.
@@ -225,17 +229,17 @@ public final class StoredTransactions implements TransactionState {
 
   /// Whether the shard may have dropped idempotency keys before their expiry, or soon will.
   public boolean dropsOutcomes() {
-    return tables.outcomes().size() > OutcomeWindow.NEARLY_FULL;
+    return tables.outcomes.ofFirstRequests.size() > OutcomeWindow.NEARLY_FULL;
   }
 
   /// The minimum age of the dropped idempotency keys. Requires [#dropsOutcomes].
   public long outcomeWindowNanos(long nowNanos) {
-    return window.nanos(tables.outcomes(), nowNanos);
+    return window.nanos(tables.outcomes.ofFirstRequests, nowNanos);
   }
 
   /// Notes the age of the idempotency keys. Call it several times a second, on every replica.
   public void sampleOutcomes(long nowNanos) {
-    window.sample(tables.outcomes(), appliedIndex(), nowNanos);
+    window.sample(tables.outcomes.ofFirstRequests, appliedIndex(), nowNanos);
   }
 
   /// Whether any key is locked.
@@ -328,7 +332,7 @@ public final class StoredTransactions implements TransactionState {
 
   /// The result of an earlier request with this key; null: there was none.
   private @Nullable StepResult known(Bytes idempotencyKey) {
-    var outcome = tables.outcome(idempotencyKey);
+    var outcome = tables.outcomes.find(idempotencyKey);
     if (outcome == null) {
       return null;
     } else if (isReused(idempotencyKey)) {
@@ -397,7 +401,7 @@ public final class StoredTransactions implements TransactionState {
       }
       case Command.Forget(var transactions, var keysUpTo) -> {
         transactions.forEach(transaction -> tables.removeRecord(transaction, batch));
-        tables.removeOutcomes(keysUpTo, batch);
+        tables.outcomes.removeUpTo(keysUpTo, batch);
         yield unchanged(done());
       }
       default -> throw new InvariantError("the command is no step of a transaction");
@@ -434,21 +438,18 @@ public final class StoredTransactions implements TransactionState {
           mayBeSingleAdd(decide) && part.success().getFirst() instanceof Operation.Put put
               ? Addition.parse(put.value())
               : null;
-      tables.addOutcome(key, index, true, sum, batch);
+      tables.outcomes.add(key, decide.keptApart(), index, true, sum, batch);
       addClaim(CommitKey.of(key), index, sum, batch);
       if (!decide.participants().isEmpty()) {
         tables.addRecord(decide.transaction(), decide.participants(), batch);
       }
-      return write(part, loaded, batch)
-          .as(
-              new Command.Decide(
-                  decide.transaction(), decide.participants(), key, decide.resent(), false, part));
+      return write(part, loaded, batch).as(decide.withPart(part));
     }
     boolean failed = result instanceof StepResult.Failed || result instanceof StepResult.Refused;
     // An abort with a chosen key has only looked that key up.
     boolean excludes = decide.resent() || (decide.abort() && CommitKey.of(key).claim() == null);
-    if (failed && excludes && tables.outcome(key) == null) {
-      tables.addOutcome(key, index, false, null, batch);
+    if (failed && excludes && tables.outcomes.find(key) == null) {
+      tables.outcomes.add(key, decide.keptApart(), index, false, null, batch);
     }
     return unchanged(result);
   }
@@ -567,6 +568,6 @@ public final class StoredTransactions implements TransactionState {
 
   @Override
   public boolean hasOutcomes() {
-    return tables.hasOutcomes();
+    return !tables.outcomes.isEmpty();
   }
 }

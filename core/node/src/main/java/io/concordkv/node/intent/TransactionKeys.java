@@ -69,7 +69,9 @@ public final class TransactionKeys {
   /// their local index.
   public static Bytes imported(Bytes key, Bytes value, long index) {
     return OUTCOMES.contains(key)
-        ? withSum(outcome(index).plus(value.slice(0, CommitOutcomes.KEY_BYTES)), sum(key))
+        ? withSum(
+            outcome(isOfResend(key), index).plus(value.slice(0, CommitOutcomes.KEY_BYTES)),
+            sum(key))
         : key;
   }
 
@@ -184,8 +186,13 @@ public final class TransactionKeys {
   }
 
   /// @param index the log index of the decision
-  static Bytes outcome(long index) {
-    return key(OUTCOME).u64(index).finish();
+  static Bytes outcome(boolean resend, long index) {
+    return new ByteWriter(32).u8(OUTCOME).u32(resend ? 1 : 0).u64(index).finish();
+  }
+
+  /// Whether an outcome is in the table of resent commits.
+  static boolean isOfResend(Bytes outcome) {
+    return outcome.at(PREFIX_BYTES - 1) != 0;
   }
 
   static long outcomeIndex(Bytes key) {
@@ -193,8 +200,8 @@ public final class TransactionKeys {
   }
 
   /// The outcomes of the decisions up to `index`.
-  static KeyRange outcomesUpTo(long index) {
-    return new KeyRange(outcome(0), outcome(index + 1));
+  static KeyRange outcomesUpTo(boolean resends, long index) {
+    return new KeyRange(outcome(resends, 0), outcome(resends, index + 1));
   }
 
   static Bytes encode(CommitKey key, boolean committed) {

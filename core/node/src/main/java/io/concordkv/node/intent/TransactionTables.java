@@ -2,7 +2,6 @@ package io.concordkv.node.intent;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.mvcc.Mutation;
-import io.concordkv.node.command.CommitKey;
 import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.View;
 import io.concordkv.storage.engine.WriteBatch;
@@ -34,7 +33,7 @@ final class TransactionTables {
   /// The ids of the [KeptRecords], which `records` does not have.
   private final TreeSet<TransactionId> kept = new TreeSet<>(ORDER);
 
-  private final CommitOutcomes outcomes = new CommitOutcomes();
+  final StoredOutcomes outcomes = new StoredOutcomes();
   final WriteResults results = new WriteResults();
   private final IntentLocks locks;
   private long intentBytes;
@@ -64,14 +63,7 @@ final class TransactionTables {
     } else if (TransactionKeys.RECORDS.contains(key)) {
       add(TransactionKeys.transaction(key), TransactionKeys.decodeParticipants(value));
     } else {
-      boolean committed = value.at(CommitOutcomes.KEY_BYTES) != 0;
-      long index = TransactionKeys.outcomeIndex(key);
-      outcomes.add(
-          value.slice(0, CommitOutcomes.KEY_BYTES),
-          index,
-          committed,
-          TransactionKeys.sum(key),
-          TransactionKeys.fingerprint(value));
+      outcomes.add(key, value);
     }
   }
 
@@ -109,7 +101,7 @@ final class TransactionTables {
   long memoryBytes() {
     return 2 * intentBytes
         + ENTRY_BYTES * (intents.size() + records.size())
-        + CommitOutcomes.ENTRY_BYTES * outcomes.size()
+        + outcomes.memoryBytes()
         + results.memoryBytes();
   }
 
@@ -165,37 +157,6 @@ final class TransactionTables {
     return highest == null ? 0 : highest.number();
   }
 
-  boolean hasOutcomes() {
-    return !outcomes.isEmpty();
-  }
-
-  /// Whether the commit with this key took effect; null: unknown.
-  @Nullable Boolean outcome(Bytes idempotencyKey) {
-    return idempotencyKey.isEmpty() ? null : outcomes.find(idempotencyKey);
-  }
-
-  CommitOutcomes outcomes() {
-    return outcomes;
-  }
-
-  /// @param index the log index of the decision
-  /// @param sum the result of a single add; null for other commits
-  void addOutcome(
-      Bytes idempotencyKey, long index, boolean committed, @Nullable Long sum, WriteBatch batch) {
-    // A copy may keep a key for longer than its source.
-    if (idempotencyKey.isEmpty() || outcomes.find(idempotencyKey) != null) {
-      return;
-    }
-    if (outcomes.size() == CommitOutcomes.MAX_KEYS) {
-      removeOutcomes(outcomes.oldest(), batch);
-    }
-    var key = CommitKey.of(idempotencyKey);
-    outcomes.add(key.request(), index, committed, sum, key.fingerprint());
-    batch.put(
-        TransactionKeys.withSum(TransactionKeys.outcome(index), sum),
-        TransactionKeys.encode(key, committed));
-  }
-
   /// Outcomes expire by the log of this shard. Those of one entry differ by their idempotency keys.
   void inherit(Bytes key, Bytes value, long index, WriteBatch batch) {
     if (WriteResults.ROWS.contains(key)) {
@@ -204,21 +165,12 @@ final class TransactionTables {
       batch.put(key, own);
       return;
     }
-    boolean outcome = TransactionKeys.OUTCOMES.contains(key);
-    if (outcome && outcomes.size() == CommitOutcomes.MAX_KEYS) {
-      removeOutcomes(outcomes.oldest(), batch);
+    if (TransactionKeys.OUTCOMES.contains(key)) {
+      outcomes.makeRoom(TransactionKeys.isOfResend(key), batch);
     }
     var own = TransactionKeys.imported(key, value, index);
     add(own, value);
     batch.put(own, value);
-  }
-
-  /// Deletes the outcomes of the decisions up to `index`.
-  void removeOutcomes(long index, WriteBatch batch) {
-    if (!outcomes.isEmpty() && outcomes.oldest() <= index) {
-      outcomes.removeUpTo(index);
-      batch.deleteRange(TransactionKeys.outcomesUpTo(index));
-    }
   }
 
   /// A transaction whose intent excludes `mutation`; null if there is none.

@@ -70,7 +70,8 @@ public final class JournalRecords {
               CommitKey.of(decide.idempotencyKey()).withoutClaim().encode(),
               false,
               true,
-              NO_PART);
+              NO_PART,
+              decide.keptApart());
       case Command.Forget(var ids, _) ->
           ids.stream().allMatch(KeptRecords::isFence) ? null : new Command.Forget(ids, 0);
       case Command.Prepare _, Command.Decide _, Command.Resolve _ -> step;

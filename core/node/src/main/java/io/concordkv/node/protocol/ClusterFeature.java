@@ -78,13 +78,15 @@ public enum ClusterFeature {
   /// this level.
   CALL_FRAMES(22, 13),
   /// Results of keyed writes that are only on disk. An older release would not look there.
-  RESULT_ARCHIVE(23, 14);
+  RESULT_ARCHIVE(23, 14),
+  /// A second table for the outcomes of resent commits. An older release would mix both.
+  RESENT_OUTCOMES(24, 15);
 
   /// The newest feature that this release knows.
   public static final ClusterFeature NEWEST = values()[values().length - 1];
 
   /// The newest version in docs/formats/versions.md. It tells apart builds with the same name.
-  public static final int FORMAT_VERSION = 14;
+  public static final int FORMAT_VERSION = 15;
 
   private final int level;
   private final int format;

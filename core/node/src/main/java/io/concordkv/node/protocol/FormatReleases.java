@@ -14,6 +14,7 @@ public final class FormatReleases {
     FIRST_RELEASES.put(12, "1.2.0");
     FIRST_RELEASES.put(13, "1.2.0");
     FIRST_RELEASES.put(14, "2.0.0");
+    FIRST_RELEASES.put(15, "2.0.0");
   }
 
   private FormatReleases() {}

@@ -267,7 +267,9 @@ final class CommandApplier {
   private ClusterFeature feature() {
     var journals = shard.journal.isUsed() ? ClusterFeature.JOURNALS : ClusterFeature.BASE;
     var feature = shard.tables.feature().max(journals);
-    if (!shard.transactions.results().archive().equals(ResultArchive.NONE)) {
+    if (shard.transactions.outcomes().hasResends()) {
+      return feature.max(ClusterFeature.RESENT_OUTCOMES);
+    } else if (!shard.transactions.results().archive().equals(ResultArchive.NONE)) {
       return feature.max(ClusterFeature.RESULT_ARCHIVE);
     } else if (shard.transactions.results().oldest() != 0) {
       return feature.max(ClusterFeature.KEYED_WRITES);

@@ -29,6 +29,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -55,6 +56,7 @@ final class LedShard {
   private final HeardPositions positions;
   private final RecordCopies copies;
   private final OrphanedCommits orphans;
+  private final BooleanSupplier keepsResendsApart;
 
   /// The gateways of the attempts without a result.
   private final LinkedHashMap<TransactionId, Consumer<AttemptResult>> gateways =
@@ -87,7 +89,9 @@ final class LedShard {
       LeaderRules rules,
       Sender sender,
       Supplier<ShardMap> map,
-      ShardPolls polls) {
+      ShardPolls polls,
+      BooleanSupplier keepsResendsApart) {
+    this.keepsResendsApart = keepsResendsApart;
     this.shard = shard;
     this.term = term;
     this.env = env;
@@ -416,7 +420,7 @@ final class LedShard {
     perform();
   }
 
-  private static Command.TransactionStep command(TransactionEntry entry) {
+  private Command.TransactionStep command(TransactionEntry entry) {
     return switch (entry) {
       case TransactionEntry.Prepare(var id, var rank, var part) ->
           new Command.Prepare(id, rank, part.content());
@@ -427,7 +431,8 @@ final class LedShard {
               decide.idempotencyKey(),
               decide.resent(),
               decide.abort(),
-              decide.part().content());
+              decide.part().content(),
+              decide.resent() && keepsResendsApart.getAsBoolean());
       case TransactionEntry.Resolve(var id, var committed) -> new Command.Resolve(id, committed);
       case TransactionEntry.Forget(var transactions, var keysUpTo) ->
           new Command.Forget(transactions, keysUpTo);

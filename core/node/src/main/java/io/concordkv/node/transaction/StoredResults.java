@@ -13,12 +13,13 @@ record StoredResults(StoredTransactions state, CommitAttempt attempt) {
   static final long AGE_MARGIN_MILLIS = 15_000;
 
   /// Returns the result of a resent attempt that must not enter the log, because its key may be
-  /// dropped by the time it is applied. Null: the log decides.
+  /// dropped by the time it is applied, or its outcome has no room. Null: the log decides.
   ///
   /// @param term the term of the leader
   @Nullable AttemptResult early(long term, long nowNanos) {
     boolean expired = attempt.ageMillis() >= CommitAttempt.EXPIRED_AGE_MILLIS;
-    if (!attempt.resent() || !(expired || state.dropsOutcomes())) {
+    boolean full = !state.outcomes().acceptsResends();
+    if (!attempt.resent() || !(expired || full || state.dropsOutcomes())) {
       return null;
     }
     var committed = state.outcome(attempt.idempotencyKey());
@@ -31,6 +32,8 @@ record StoredResults(StoredTransactions state, CommitAttempt attempt) {
       return new AttemptResult.Interrupted();
     } else if (expired) {
       return new AttemptResult.Refused(ErrorCode.OUTCOME_FORGOTTEN);
+    } else if (full) {
+      return new AttemptResult.Refused(ErrorCode.TIMEOUT);
     }
     long windowMillis = state.outcomeWindowNanos(nowNanos) / 1_000_000;
     return attempt.ageMillis() + AGE_MARGIN_MILLIS <= windowMillis

@@ -323,7 +323,16 @@ public final class TransactionDriver implements Transactions {
       return null;
     }
     long term = local.steps().leadership().term();
-    var started = new LedShard(local, term, env, rules, routes, map, polls);
+    var started =
+        new LedShard(
+            local,
+            term,
+            env,
+            rules,
+            routes,
+            map,
+            polls,
+            () -> levels != null && levels.isAvailable(ClusterFeature.RESENT_OUTCOMES));
     led.put(shard, started);
     return started.isPassive() ? null : started;
   }

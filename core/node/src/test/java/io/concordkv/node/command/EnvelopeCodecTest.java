@@ -70,6 +70,7 @@ class EnvelopeCodecTest {
         new Command.Decide(
             transaction, List.of(3L, -4L), Bytes.of("0123456789abcdef"), true, false, part),
         new Command.Decide(transaction, List.of(), Bytes.EMPTY, false, true, part),
+        new Command.Decide(transaction, List.of(), Bytes.EMPTY, true, true, part, true),
         new Command.Resolve(transaction, true),
         new Command.Forget(List.of(transaction), 1L << 41),
         new Command.Change(put),

@@ -194,7 +194,7 @@ final class StoredAddsTest {
           assertThat(TransactionKeys.sum(TransactionKeys.imported(copy, value, 12))).isEqualTo(5);
           assertThat(
                   TransactionKeys.sum(
-                      TransactionKeys.imported(TransactionKeys.outcome(1), value, 9)))
+                      TransactionKeys.imported(TransactionKeys.outcome(false, 1), value, 9)))
               .isNull();
         });
   }

@@ -2,6 +2,7 @@ package io.concordkv.node.intent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Compare;
@@ -380,6 +381,44 @@ final class StoredTransactionsTest {
     assertThat(shard.change(new Mutation.RevokeLease(7))).isEqualTo(ErrorCode.LOCK_TIMEOUT);
     resolve(TWO, false);
     assertThat(shard.change(new Mutation.RevokeLease(7))).isNull();
+  }
+
+  /// The first request was delayed, and a million other commits have followed the resent one.
+  @Test
+  void no_traffic_displaces_the_outcome_of_a_resent_commit() {
+    var write = part(List.of(), put("a", "1"));
+    var conflict = part(List.of(missing("a")), put("a", "2"));
+    shard.step(new Command.Decide(ONE, List.of(), KEY, true, false, write, true));
+    shard.step(new Command.Decide(TWO, List.of(), OTHER_KEY, true, false, conflict, true));
+    var outcomes = shard.transactions().outcomes();
+    for (long i = 0; i <= CommitOutcomes.MAX_KEYS; i++) {
+      var key = new ByteWriter(16).u64(i * 0x9E3779B97F4A7C15L).u64(i).finish();
+      outcomes.add(key, false, 100 + i, true, null, new WriteBatch());
+    }
+    shard.change(new Operation.DeleteRange(Span.of(Bytes.of("a")), false));
+
+    assertThat(shard.step(decide(ONE, KEY, false, write)))
+        .isEqualTo(new StepResult.CommittedEarlier());
+    assertThat(shard.step(decide(TWO, OTHER_KEY, false, conflict)))
+        .isEqualTo(new StepResult.Failed(-1));
+    assertThat(shard.keys()).isEmpty();
+  }
+
+  @Test
+  void the_outcomes_of_resent_commits_stay_apart_in_copies_and_expire_like_the_others() {
+    shard.step(new Command.Decide(ONE, List.of(), KEY, true, false, part(List.of()), true));
+    var replica = new TestShard(simulation, "b");
+    replica.restore(shard);
+    var half = new TestShard(simulation, "c");
+    transactionRows()
+        .forEach((key, value) -> half.transactions().inherit(key, value, 1, new WriteBatch()));
+
+    for (var each : List.of(shard, replica, half)) {
+      assertThat(each.transactions().outcomes().ofResends.find(KEY)).isTrue();
+      each.step(new Command.Forget(List.of(), 1));
+      assertThat(each.transactions().hasOutcomes()).isFalse();
+    }
+    assertThat(transactionRows()).isEmpty();
   }
 
   @Test

@@ -15,6 +15,7 @@ import io.concordkv.node.api.Reply;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.command.CommitKey;
+import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.txn.AttemptResult;
 import io.concordkv.txn.CommitAttempt;
 import io.concordkv.txn.Priority;
@@ -86,6 +87,22 @@ final class StaleLeaderTest {
     assertThat(expired(key(3, 5), term + 1))
         .as("before the entries of earlier leaders")
         .isEqualTo(new AttemptResult.Interrupted());
+  }
+
+  @Test
+  void a_resent_commit_has_its_outcome_kept_apart_or_is_not_executed() {
+    commit(key(1, 5), TestKeyspaces.put(store, "k", "v"));
+    assertThat(shard.state().outcomes().hasResends()).isTrue();
+
+    var row = new ByteWriter().u8(10).u32(1).u64(1).finish();
+    for (long i = 1; shard.state().outcomes().acceptsResends(); i++) {
+      var value = new ByteWriter().u64(i * 0x9E3779B97F4A7C15L).u64(i).flag(true).finish();
+      shard.state().inherit(row, value, 1000 + i, new WriteBatch());
+    }
+    var rank = new TransactionRank(Priority.NORMAL, 1, 1, 1);
+    var attempt = new CommitAttempt(rank, key(2, 5), true, false, List.of(put(shard.id())), 0);
+    assertThat(new StoredResults(shard.state(), attempt).early(term, 0))
+        .isEqualTo(new AttemptResult.Refused(ErrorCode.TIMEOUT));
   }
 
   /// Which messages about a transaction of `coordinator` pass unchanged: a vote for the commit, the
@@ -164,7 +181,9 @@ final class StaleLeaderTest {
           public void sendToGateway(long from, long node, LockMessage message) {}
         };
     var polls = new ShardPolls(leader.env(), 1, (_, _) -> {});
-    var led = new LedShard(shard, term, leader.env(), LeaderRules.DEFAULT, lost, () -> map, polls);
+    var led =
+        new LedShard(
+            shard, term, leader.env(), LeaderRules.DEFAULT, lost, () -> map, polls, () -> true);
     var results = new ArrayList<AttemptResult>();
 
     for (int i = 0; i < ShardTransactions.MAX_RUNNING + 2; i++) {

@@ -8,7 +8,7 @@ import io.concordkv.storage.engine.WriteBatch;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-final class TransactionTablesTest {
+final class StoredOutcomesTest {
   private static Bytes key(long index) {
     return new ByteWriter(16).u64(index * 0x9E3779B97F4A7C15L).u64(index).finish();
   }
@@ -16,19 +16,19 @@ final class TransactionTablesTest {
   /// A replica that restarts must know the same keys as one that does not.
   @Test
   void a_decision_in_a_full_table_drops_only_the_oldest_key_from_memory_and_from_disk() {
-    var tables = new TransactionTables(_ -> List.of());
+    var outcomes = new StoredOutcomes();
     for (long index = 1; index < CommitOutcomes.MAX_KEYS; index++) {
-      tables.outcomes().add(key(index), index, true, null, 0);
+      outcomes.ofFirstRequests.add(key(index), index, true, null, 0);
     }
 
     for (long dropped = 0; dropped < 3; dropped++) {
       long index = CommitOutcomes.MAX_KEYS + dropped;
       var batch = new WriteBatch();
-      tables.addOutcome(key(index), index, false, null, batch);
+      outcomes.add(key(index), false, index, false, null, batch);
 
-      assertThat(tables.outcome(key(dropped))).isNull();
-      assertThat(tables.outcome(key(dropped + 1))).isTrue();
-      assertThat(tables.outcome(key(index))).isFalse();
+      assertThat(outcomes.find(key(dropped))).isNull();
+      assertThat(outcomes.find(key(dropped + 1))).isTrue();
+      assertThat(outcomes.find(key(index))).isFalse();
       assertThat(
               batch.changes().stream()
                   .filter(WriteBatch.Change.DeleteRange.class::isInstance)
@@ -37,7 +37,8 @@ final class TransactionTablesTest {
               dropped == 0
                   ? List.of()
                   : List.of(
-                      new WriteBatch.Change.DeleteRange(TransactionKeys.outcomesUpTo(dropped))));
+                      new WriteBatch.Change.DeleteRange(
+                          TransactionKeys.outcomesUpTo(false, dropped))));
     }
   }
 }
