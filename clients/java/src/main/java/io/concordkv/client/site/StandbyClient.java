@@ -62,9 +62,8 @@ public final class StandbyClient {
     return calls.call(StandbyGrpc.getFailoverMethod(), request, false);
   }
 
-  /// Ends replication between primary and standby. A standby becomes an independent cluster. Unless
-  /// its primary has detached first, a standby requires `both_writable` in
-  /// [#detach(DetachRequest)].
+  /// Ends replication between primary and standby. A standby becomes an independent cluster, and
+  /// requires `both_writable` in [#detach(DetachRequest)].
   public PairStatus detach() {
     return detach(false);
   }

@@ -22,7 +22,6 @@ import io.concordkv.node.standby.Standby.Consent;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /// Checks the commands of an operator, stores the role that they ask for, and waits until the
@@ -217,7 +216,7 @@ final class PairCommands {
                             + copies.pair().peer()
                             + (facts.names(context)
                                 ? " is alive. Use `concord standby switchover`, or stop all its members first"
-                                : " is alive, and has detached from this standby. `concord standby detach` makes this copy an independent cluster")));
+                                : " is alive, and has detached from this standby. `concord standby detach --both-writable` makes this copy an independent cluster")));
               } else {
                 promote.run();
               }
@@ -285,6 +284,11 @@ final class PairCommands {
       }
       return;
     }
+    // Unlike a failover, a detach never fences the primary, so its current state does not matter.
+    require(
+        bothWritable,
+        "this cluster would accept writes, and so may %s. To replace the primary, run `concord standby switchover`, or `concord standby failover` if it is lost. To let both clusters accept writes, take this one out of the load balancer, and give --both-writable"
+            .formatted(copies.pair().peer()));
     require(
         consents.contains(Consent.OPEN) || !lacksUsers(),
         "the copy lacks the users of the primary, so its keyspaces would admit everybody. Wait for the first copy, or give --allow-open and enable authentication");
@@ -298,41 +302,7 @@ final class PairCommands {
                       ClusterCopies.row(copies.sink().settle(context.floor())));
                 },
                 awaitingPromotion(reply));
-    if (bothWritable) {
-      leave(Completion.of(_ -> promote.run(), _ -> promote.run()));
-    } else {
-      ifPrimaryHasDetached(promote, reply);
-    }
-  }
-
-  /// Runs `next` if the primary itself reports that it has left this standby, or fails `reply`. A
-  /// stopped primary is not enough: unlike a failover, a detach does not fence it when it returns.
-  private void ifPrimaryHasDetached(Runnable next, Completion<Boolean> reply) {
-    Consumer<String> refuse =
-        state ->
-            reply.failed(
-                refusal(
-                    "the primary %s %s. To let both clusters accept writes, give --both-writable"
-                        .formatted(copies.pair().peer(), state)));
-    Consumer<String> mayServe =
-        cause ->
-            refuse.accept(
-                "may still serve clients (%s). If it is lost, run `concord standby failover`"
-                    .formatted(cause));
-    PeerFacts.ask(
-        watch.link(),
-        Completion.of(
-            facts -> {
-              if (!watch.isPeer(facts)) {
-                mayServe.accept("the cluster at its address is not paired with this one");
-              } else if (facts.names(context)) {
-                refuse.accept(
-                    "is alive. Use `concord standby switchover`, or take this cluster out of the load balancer, and run `concord standby detach` there first");
-              } else {
-                next.run();
-              }
-            },
-            error -> mayServe.accept(String.valueOf(error.getMessage()))));
+    leave(Completion.of(_ -> promote.run(), _ -> promote.run()));
   }
 
   /// Succeeds when the other cluster can no longer base a failover on the fence of this one.

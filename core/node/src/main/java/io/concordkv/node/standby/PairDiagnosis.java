@@ -122,16 +122,8 @@ final class PairDiagnosis {
     var name = pair.peer();
     if (other == null) {
       return name + " has not responded yet";
-    } else if (other.pair().generation() == 0) {
-      return name
-          + " is no longer paired with this cluster: a new cluster is at its address. "
-          + (pair.role().follows()
-              ? "This standby has the data. Run `concord standby failover` here, and then"
-              : "Run")
-          + " `concord standby follow` there";
-    } else if (watch.partner() == null) {
-      return name
-          + " is no longer paired with this cluster. Detach this one, too, with `concord standby detach`";
+    } else if (other.pair().generation() == 0 || watch.partner() == null) {
+      return watch.describeUnpaired(other);
     } else if (clones.isClone()) {
       return clones.problem();
     }
@@ -150,7 +142,7 @@ final class PairDiagnosis {
           ? List.of()
           : List.of(
               pair.peer()
-                  + " has not confirmed the detach, and still relies on fencing. After a failover there, both clusters would serve until the link returns. Stop it, or detach it, too");
+                  + " has not confirmed the detach, and still relies on fencing. After a failover there, both clusters would serve until the link returns. Stop it, or run `concord standby detach --both-writable` there");
     }
     var warnings = new ArrayList<String>();
     var own = PeerFacts.of(context);

@@ -196,7 +196,7 @@ final class PairSetup {
             + copies.pair().peer()
             + (role == PairRole.PRIMARY
                 ? ", as the primary. Run this command on the cluster that should be the standby, or end the pair with `concord standby detach`"
-                : ". End that first with `concord standby detach`"));
+                : ". End that first with `concord standby detach --both-writable`"));
     commands.requireRole(PairRole.ALONE, discard ? PairRole.FENCED : PairRole.ALONE);
     require(
         copies.sink().phase() == SinkState.Phase.IDLE,

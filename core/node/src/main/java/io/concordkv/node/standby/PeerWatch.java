@@ -182,12 +182,30 @@ final class PeerWatch {
     } else if (!pair.role().serves()) {
       return notPrimary("the roles of the clusters are changing. Try again");
     } else if (pair.fenceMillis() > 0 && !holdsLease(pair)) {
+      var other = answer();
       return notPrimary(
-          "the standby "
-              + pair.peer()
-              + " does not respond and may take over. If it is lost, run `concord standby detach --standby-is-stopped`");
+          other != null && failure.isEmpty() && partner() == null
+              ? describeUnpaired(other)
+              : "the standby "
+                  + pair.peer()
+                  + " does not respond and may take over. If it is lost, run `concord standby detach --standby-is-stopped`");
     }
     return null;
+  }
+
+  /// The problem and its remedy if `other`, which runs at the peer's address, is not the partner.
+  String describeUnpaired(PeerFacts other) {
+    var pair = copies.pair();
+    if (other.pair().generation() == 0) {
+      return pair.peer()
+          + " is no longer paired with this cluster: a new cluster is at its address. "
+          + (pair.role().follows()
+              ? "This standby has the data. Run `concord standby failover` here, and then"
+              : "Run")
+          + " `concord standby follow` there";
+    }
+    return "%s is no longer paired with this cluster. Detach this one, too, with `concord standby detach%s`"
+        .formatted(pair.peer(), pair.role().follows() ? " --both-writable" : "");
   }
 
   private boolean holdsLease(PairState pair) {

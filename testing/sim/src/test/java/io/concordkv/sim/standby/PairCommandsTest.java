@@ -168,14 +168,10 @@ class PairCommandsTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 3})
-  void a_standby_does_not_detach_while_its_primary_serves_or_may_serve(int fenceSeconds) {
+  void a_refused_detach_of_a_standby_changes_nothing(int fenceSeconds) {
     sites.follow(west, fenceSeconds);
     assertThatThrownBy(() -> sites.detach(west))
-        .hasMessageContainingAll("east is alive", "--both-writable");
-    west.mute = true;
-    assertThatThrownBy(() -> sites.detach(west))
-        .hasMessageContainingAll("may still serve", "standby failover", "--both-writable");
-    west.mute = false;
+        .hasMessageContainingAll("standby switchover", "standby failover", "--both-writable");
     sites.pass(5);
     assertThat(TwoSites.serves(west)).isFalse();
     assertThat(sites.run(east, Standby::status))
@@ -184,10 +180,15 @@ class PairCommandsTest {
   }
 
   @Test
-  void a_standby_needs_no_override_after_its_primary_has_detached() {
+  void a_standby_needs_the_override_after_its_primary_has_detached() {
     sites.follow(west, 3);
     sites.detach(east);
-    assertThat(sites.detach(west).role()).isEqualTo(PairRole.ALONE);
+    assertThatThrownBy(() -> sites.detach(west)).hasMessageContaining("--both-writable");
+    assertThatThrownBy(() -> sites.failover(west, true)).hasMessageContaining("--both-writable");
+    sites.pass(3);
+    assertThat(TwoSites.serves(west)).isFalse();
+    assertThat(sites.run(west, Standby::status).problem()).contains("detach --both-writable");
+    assertThat(sites.detach(west, Standby.Consent.BOTH_WRITABLE).role()).isEqualTo(PairRole.ALONE);
   }
 
   @Test
@@ -329,11 +330,25 @@ class PairCommandsTest {
   @Test
   void a_primary_detaches_from_a_standby_that_has_left() {
     sites.follow(west, 3);
-    west.mute = true;
+    east.stop();
     sites.detach(west, Standby.Consent.BOTH_WRITABLE);
-    west.mute = false;
+    east.start();
+    sites.pass(5);
+    var problem = sites.run(east, Standby::status).problem();
+    assertThat(problem).contains("no longer paired").endsWith("`concord standby detach`");
+    assertThatThrownBy(() -> sites.put(east, "default", "k")).hasMessageEndingWith(problem);
     sites.run(east, Standby::detach);
     assertThat(sites.put(east, "default", "k")).isPositive();
+  }
+
+  @Test
+  void a_primary_with_a_fence_names_its_rebuilt_standby() {
+    sites.put(east, "default", "a");
+    sites.follow(west, 3);
+    west.wipe();
+    sites.pass(5);
+    assertThatThrownBy(() -> sites.put(east, "default", "k"))
+        .hasMessageContaining("a new cluster is at its address");
   }
 
   @Test

@@ -195,7 +195,7 @@ class RebuiltSiteTest {
     sites.pass(3);
     assertThat(problem(former)).contains("no longer paired");
     sites.run(east, Standby::switchover);
-    sites.run(former, Standby::detach);
+    sites.detach(former, Consent.BOTH_WRITABLE);
     assertThat(sites.keys(former, "default")).containsExactly("a");
     sites.pass(3);
     sites.run(present, Standby::switchover);
