@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 /// unused or restored cluster also waits while a peer is unreachable or has data. The leader stores
 /// the name of a peer that expects this cluster. Only `follow` and `detach` end that.
 ///
-/// A cluster counts as restored until its leader finds no reason to wait.
+/// A cluster counts as restored until a client has written to it, or its peers have given its
+/// leader no reason to wait.
 final class NewClusterHold {
   private static final Duration PERIOD = Duration.ofMillis(500);
   private static final Duration AFTER_REFUSAL = Duration.ofSeconds(5);
@@ -128,7 +129,9 @@ final class NewClusterHold {
   }
 
   private boolean isRestored() {
-    return context.copies().pair().isRestored();
+    return context.copies().pair().isRestored()
+        && !context.shards().cluster().tables().isWrittenSinceRestore()
+        && context.map().keyspaces().size() == 1;
   }
 
   /// Whether the cluster is restored or unused.
@@ -226,7 +229,7 @@ final class NewClusterHold {
         return List.of(ClusterCopies.row(expected));
       }
     }
-    boolean isCleared = inquiries.isEmpty() || (applies() && reason().isEmpty());
-    return isRestored() && isCleared ? List.of(ClusterCopies.row(PairState.NONE)) : List.of();
+    boolean isCleared = !isRestored() || (applies() && reason().isEmpty());
+    return pair.isRestored() && isCleared ? List.of(ClusterCopies.row(PairState.NONE)) : List.of();
   }
 }

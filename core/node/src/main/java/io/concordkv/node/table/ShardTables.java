@@ -37,7 +37,7 @@ public final class ShardTables {
   private final ClusterNotices notices = add(new ClusterNotices());
   private final ShardMapTable shardMap = add(new ShardMapTable());
   private final SplitTable split = add(new SplitTable(notices));
-  private final CopyTable copies = add(new CopyTable(new ClusterCopies()));
+  private final CopyTable copies = add(new CopyTable());
   private final ScheduleTable schedules = add(new ScheduleTable());
   private final HistoryTable histories = add(new HistoryTable(copies.copies()));
   private final UpgradeTable upgrade = add(new UpgradeTable());
@@ -81,6 +81,11 @@ public final class ShardTables {
 
   public ClusterCopies copies() {
     return copies.copies();
+  }
+
+  /// Whether this replica has seen a client change a key of the restored cluster. Only in shard 1.
+  public boolean isWrittenSinceRestore() {
+    return copies.isWrittenSinceRestore();
   }
 
   public ScheduleTable schedules() {

@@ -6,8 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.base.Bytes;
+import io.concordkv.mvcc.Mutation;
+import io.concordkv.mvcc.Operation;
+import io.concordkv.mvcc.Result;
 import io.concordkv.node.RestoredRevision;
 import io.concordkv.node.SnapshotRestoration;
+import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.copy.ClusterLink;
 import io.concordkv.node.copy.ClusterSink;
@@ -24,6 +29,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// The primary `east` is lost, and its replacement `north` gets its data from a snapshot.
 final class RestoredSiteTest {
+  private static final int LEASE_SECONDS = 8;
+
   private final TwoSites sites = new TwoSites(1 << 20);
   private final SimSite east = sites.east;
   private final SimSite west = sites.west;
@@ -33,6 +40,12 @@ final class RestoredSiteTest {
   void saveSnapshot() {
     sites.put(east, "default", "k");
     sites.follow(west, 0);
+    for (var change :
+        List.<Mutation>of(
+            new Mutation.GrantLease(7, LEASE_SECONDS),
+            new Operation.Put(Bytes.of("leased"), Bytes.EMPTY, 7, false, false, false))) {
+      sites.<Answer<Result>>ask(reply -> node(east).defaultShard().write(change, reply));
+    }
     sites.<NodeSnapshots.Saved>ask(
         reply -> node(east).defaultShard().snapshots().save("saved", "", true, reply));
     east.stop();
@@ -74,7 +87,7 @@ final class RestoredSiteTest {
     }
     assertThatThrownBy(() -> sites.detach(north)).hasMessageContaining("--both-writable");
     sites.detach(north, Consent.BOTH_WRITABLE);
-    assertThat(sites.keys(north, "default")).containsExactly("k");
+    assertThat(sites.keys(north, "default")).startsWith("k").doesNotContain("stray");
     assertThat(TwoSites.ids(north).upgraded()).isFalse();
   }
 
@@ -112,10 +125,44 @@ final class RestoredSiteTest {
       west.wipe();
     }
     north.start();
-    sites.pass(10);
+    sites.pass(15);
     sites.put(north, "default", "new");
     startWithSilentPeer();
     assertThat(sites.keys(north, "default")).containsExactly("k", "new");
+  }
+
+  /// The expiry of a lease raises the revision, but is no write of a client.
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_restored_cluster_that_has_run_without_peers_and_writes_still_waits(boolean raised) {
+    restore(raised ? RestoredRevision.RAISED : RestoredRevision.KEPT);
+    north.start();
+    sites.pass(5);
+    assertThat(sites.keys(north, "default")).containsExactly("k", "leased");
+    sites.pass(LEASE_SECONDS);
+    assertThat(sites.keys(north, "default")).containsExactly("k");
+    startWithSilentPeer();
+    assertThatThrownBy(() -> sites.put(north, "default", "stray"))
+        .hasMessageContainingAll("was restored", "does not respond");
+  }
+
+  @Test
+  void a_restored_cluster_with_a_new_keyspace_no_longer_waits() {
+    restore(RestoredRevision.RAISED);
+    north.start();
+    sites.pass(5);
+    sites.create(north, "a");
+    startWithSilentPeer();
+    assertThat(serves(north)).isTrue();
+  }
+
+  @Test
+  void an_unused_cluster_that_has_run_without_peers_still_waits() {
+    north.start();
+    sites.pass(10);
+    startWithSilentPeer();
+    assertThatThrownBy(() -> sites.put(north, "default", "stray"))
+        .hasMessageContainingAll("is new", "does not respond");
   }
 
   /// Its data would end the wait.
