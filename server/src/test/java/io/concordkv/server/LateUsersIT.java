@@ -15,6 +15,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.protocol.FrameKind;
+import io.concordkv.proto.etcdserverpb.AuthEnableRequest;
+import io.concordkv.proto.etcdserverpb.AuthGrpc;
+import io.concordkv.proto.etcdserverpb.AuthStatusRequest;
+import io.concordkv.proto.etcdserverpb.AuthUserAddRequest;
+import io.concordkv.proto.etcdserverpb.AuthUserGrantRoleRequest;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
@@ -23,6 +29,7 @@ import io.concordkv.proto.v1.CreateKeyspaceRequest;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.KeyspacesGrpc;
 import io.concordkv.server.auth.AuthOptions;
+import io.concordkv.transport.Frame;
 import io.grpc.ManagedChannel;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -93,8 +100,7 @@ final class LateUsersIT {
   void a_member_that_has_missed_the_first_users_admits_nobody(int shards, @TempDir Path own) {
     var lagging = new AtomicLong();
     var members =
-        LiveServer.three(
-            own, (to, frame) -> to == lagging.get() && frame.group() == ShardMap.DEFAULT_SHARD);
+        LiveServer.three(own, (to, frame) -> to == lagging.get() && isReplicationOfDefault(frame));
     var channels = members.stream().map(each -> channelTo(each.port()).build()).toList();
     try {
       var status =
@@ -106,12 +112,90 @@ final class LateUsersIT {
       var tenant = with("concord-keyspace", "t", channels.get(late));
       put(tenant);
 
+      addRoot(channels.get(late));
       lagging.set(members.get(late).node().id());
-      enableUsers(channels.get(1 - late), "cluster");
+      enable(channels.get(1 - late));
 
       var keys = KVGrpc.newBlockingStub(tenant).withDeadlineAfter(2, TimeUnit.SECONDS);
       assertThatThrownBy(() -> keys.range(RangeRequest.newBuilder().setKey(KEY).build()))
           .hasMessageContaining("DEADLINE_EXCEEDED");
+    } finally {
+      channels.forEach(ManagedChannel::shutdownNow);
+      members.forEach(LiveServer::close);
+    }
+  }
+
+  private static boolean isReplicationOfDefault(Frame frame) {
+    return frame.group() == ShardMap.DEFAULT_SHARD && FrameKind.of(frame) == null;
+  }
+
+  private static void addRoot(ManagedChannel to) {
+    var auth = AuthGrpc.newBlockingStub(to);
+    var _ = auth.userAdd(AuthUserAddRequest.newBuilder().setName("root").setPassword("p").build());
+    var _ =
+        auth.userGrantRole(
+            AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build());
+  }
+
+  private static void enable(ManagedChannel to) {
+    var _ = AuthGrpc.newBlockingStub(to).authEnable(AuthEnableRequest.getDefaultInstance());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void auth_enable_needs_all_members_only_with_further_keyspaces(
+      boolean further, @TempDir Path own) {
+    var members = LiveServer.three(own, (_, _) -> false);
+    var to = channelTo(members.getFirst().port()).build();
+    try {
+      if (further) {
+        var create = CreateKeyspaceRequest.newBuilder().setName("t").build();
+        var _ = KeyspacesGrpc.newBlockingStub(to).create(create);
+      }
+      members.getLast().close();
+      assertThatThrownBy(() -> enable(to)).hasMessageContaining("root user does not exist");
+      addRoot(to);
+
+      if (further) {
+        assertThatThrownBy(() -> enable(to))
+            .hasMessageContainingAll("authentication stays off", "member c ", "remove");
+      } else {
+        enable(to);
+      }
+
+      var status = AuthGrpc.newBlockingStub(to).authStatus(AuthStatusRequest.getDefaultInstance());
+      assertThat(status.getEnabled()).isEqualTo(!further);
+    } finally {
+      to.shutdownNow();
+      members.forEach(LiveServer::close);
+    }
+  }
+
+  @Test
+  void a_member_without_a_majority_that_has_missed_auth_enable_admits_nobody(@TempDir Path own) {
+    var lagging = new AtomicLong();
+    var members =
+        LiveServer.three(own, (to, frame) -> to == lagging.get() && isReplicationOfDefault(frame));
+    var channels = members.stream().map(each -> channelTo(each.port()).build()).toList();
+    try {
+      var status =
+          MaintenanceGrpc.newBlockingStub(channels.getFirst())
+              .status(StatusRequest.getDefaultInstance());
+      int late = status.getLeader() == members.getFirst().node().id() ? 1 : 0;
+      var create = CreateKeyspaceRequest.newBuilder().setName("t").build();
+      var _ = KeyspacesGrpc.newBlockingStub(channels.get(late)).create(create);
+      put(with("concord-keyspace", "t", channels.get(late)));
+      addRoot(channels.get(late));
+      lagging.set(members.get(late).node().id());
+      enable(channels.get(1 - late));
+      members.get(1 - late).close();
+      members.getLast().close();
+
+      var keys =
+          KVGrpc.newBlockingStub(with("concord-keyspace", "t", channels.get(late)))
+              .withDeadlineAfter(3, TimeUnit.SECONDS);
+      var local = RangeRequest.newBuilder().setKey(KEY).setSerializable(true).build();
+      assertThatThrownBy(() -> keys.range(local)).hasMessageContaining("DEADLINE_EXCEEDED");
     } finally {
       channels.forEach(ManagedChannel::shutdownNow);
       members.forEach(LiveServer::close);

@@ -127,6 +127,7 @@ public final class LiveServer implements AutoCloseable {
       BiFunction<Long, Scheduler, Transport> transport) {
     var started =
         members.keySet().stream()
+            .sorted()
             .map(name ->
                 start(
                     directory.resolve(name), config, same -> same, null, name, members, transport))

@@ -37,6 +37,7 @@ import io.concordkv.node.members.MemberCalls;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.members.MemberIntroductions;
 import io.concordkv.node.members.UndialedMember;
+import io.concordkv.node.members.UserReplication;
 import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.node.requests.RequestDispatcher;
 import io.concordkv.node.sharded.ShardSplits;
@@ -103,6 +104,7 @@ public final class Node {
   private final LogLossHorizon lossHorizon;
   private final MemberIntroductions introductions;
   private final MemberCalls calls;
+  private final UserReplication users;
   private final List<Runnable> memberObservers = new ArrayList<>();
   private boolean closed;
 
@@ -221,6 +223,7 @@ public final class Node {
             hosted.stateMachine()::members,
             () -> upgrade.isFinalized(ClusterFeature.CALL_FRAMES),
             introductions::knows);
+    users = new UserReplication(env, id(), hosted.stateMachine(), hosted.replica(), transport);
     env.loop().post(this::sweep);
   }
 
@@ -411,6 +414,11 @@ public final class Node {
     return calls;
   }
 
+  /// The members' confirmations for `auth enable`. Internal.
+  public UserReplication users() {
+    return users;
+  }
+
   /// The cluster as the source and the destination of copies.
   public ClusterLink journals() {
     return journals;
@@ -520,6 +528,7 @@ public final class Node {
     }
     closed = true;
     calls.close();
+    users.close();
     admission().close();
     transactions.close();
     cuts.close();
@@ -543,6 +552,7 @@ public final class Node {
         && !transactions.receive(frame)
         && !cuts.receive(from, frame)
         && !journals.receive(from, frame)
+        && !users.receive(from, frame)
         && !clocks.receive(from, frame)
         && !introductions.receive(from, frame)) {
       shards.receive(from, frame);

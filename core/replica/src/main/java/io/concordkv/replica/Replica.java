@@ -229,6 +229,12 @@ public final class Replica {
     return installing.renewal().active();
   }
 
+  /// Runs `then` when the commit index is durable, so that a restart applies the same entries again
+  /// without a leader. The log otherwise syncs that index only with the next entries.
+  public void syncCommitIndex(Runnable then) {
+    wal.sync(wal.end(), then);
+  }
+
   /// The number of committed but unapplied entries: a measure of overload.
   public long applyLag() {
     return Math.max(0, committed - applying.now().last().index());

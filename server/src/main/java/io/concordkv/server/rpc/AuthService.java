@@ -7,7 +7,6 @@ import io.concordkv.node.auth.AuthChange;
 import io.concordkv.node.auth.AuthRole;
 import io.concordkv.proto.etcdserverpb.AuthDisableRequest;
 import io.concordkv.proto.etcdserverpb.AuthDisableResponse;
-import io.concordkv.proto.etcdserverpb.AuthEnableRequest;
 import io.concordkv.proto.etcdserverpb.AuthEnableResponse;
 import io.concordkv.proto.etcdserverpb.AuthRoleAddRequest;
 import io.concordkv.proto.etcdserverpb.AuthRoleAddResponse;
@@ -34,6 +33,7 @@ import io.concordkv.proto.etcdserverpb.AuthUserListResponse;
 import io.concordkv.proto.etcdserverpb.AuthUserRevokeRoleRequest;
 import io.concordkv.proto.etcdserverpb.AuthUserRevokeRoleResponse;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
+import io.concordkv.server.call.ClusterAuthentication;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.spec.EtcdMethods;
@@ -42,6 +42,7 @@ import io.concordkv.server.wire.RoleMessages;
 import io.grpc.ServerServiceDefinition;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /// Users, roles and permissions. [LoginCalls] has the calls with passwords.
 final class AuthService {
@@ -49,11 +50,12 @@ final class AuthService {
   private final UserAccounts accounts;
   private final LoginCalls logins;
 
-  /// Runs its task when `auth enable` has taken effect on all members.
-  private final Consumer<Runnable> whenEnforced;
+  /// The protection of the other keyspaces, or null if this one is not `default`.
+  private final @Nullable ClusterAuthentication protection;
 
-  AuthService(UserAccounts accounts, LoginCalls logins, Consumer<Runnable> whenEnforced) {
-    this.whenEnforced = whenEnforced;
+  AuthService(
+      UserAccounts accounts, LoginCalls logins, @Nullable ClusterAuthentication protection) {
+    this.protection = protection;
     this.accounts = accounts;
     this.logins = logins;
   }
@@ -62,7 +64,7 @@ final class AuthService {
     return logins
         .bind(service)
         .unary(EtcdMethods.AUTH_STATUS, this::status)
-        .unary(EtcdMethods.AUTH_ENABLE, this::enable)
+        .unary(EtcdMethods.AUTH_ENABLE, (_, call) -> enable(call))
         .unary(EtcdMethods.AUTH_DISABLE, this::disable)
         .unary(EtcdMethods.USER_GET, this::user)
         .unary(EtcdMethods.USER_LIST, this::users)
@@ -93,7 +95,16 @@ final class AuthService {
                 .build()));
   }
 
-  private void enable(AuthEnableRequest request, UnaryCall<AuthEnableResponse> call) {
+  private void enable(UnaryCall<AuthEnableResponse> call) {
+    if (protection == null) {
+      enable(call, Runnable::run);
+    } else {
+      protection.prepareEnable(call.handle(_ -> enable(call, protection::afterLeases)));
+    }
+  }
+
+  /// @param whenEnforced runs its task when the change has taken effect on all members
+  private void enable(UnaryCall<AuthEnableResponse> call, Consumer<Runnable> whenEnforced) {
     accounts.change(
         new AuthChange.Enable(),
         call.handle(header -> {

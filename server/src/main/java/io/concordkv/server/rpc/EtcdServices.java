@@ -222,10 +222,7 @@ public final class EtcdServices implements KeyspaceStreams {
         List.of(
             new LockService(waits).bind(service(LockGrpc.SERVICE_NAME)),
             new ElectionService(waits).bind(service(ElectionGrpc.SERVICE_NAME)),
-            new AuthService(
-                    store.accounts(),
-                    logins,
-                    tenant == null ? shared.protection::afterLeases : Runnable::run)
+            new AuthService(store.accounts(), logins, tenant == null ? shared.protection : null)
                 .bind(service(AuthGrpc.SERVICE_NAME)),
             new MaintenanceService(store, limits, streams)
                 .bind(scope.operatorService(MaintenanceGrpc.SERVICE_NAME)),

@@ -23,7 +23,9 @@ import java.util.function.Consumer;
 /// 2. `auth enable` responds only after that second, when all leases have ended.
 ///
 /// A member that has had no connection to a majority of the voters for a second renews the lease by
-/// itself. So a keyspace needs only its own quorum, and serializable reads need none.
+/// itself if it has never seen a user or role. So in a cluster without users, a keyspace needs only
+/// its own quorum, and serializable reads need none. `auth enable` first ends that right at every
+/// member ([io.concordkv.node.members.UserReplication]).
 public final class ClusterAuthentication {
   private static final Duration LEASE = Duration.ofSeconds(1);
 
@@ -116,14 +118,40 @@ public final class ClusterAuthentication {
     };
   }
 
+  /// Completes `ready` when no member can renew its lease by itself any more, or fails it. Call it
+  /// before `auth enable` is proposed, on any thread.
+  public void prepareEnable(Reply<Boolean> ready) {
+    var cluster = node.defaultShard().stateMachine();
+    node.defaultShard()
+        .access()
+        .whetherEnforced(
+            ready,
+            enforced -> {
+              if (!cluster.auth().used()) {
+                // The proposal could follow a new keyspace and a new root that a member misses.
+                ready.failed(new ConcordException(ErrorCode.ROOT_USER_NOT_FOUND));
+              } else if (enforced || !needsAllMembers()) {
+                ready.done(true);
+              } else {
+                node.users().await(() -> ready.done(true), ready::failed);
+              }
+            });
+  }
+
+  /// A member that is cut off may still serve a dropped keyspace. One that knows a later keyspace
+  /// also knows the users, which precede it in the log.
+  private boolean needsAllMembers() {
+    var cluster = node.defaultShard().stateMachine();
+    return cluster.members().size() > 1 && cluster.shardMap().hasHadKeyspaces();
+  }
+
   /// Runs `done` when no member admits clients without a login any more. Call it on the loop, after
   /// `auth enable` is applied.
   public void afterLeases(Runnable done) {
-    var cluster = node.defaultShard().stateMachine();
-    if (cluster.members().size() == 1 || cluster.shardMap().keyspaces().size() <= 1) {
-      done.run();
-    } else {
+    if (needsAllMembers()) {
       var _ = node.env().loop().after(ALL_LEASES_ENDED, done);
+    } else {
+      done.run();
     }
   }
 
@@ -163,7 +191,8 @@ public final class ClusterAuthentication {
       long nanos = now();
       if (reachesMajority() || nanos - checkedNanos > LEASE.toNanos()) {
         connectedNanos = nanos;
-      } else if (nanos - connectedNanos >= LEASE.toNanos()) {
+      } else if (nanos - connectedNanos >= LEASE.toNanos()
+          && (enabled || node.users().rulesOutAuthentication())) {
         grant(nanos);
       }
       checkedNanos = nanos;

@@ -180,6 +180,11 @@ public final class ShardMap {
     return head.nextShard();
   }
 
+  /// Whether a keyspace other than `default` exists or has been dropped.
+  public boolean hasHadKeyspaces() {
+    return head.nextKeyspace() > EMPTY.head.nextKeyspace();
+  }
+
   public ClusterSites sites() {
     return new ClusterSites(this, index.sites);
   }

@@ -101,7 +101,10 @@ public enum FrameKind {
   CUT(124),
 
   /// A message about a call that the server of a member forwards.
-  CALL(125);
+  CALL(125),
+
+  /// Asks a member to confirm that it durably knows of users, or confirms that.
+  USERS_STORED(126);
 
   private static final @Nullable FrameKind[] BY_NUMBER = new FrameKind[256];
 

@@ -26,6 +26,7 @@ final class ReplicaWarningIT {
       assertThat(tenant.succeeded()).contains("is healthy");
       assertThat(tenant.err()).isEmpty();
 
+      var _ = cluster.startInProcess(2);
       cluster.ok("user add root:secret");
       cluster.ok("user add web:secret");
       cluster.ok("auth enable");
