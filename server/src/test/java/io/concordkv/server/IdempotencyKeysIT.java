@@ -56,6 +56,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
@@ -256,6 +257,87 @@ final class IdempotencyKeysIT {
     var counted = CommitRequest.newBuilder().addWrites(Write.newBuilder().setExpiringAdd(expiring));
     assertThat(commit("e", counted).getSum()).isOne();
     assertThat(commit("e", counted).getSum()).isOne();
+  }
+
+  private static CommitRequest.Builder addAtMost(String key, long max) {
+    var request = add(key, 5);
+    request.getWritesBuilder(0).getAddBuilder().setMax(max);
+    return request;
+  }
+
+  private static TxnRequest txn(PutRequest put) {
+    return TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestPut(put)).build();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 5})
+  void after_a_rejection_any_one_write_can_use_the_key(int shards) {
+    server.awaitFounding();
+    create(shards);
+    var leased = put("a", "").toBuilder().setLease(7).build();
+    List<Consumer<String>> corrections =
+        List.of(
+            key -> kv(key).put(put("b" + key, "")),
+            key -> kv(key).put(put(key, "in the home shard")),
+            key -> kv(key).txn(txn(put("c" + key, ""))),
+            key -> commit(key, add("d" + key, 1)),
+            key -> commit(key, block("", "e" + key)));
+    for (int i = 0; i < corrections.size(); i++) {
+      var key = "order" + i;
+      fails(ErrorCode.OUT_OF_BOUNDS, () -> commit(key, addAtMost("n", 1)));
+      fails(ErrorCode.LEASE_NOT_FOUND, () -> kv(key).put(leased));
+      fails(ErrorCode.LEASE_NOT_FOUND, () -> resent(key).txn(txn(leased)));
+      corrections.get(i).accept(key);
+      fails(ErrorCode.IDEMPOTENCY_KEY_REUSED, () -> commit(key, addAtMost("n", 9)));
+    }
+    assertThat(all()).hasSize(corrections.size());
+  }
+
+  @Test
+  void a_rejected_repetition_does_not_free_the_key_of_an_applied_write() {
+    server.awaitFounding();
+    create(5);
+    var _ = kv("order").put(put("k", "1"));
+    fails(ErrorCode.IDEMPOTENCY_KEY_REUSED, () -> kv("order").put(put("k", "2")));
+    for (int i = 0; i < 10; i++) {
+      var other = put("k" + i, "");
+      fails(ErrorCode.IDEMPOTENCY_KEY_REUSED, () -> kv("order").put(other));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 5})
+  void a_corrected_commit_over_two_keyspaces_applies_once(int shards) {
+    server.awaitFounding();
+    create(1);
+    var other = block(keyspace, "a").getWrites(0);
+    create(Math.max(shards, 1));
+    fails(ErrorCode.OUT_OF_BOUNDS, () -> commit("order", addAtMost("n", 1).addWrites(other)));
+    for (int i = 0; i < 2; i++) {
+      assertThat(commit("order", addAtMost("n", 9).addWrites(other)).getCommitted()).isTrue();
+    }
+    fails(ErrorCode.IDEMPOTENCY_KEY_REUSED, () -> commit("order", add("m", 1).addWrites(other)));
+    assertThat(all()).singleElement().returns(bytes("5"), KeyValue::getValue);
+  }
+
+  @Test
+  void concurrent_copies_and_corrections_apply_exactly_one_write() {
+    server.awaitFounding();
+    create(5);
+    int rounds = 20;
+    for (int round = 0; round < rounds; round++) {
+      var key = "order" + round;
+      try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+        for (int i = 0; i < 8; i++) {
+          var request = i < 6 ? addAtMost("n", 1) : add("m" + i + key, 1);
+          var _ = threads.submit(() -> commit(key, request));
+        }
+      }
+      if (all().size() == round) {
+        assertThat(commit(key, add("l" + key, 1)).getSum()).isOne();
+      }
+      assertThat(all()).hasSize(round + 1);
+    }
   }
 
   @ParameterizedTest

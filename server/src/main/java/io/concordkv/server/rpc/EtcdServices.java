@@ -4,6 +4,7 @@ import io.concordkv.base.env.Lifetime;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.node.HostedShard;
 import io.concordkv.node.Node;
+import io.concordkv.node.api.IdempotencyKey;
 import io.concordkv.node.cluster.HashBuckets;
 import io.concordkv.node.cluster.ShardRange;
 import io.concordkv.node.cluster.ShardRouter;
@@ -62,6 +63,7 @@ import io.concordkv.server.sharded.ShardedCalls;
 import io.concordkv.server.sharded.ShardedRoles;
 import io.concordkv.server.sharded.ShardedRules;
 import io.concordkv.server.spec.EtcdMethods;
+import io.concordkv.server.store.BoundWrite;
 import io.concordkv.server.store.KeyBinding;
 import io.concordkv.server.store.KeyspaceCalls;
 import io.concordkv.server.store.StoreGateway;
@@ -259,7 +261,7 @@ public final class EtcdServices implements KeyspaceStreams {
     if (shard.shard() == null) {
       return KvService.KeyBinder.NONE;
     }
-    return (key, mutation, call, write) -> {
+    return (key, mutation, call, reply, write) -> {
       var owner = gateway.keyspaces().map().keyspace(shard.keyspace());
       int fingerprint = WriteKey.fingerprint("", mutation);
       if (owner != null && owner.partitioning().placesKeys()) {
@@ -269,14 +271,17 @@ public final class EtcdServices implements KeyspaceStreams {
             mutation instanceof Operation.GuardedCommit commit && KeyspaceReads.readsOnly(commit);
         if (reads || !binding.isNeeded()) {
           call.useKey(reads ? null : key.atHome(fingerprint));
-          write.run();
+          write.accept(reply);
           return;
         }
         fingerprint = binding.fingerprint();
       }
-      new KeyspaceCalls(
-              gateway.methods(), shard.keyspace(), call.headers(), call.attributes(), call::fail)
-          .bind(shard.keyspace(), key, fingerprint, write);
+      var calls =
+          new KeyspaceCalls(
+              gateway.methods(), shard.keyspace(), call.headers(), call.attributes(), call::fail);
+      boolean resent = key.ageMillis() != IdempotencyKey.FIRST;
+      new BoundWrite(calls, shard.keyspace(), key, fingerprint, resent)
+          .run(reply, _ -> true, write);
     };
   }
 

@@ -50,9 +50,15 @@ final class KvService {
   /// Runs a write with a chosen key after its keyspace has bound that key.
   interface KeyBinder {
     /// For a keyspace with one shard, which knows all uses of a key.
-    KeyBinder NONE = (_, _, _, write) -> write.run();
+    KeyBinder NONE = (_, _, _, reply, write) -> write.accept(reply);
 
-    void bind(IdempotencyKey key, Mutation mutation, UnaryCall<?> call, Runnable write);
+    /// @param write gets the reply that it must complete instead of `reply`
+    void bind(
+        IdempotencyKey key,
+        Mutation mutation,
+        UnaryCall<?> call,
+        Reply<Answer<Result>> reply,
+        Consumer<Reply<Answer<Result>>> write);
   }
 
   KvService(
@@ -93,7 +99,7 @@ final class KvService {
   private void write(Mutation mutation, UnaryCall<?> call, Reply<Answer<Result>> reply) {
     var key = call.idempotencyKey();
     if (key != null && key.isChosen()) {
-      binder.bind(key, mutation, call, () -> store.write(mutation, reply));
+      binder.bind(key, mutation, call, reply, bound -> store.write(mutation, bound));
     } else {
       store.write(mutation, reply);
     }

@@ -20,7 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// A commit request with the idempotency key of its header.
@@ -84,17 +84,19 @@ final class KeyedCommit {
     return names;
   }
 
-  /// Passes the key for the node to `then`, after a binding if the commit needs one.
+  /// Passes the key for the node to `then`, after a binding if the commit needs one. `then` also
+  /// gets the reply that it must complete instead of `reply`.
   void resolve(
       CommitParts parts,
       Map<String, Principal> users,
       HostedKeyspaces keyspaces,
       KeyspaceCalls calls,
-      Consumer<Bytes> then) {
+      Reply<CommitOutcome> reply,
+      BiConsumer<Bytes, Reply<CommitOutcome>> then) {
     var random = ByteStrings.of(request.getIdempotencyKey());
     int fingerprint = request.getOfBlock() ? CommitKey.BLOCK : fingerprint(users);
     if (chosen == null) {
-      then.accept(new CommitKey(random, fingerprint, null).encode());
+      then.accept(new CommitKey(random, fingerprint, null).encode(), reply);
       return;
     }
     boolean local = parts.keyspaces().equals(List.of(keyspace));
@@ -123,10 +125,14 @@ final class KeyedCommit {
             ByteStrings.of(request.getResult()));
     var key = new CommitKey(random, fingerprint, claim).encode();
     if (binds) {
-      calls.bind(
-          keyspace, chosen, add == null ? fingerprint : add.fingerprint(), () -> then.accept(key));
+      boolean resent = request.getResent() || chosen.ageMillis() != IdempotencyKey.FIRST;
+      new BoundWrite(calls, keyspace, chosen, add == null ? fingerprint : add.fingerprint(), resent)
+          .run(
+              reply,
+              outcome -> claim.writes() && !(outcome instanceof CommitOutcome.Failed),
+              bound -> then.accept(key, bound));
     } else {
-      then.accept(key);
+      then.accept(key, reply);
     }
   }
 

@@ -4,11 +4,8 @@ import com.google.protobuf.MessageLite;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.node.api.IdempotencyKey;
 import io.concordkv.proto.etcdserverpb.LeaseGrantRequest;
 import io.concordkv.proto.etcdserverpb.LeaseGrpc;
-import io.concordkv.proto.v1.BindKeyRequest;
-import io.concordkv.proto.v1.KeyedKVGrpc;
 import io.concordkv.server.call.CallCredentials;
 import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.keyspace.KeyspaceSelector;
@@ -16,7 +13,6 @@ import io.concordkv.server.keyspace.ShardName;
 import io.concordkv.server.local.CallGroup;
 import io.concordkv.server.local.OneAnswer;
 import io.concordkv.server.memory.AssembledAnswer;
-import io.concordkv.server.wire.ByteStrings;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Attributes;
 import io.grpc.Context;
@@ -108,16 +104,6 @@ public final class KeyspaceCalls {
       MessageLite request,
       Consumer<A> done) {
     call(keyspace, shard, method, request, connection, done);
-  }
-
-  /// Ties a chosen key to the write with this fingerprint, and then runs `done`.
-  public void bind(String keyspace, IdempotencyKey key, int fingerprint, Runnable done) {
-    var request =
-        BindKeyRequest.newBuilder()
-            .setIdempotencyKey(ByteStrings.of(key.name()))
-            .setFingerprint(fingerprint)
-            .build();
-    call(keyspace, ShardQueries.ONLY, KeyedKVGrpc.getBindKeyMethod(), request, _ -> done.run());
   }
 
   /// Grants a lease. In a sharded keyspace, the shard of `key` becomes its home.

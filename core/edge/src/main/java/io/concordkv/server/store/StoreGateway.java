@@ -35,6 +35,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -128,17 +129,17 @@ public final class StoreGateway {
         calls,
         users -> {
           Reply<CommitOutcome> reply = keyed.adapt(replies.of(outcome -> response(parts, outcome)));
-          Consumer<Bytes> start =
-              key ->
+          BiConsumer<Bytes, Reply<CommitOutcome>> start =
+              (key, bound) ->
                   attempt(
-                      reply,
+                      bound,
                       () ->
                           run(
                               node(request, key, parts, users, timeoutMillis),
                               parts,
                               calls,
-                              reply));
-          attempt(reply, () -> keyed.resolve(parts, users, keyspaces, calls, start));
+                              bound));
+          attempt(reply, () -> keyed.resolve(parts, users, keyspaces, calls, reply, start));
         });
   }
 

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.node.api.IdempotencyKey;
+import io.concordkv.node.command.BindingHolder;
 import io.concordkv.node.command.WriteKey;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.v1.BindKeyRequest;
@@ -89,12 +90,16 @@ public final class IdempotencyHeaders {
   ///
   /// @throws ConcordException unless it is a valid chosen key
   public static IdempotencyKey binding(BindKeyRequest request) {
-    var key =
-        IdempotencyKey.parse(ByteStrings.of(request.getIdempotencyKey()), IdempotencyKey.FIRST);
+    long ageMillis = request.getResent() ? 0 : IdempotencyKey.FIRST;
+    var key = IdempotencyKey.parse(ByteStrings.of(request.getIdempotencyKey()), ageMillis);
     if (!key.isChosen()) {
       throw IdempotencyKey.invalid("a generated key needs no binding");
     }
-    return key.binding(WriteKey.fingerprint(request.getFingerprint()));
+    var holder =
+        request.getHolder() == 0
+            ? null
+            : new BindingHolder(request.getHolder(), request.getRelease());
+    return key.binding(WriteKey.fingerprint(request.getFingerprint()), holder);
   }
 
   private static @Nullable Bytes key(Metadata headers) {

@@ -3,8 +3,10 @@ package io.concordkv.node.api;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.node.command.BindingHolder;
 import java.time.Duration;
 import java.util.HexFormat;
+import org.jspecify.annotations.Nullable;
 
 /// The idempotency key of a client's write. This class is internal.
 ///
@@ -17,7 +19,13 @@ import java.util.HexFormat;
 /// @param sequence from 1 on; 0 for a chosen key
 /// @param ageMillis the time since the first request with this key, or [#FIRST]
 /// @param boundFingerprint if not 0, the request binds the key to it in the home shard of the key
-public record IdempotencyKey(Bytes name, long sequence, long ageMillis, int boundFingerprint) {
+/// @param holder the request for which the key is bound, or null if the binding is permanent
+public record IdempotencyKey(
+    Bytes name,
+    long sequence,
+    long ageMillis,
+    int boundFingerprint,
+    @Nullable BindingHolder holder) {
   /// The longest chosen key.
   public static final int MAX_BYTES = 255;
 
@@ -39,7 +47,7 @@ public record IdempotencyKey(Bytes name, long sequence, long ageMillis, int boun
     }
     return text.startsWith(PREFIX_BYTES)
         ? generated(text.toUtf8(), ageMillis)
-        : new IdempotencyKey(text, 0, ageMillis, 0);
+        : new IdempotencyKey(text, 0, ageMillis, 0, null);
   }
 
   private static IdempotencyKey generated(String text, long ageMillis) {
@@ -49,7 +57,7 @@ public record IdempotencyKey(Bytes name, long sequence, long ageMillis, int boun
         var slot = Bytes.wrap(HexFormat.of().parseHex(text, PREFIX.length(), SLOT_END));
         long sequence = Long.parseLong(text, SLOT_END + 1, text.length(), 10);
         if (sequence > 0) {
-          return new IdempotencyKey(slot, sequence, ageMillis, 0);
+          return new IdempotencyKey(slot, sequence, ageMillis, 0, null);
         }
       }
     } catch (IllegalArgumentException malformed) {
@@ -73,16 +81,16 @@ public record IdempotencyKey(Bytes name, long sequence, long ageMillis, int boun
   /// @param wallMillis the time since 1970
   public IdempotencyKey askedAgain(long wallMillis) {
     long age = wallMillis - sequence / 1000 + CLOCK_OFFSET_MILLIS;
-    return new IdempotencyKey(name, sequence, age > 0 ? age : wallMillis, 0);
+    return new IdempotencyKey(name, sequence, age > 0 ? age : wallMillis, 0, null);
   }
 
   /// This key for the request that binds it to the write with this fingerprint.
-  public IdempotencyKey binding(int fingerprint) {
-    return new IdempotencyKey(name, sequence, FIRST, fingerprint);
+  public IdempotencyKey binding(int fingerprint, @Nullable BindingHolder holder) {
+    return new IdempotencyKey(name, sequence, ageMillis, fingerprint, holder);
   }
 
   /// This key for a write in its home shard, which binds the key itself.
   public IdempotencyKey atHome(int fingerprint) {
-    return new IdempotencyKey(name, sequence, ageMillis, fingerprint);
+    return new IdempotencyKey(name, sequence, ageMillis, fingerprint, null);
   }
 }

@@ -86,7 +86,9 @@ public enum CommandKind {
   /// As [#KEYED_DECIDE], with the result of a block.
   RESULT_DECIDE(87, ClusterFeature.RESULT_ARCHIVE),
   /// As [#RESULT_DECIDE], for a resent commit whose outcome is kept apart.
-  RESENT_DECIDE(88, ClusterFeature.RESENT_OUTCOMES);
+  RESENT_DECIDE(88, ClusterFeature.RESENT_OUTCOMES),
+  /// As [#KEYED_CHANGE], with a [BindingHolder].
+  HELD_BINDING(89, ClusterFeature.RESENT_OUTCOMES);
 
   private static final @Nullable CommandKind[] BY_NUMBER = new CommandKind[256];
 
@@ -174,7 +176,7 @@ public enum CommandKind {
   /// Decodes a command of this kind, behind its envelope.
   Command read(ByteReader in) {
     return switch (this) {
-      case CHANGE, KEYED_CHANGE -> new Command.Change(MutationCodec.read(in));
+      case CHANGE, KEYED_CHANGE, HELD_BINDING -> new Command.Change(MutationCodec.read(in));
       case AUTH, LOGIN_AUTH -> new Command.Auth(AuthChangeCodec.read(in));
       case SET_FLUSH_POINT -> new Command.SetFlushPoint();
       case RECLAIM ->

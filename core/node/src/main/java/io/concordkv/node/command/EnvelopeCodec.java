@@ -72,7 +72,10 @@ public final class EnvelopeCodec {
   }
 
   private static int kind(Command command, @Nullable WriteKey key) {
-    return (key == null ? CommandKind.of(command) : CommandKind.KEYED_CHANGE).number();
+    if (key == null) {
+      return CommandKind.of(command).number();
+    }
+    return (key.holder() == null ? CommandKind.KEYED_CHANGE : CommandKind.HELD_BINDING).number();
   }
 
   private static void write(ByteWriter out, Command command, @Nullable WriteKey key) {
@@ -83,7 +86,8 @@ public final class EnvelopeCodec {
   }
 
   private static @Nullable WriteKey readKey(@Nullable CommandKind kind, ByteReader in) {
-    return kind == CommandKind.KEYED_CHANGE ? WriteKey.read(in) : null;
+    boolean hasHolder = kind == CommandKind.HELD_BINDING;
+    return hasHolder || kind == CommandKind.KEYED_CHANGE ? WriteKey.read(in, hasHolder) : null;
   }
 
   /// The idempotency key of a command without an envelope; null: it has none.

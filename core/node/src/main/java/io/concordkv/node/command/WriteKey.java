@@ -6,6 +6,7 @@ import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// The idempotency key of a [Command.Change] in the log. This class is internal.
 ///
@@ -13,11 +14,18 @@ import java.util.List;
 /// @param fingerprint tells other requests with the same key from copies of this one
 /// @param keptAfter without a stored result, the write is executed only if the shard has all
 ///   results after this log index. Its first request was sent later. -1: it is never executed
-public record WriteKey(WriteId id, long sequence, int fingerprint, long keptAfter) {
+/// @param holder null unless the change binds or releases a chosen key for one request
+public record WriteKey(
+    WriteId id, long sequence, int fingerprint, long keptAfter, @Nullable BindingHolder holder) {
   /// The value of `keptAfter` for a first request.
   public static final long FIRST = Long.MAX_VALUE;
 
-  /// A checksum of the request. It is neither 0 nor [CommitKey#BLOCK].
+  public WriteKey(WriteId id, long sequence, int fingerprint, long keptAfter) {
+    this(id, sequence, fingerprint, keptAfter, null);
+  }
+
+  /// A checksum of the request. The bit of value 2 is set, so it is neither 0 nor
+  /// [CommitKey#BLOCK].
   ///
   /// It omits the ids of leases, because each repetition of a put with a TTL has a new one.
   public static int fingerprint(String user, Mutation write) {
@@ -51,13 +59,17 @@ public record WriteKey(WriteId id, long sequence, int fingerprint, long keptAfte
 
   void write(ByteWriter out) {
     id.write(out).varint(sequence).u32(fingerprint).varint(keptAfter == FIRST ? 0 : keptAfter + 2);
+    if (holder != null) {
+      out.u64(holder.id()).flag(holder.releases());
+    }
   }
 
-  static WriteKey read(ByteReader in) {
+  static WriteKey read(ByteReader in, boolean hasHolder) {
     var id = WriteId.read(in);
     long sequence = in.varint();
     int fingerprint = in.u32();
     long kept = in.varint();
-    return new WriteKey(id, sequence, fingerprint, kept == 0 ? FIRST : kept - 2);
+    var holder = hasHolder ? new BindingHolder(in.u64(), in.flag()) : null;
+    return new WriteKey(id, sequence, fingerprint, kept == 0 ? FIRST : kept - 2, holder);
   }
 }

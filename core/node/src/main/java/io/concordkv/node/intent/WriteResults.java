@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -69,9 +70,12 @@ public final class WriteResults {
     return id.write(key(0)).finish();
   }
 
+  /// Returns the result with this id, or null if there is none or its binding was released.
   public @Nullable WriteResult find(WriteId id) {
     var recent = results.get(id);
-    return recent == null ? fetched.get(id) : recent;
+    var stored = recent == null ? fetched.get(id) : recent;
+    var held = HeldBinding.of(stored);
+    return held != null && held.holders().isEmpty() ? null : stored;
   }
 
   /// Prepares [#find] for `ids`. Run the supplier on a worker, since it blocks, and its result on
@@ -108,14 +112,35 @@ public final class WriteResults {
   /// The reason why a write with this key is not executed; null: it is its first copy.
   public @Nullable ErrorCode refusal(WriteKey key) {
     var known = find(key.id());
-    if (known != null && known.sequence() >= key.sequence()) {
+    var held = HeldBinding.of(known);
+    if (key.holder() != null && key.holder().releases()) {
+      return null;
+    } else if (held != null) {
+      return held.fingerprint() == key.fingerprint() ? null : ErrorCode.IDEMPOTENCY_KEY_REUSED;
+    } else if (known != null && known.sequence() >= key.sequence()) {
       return ErrorCode.ALREADY_COMMITTED;
     }
     return gap > key.keptAfter() ? ErrorCode.OUTCOME_FORGOTTEN : null;
   }
 
-  /// Stores the result of the change in the log entry `index`.
+  /// Stores the result of the change in the log entry `index`. A key with a holder requires
+  /// [#prefetch].
   public void add(WriteKey key, Result result, long index, WriteBatch batch) {
+    var holder = key.holder();
+    if (holder != null) {
+      var held = HeldBinding.of(find(key.id()));
+      // A copy of the shard may still have a result that has expired in its source.
+      if (held == null || held.fingerprint() != key.fingerprint()) {
+        held = new HeldBinding(key.fingerprint(), List.of());
+      }
+      var next = held.after(holder);
+      if (next.equals(held)) {
+        return;
+      } else if (next.holders().size() <= HeldBinding.MAX_HOLDERS) {
+        add(key.id(), next.toResult(index), batch);
+        return;
+      }
+    }
     var details = WriteResult.details(result);
     add(
         key.id(),

@@ -13,6 +13,7 @@ import io.concordkv.node.api.Reply;
 import io.concordkv.node.api.RequestStep;
 import io.concordkv.node.command.WriteId;
 import io.concordkv.node.command.WriteKey;
+import io.concordkv.node.intent.HeldBinding;
 import io.concordkv.node.intent.WriteResult;
 import io.concordkv.node.intent.WriteResults;
 import io.concordkv.node.members.FeatureLevels;
@@ -44,6 +45,7 @@ import org.jspecify.annotations.Nullable;
 /// - A resent write is executed only if its shard has all results since its first request. So the
 ///   entry names the highest log index that is older than that request.
 /// - A repeated response needs the same user, the same request, and its permissions.
+/// - Only the log decides about a [HeldBinding], because this replica may lack its latest holders.
 ///
 /// Until the upgrade is finalized, a member ignores a generated key, and rejects a resent write.
 /// The finalization counts as a gap in the results of all shards.
@@ -58,6 +60,9 @@ public final class KeyedWrites implements KeyedSubmission {
   private static final Set<ErrorCode> UNDECIDED =
       EnumSet.of(
           ErrorCode.TIMEOUT, ErrorCode.CANCELED, ErrorCode.STOPPED, ErrorCode.SHARD_IS_SPLIT);
+
+  private static final Mutation NO_CHANGE =
+      new Operation.GuardedCommit(List.of(), List.of(), List.of());
 
   private final ShardContext shard;
   private final FeatureLevels levels;
@@ -147,10 +152,28 @@ public final class KeyedWrites implements KeyedSubmission {
             error -> {
               if (error.code() == ErrorCode.ALREADY_COMMITTED) {
                 repeat(write, named, key, results().find(key.id()), reply);
+              } else if (error.code() == ErrorCode.IDEMPOTENCY_KEY_REUSED
+                  && named.ageMillis() != IdempotencyKey.FIRST) {
+                excludeEarlierRequests(key, error, reply);
               } else {
                 failUnlessArchived(write, named, key, error, reply);
               }
             }));
+  }
+
+  /// Makes the binding of another write permanent. The client takes `reused` as definite, although
+  /// its first request may still arrive after a release. After a timeout, it asks again.
+  private void excludeEarlierRequests(WriteKey key, ConcordException reused, Reply<Result> reply) {
+    var other = HeldBinding.of(results().find(key.id()));
+    Runnable undecided = () -> reply.failed(new ConcordException(ErrorCode.TIMEOUT));
+    if (other == null || other.fingerprint() == key.fingerprint()) {
+      undecided.run();
+      return;
+    }
+    admission.submit(
+        NO_CHANGE,
+        new WriteKey(key.id(), 0, other.fingerprint(), WriteKey.FIRST),
+        new RequestStep<>(reply, _ -> reply.failed(reused), _ -> undecided.run()));
   }
 
   /// Returns false if `stored` does not decide about the write, or this shard must not answer.
@@ -161,6 +184,7 @@ public final class KeyedWrites implements KeyedSubmission {
       @Nullable WriteResult stored,
       Reply<Result> reply) {
     if (stored == null
+        || HeldBinding.of(stored) != null
         || stored.sequence() < key.sequence()
         || shard.state().clientRefusal() != null
         || !shard.state().tables().split().serves()) {
@@ -213,6 +237,12 @@ public final class KeyedWrites implements KeyedSubmission {
         named.isChosen()
             ? WriteId.chosen(user, named.name(), sharded && bound == 0)
             : WriteId.read(new ByteReader(named.name()));
+    var holder = named.holder();
+    if (holder != null) {
+      // Only the shard of the write needs to know whether it may have lost a result.
+      boolean releasable = levels.isFinalized(ClusterFeature.RESENT_OUTCOMES);
+      return new WriteKey(id, 0, bound, WriteKey.FIRST, releasable ? holder : null);
+    }
     return new WriteKey(
         id,
         named.sequence(),

@@ -79,7 +79,8 @@ public enum ClusterFeature {
   CALL_FRAMES(22, 13),
   /// Results of keyed writes that are only on disk. An older release would not look there.
   RESULT_ARCHIVE(23, 14),
-  /// A second table for the outcomes of resent commits. An older release would mix both.
+  /// A second table for the outcomes of resent commits, which an older release would mix with the
+  /// first. Also bindings of chosen keys that a rejected write releases.
   RESENT_OUTCOMES(24, 15);
 
   /// The newest feature that this release knows.

@@ -17,6 +17,7 @@ import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.node.command.JournalCommand;
 import io.concordkv.node.command.ShardRole;
+import io.concordkv.node.command.WriteId;
 import io.concordkv.node.command.WriteKey;
 import io.concordkv.node.intent.StepPlan;
 import io.concordkv.node.journal.BaseRows;
@@ -49,7 +50,18 @@ final class CopyHandler implements BatchHandler<ApplyBatch.Copy> {
       List<Mutation> changes,
       List<@Nullable WriteKey> keys,
       @Nullable StepPlan step,
-      @Nullable CommandEnvelope users) {}
+      @Nullable CommandEnvelope users) {
+    /// The bindings whose stored holders the changes need.
+    List<WriteId> heldIds() {
+      var ids = new ArrayList<WriteId>(0);
+      for (var key : keys) {
+        if (key != null && key.holder() != null) {
+          ids.add(key.id());
+        }
+      }
+      return ids;
+    }
+  }
 
   CopyHandler(
       CommandApplier.Target shard, BatchStore store, JournalWriter writer, ShardListener listener) {
@@ -92,10 +104,13 @@ final class CopyHandler implements BatchHandler<ApplyBatch.Copy> {
           RowRelations.check(shard.store(), journal.spareBytes()),
           fits -> ready.accept(rows -> apply(batch, replayed, LoadedValues.NOTHING, !fits, rows)));
     } else {
-      store.load(
-          replayed.step() == null ? replayed.changes() : replayed.step().reads(),
-          Long.MAX_VALUE,
-          loaded -> ready.accept(rows -> apply(batch, replayed, loaded, false, rows)));
+      store.loadResults(
+          replayed.heldIds(),
+          () ->
+              store.load(
+                  replayed.step() == null ? replayed.changes() : replayed.step().reads(),
+                  Long.MAX_VALUE,
+                  loaded -> ready.accept(rows -> apply(batch, replayed, loaded, false, rows))));
     }
   }
 

@@ -196,7 +196,7 @@ final class KeyedWritesTest {
     var other = new Operation.DeleteRange(Span.of(Bytes.of("k")), false);
     var colliding =
         IdempotencyKey.parse(Bytes.of("a"), IdempotencyKey.FIRST)
-            .binding(WriteKey.fingerprint(Principal.NOBODY.name(), other));
+            .binding(WriteKey.fingerprint(Principal.NOBODY.name(), other), null);
     assertThat(new KeyedCaller(colliding).send(shard("n0"), put("k", "1")).await(nodes))
         .isEqualTo(at(2));
     assertThat(send("a", other)).isEqualTo(ErrorCode.IDEMPOTENCY_KEY_REUSED);
