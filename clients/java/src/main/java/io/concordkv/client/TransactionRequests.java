@@ -155,9 +155,10 @@ record TransactionRequests(
           ? Optional.empty()
           : Optional.of(repeat(() -> new KvClient(calls).txn(request)));
     } catch (ClientException.Rejected refused) {
-      // A member counts the operations before it looks for their shards.
-      boolean large = refused.errorName().equals("TOO_MANY_OPERATIONS") && calls.shards().sharded();
-      if (large || refused.errorName().equals("KEYSPACE_IS_SHARDED")) {
+      // A commit permits more operations, and is smaller, because it names no scanned key.
+      var name = refused.errorName();
+      boolean large = name.equals("TOO_MANY_OPERATIONS") || name.equals("REQUEST_TOO_LARGE");
+      if ((large && calls.shards().sharded()) || name.equals("KEYSPACE_IS_SHARDED")) {
         return Optional.empty();
       }
       throw refused;

@@ -57,8 +57,10 @@ final class ShardBackend implements TransactionBackend {
 
   private final Map<KeyRange, KeyValue> reads = new TreeMap<>(TransactionRun.ORDER);
 
-  /// Ranges that the block has scanned, with the revision of the scan.
-  private final Map<KeyRange, Long> scans = new HashMap<>();
+  private record Scan(long revision, List<KeyValue> pairs) {}
+
+  /// The first scan of each range.
+  private final Map<KeyRange, Scan> scans = new HashMap<>();
 
   /// All reads and scans, for `Store/Commit`. A scan counts once, whatever it has found.
   private final Map<KeyRange, ReadVersion> versions = new LinkedHashMap<>();
@@ -149,9 +151,10 @@ final class ShardBackend implements TransactionBackend {
   public List<KeyValue> scan(KeyRange range) {
     var response = load(List.of(range));
     start(range, response);
-    scans.putIfAbsent(range, level.readsSnapshot() ? revision : response.getHeader().getRevision());
     var pairs = response.getResponses(0).getResponseRange().getKvsList();
-    noteVersion(range, pairs, Objects.requireNonNull(scans.get(range)));
+    long readAt = level.readsSnapshot() ? revision : response.getHeader().getRevision();
+    scans.putIfAbsent(range, new Scan(readAt, pairs));
+    noteVersion(range, pairs, readAt);
     // The comparison of a range does not notice deletions.
     pairs.forEach(pair -> reads.putIfAbsent(TransactionRun.key("", pair.getKey()), pair));
     return pairs;
@@ -189,12 +192,30 @@ final class ShardBackend implements TransactionBackend {
   }
 
   /// Passes the reads to the backend with which the run continues. A scan's revision belongs to a
-  /// shard that may have been split, so after a scan the block runs again.
+  /// shard that may have been split, so that backend repeats each scan. If one fails or finds other
+  /// pairs, the block runs again.
   void transferTo(Spanning spanning) {
-    if (outdated || !scans.isEmpty()) {
+    if (outdated) {
       throw spanning.abandon();
     }
-    spanning.adopt(reads, readsAreConsistent());
+    var unscanned = new LinkedHashMap<>(reads);
+    for (var scan : scans.values()) {
+      scan.pairs().forEach(pair -> unscanned.remove(TransactionRun.key("", pair.getKey()), pair));
+    }
+    spanning.adopt(unscanned, readsAreConsistent());
+    if (level.checksReads() && !hasSameScans(spanning)) {
+      throw spanning.abandon();
+    }
+  }
+
+  private boolean hasSameScans(Spanning spanning) {
+    try {
+      return scans.entrySet().stream()
+          .allMatch(each -> spanning.scan(each.getKey()).equals(each.getValue().pairs()));
+    } catch (RuntimeException failure) {
+      // The next run meets the failure in its own scan, if it lasts.
+      return false;
+    }
   }
 
   @Override
@@ -284,8 +305,9 @@ final class ShardBackend implements TransactionBackend {
     if (level.checksReads()) {
       reads.forEach((key, pair) ->
           request.addCompare(AtomicAdds.unchanged(key.getKey(), pair)).addFailure(range(key, 0)));
-      scans.forEach((range, at) ->
-          request.addCompare(notWrittenSince(range.getKey(), range.getRangeEnd(), at)));
+      scans.forEach((range, scan) ->
+          request.addCompare(
+              notWrittenSince(range.getKey(), range.getRangeEnd(), scan.revision())));
     }
     request.addAllCompare(unreadWrites(writes));
     for (var write : writes) {

@@ -274,8 +274,7 @@ public final class TransactionRun {
       return;
     }
     var keys = List.copyOf(adds.keySet());
-    // After a scan, the change of the backend would cost another run.
-    if (spanning != null && scans.isEmpty() && shard.isSharded(keys)) {
+    if (spanning != null && shard.isSharded(keys)) {
       span();
     } else if (!shard.usesStore()) {
       resolve(keys);

@@ -215,6 +215,34 @@ final class ShardedClientIT {
     }
   }
 
+  @Test
+  void a_block_without_a_key_has_the_limits_of_a_commit_after_a_scan_of_one_shard() {
+    var byTag = Partitioning.newBuilder().setInput(Partitioning.Input.TAG).build();
+    var _ =
+        NODES
+            .client()
+            .keyspaces()
+            .createSharded("tagged", KeyspaceSettings.getDefaultInstance(), 2, byTag);
+    try (var client = ConcordClient.open(options().withKeyspace("tagged"))) {
+      var runs = new ArrayList<Integer>();
+      for (int keys : new int[] {60, 1100}) {
+        var prefix = "{" + keys + "}/";
+        var padding = "k".repeat(keys == 60 ? 5000 : 0);
+        for (int first = 0; first < keys; first += 20) {
+          var batch = new KvBatch();
+          IntStream.range(first, first + 20).forEach(i -> batch.put(prefix + i + padding, ""));
+          var _ = client.kv().txn(batch);
+        }
+        client.transact(tx -> {
+          runs.add(tx.scanPrefix(prefix).size());
+          tx.put(prefix + "large", "v".repeat(1 << 20));
+          return null;
+        });
+      }
+      assertThat(runs).containsExactly(60, 1100);
+    }
+  }
+
   /// Records the method and the address of each call, and lets calls to one address fail.
   private static final class Traffic implements ClientInterceptor {
     final List<Map.Entry<String, String>> calls = new CopyOnWriteArrayList<>();
