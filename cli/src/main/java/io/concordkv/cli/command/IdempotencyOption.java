@@ -2,11 +2,13 @@ package io.concordkv.cli.command;
 
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.KvClient;
+import io.concordkv.client.StoreClient;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /// The option `--idempotency-key` of the commands that make one write.
-final class IdempotencyOption {
+public final class IdempotencyOption {
   static final String NAME = "--idempotency-key";
 
   @Option(
@@ -17,8 +19,17 @@ final class IdempotencyOption {
 
   /// Returns the keys of `client`, for the write of the command.
   KvClient kv(ConcordClient client) {
+    return key == null ? client.kv() : keyed(key, client.kv()::withIdempotencyKey);
+  }
+
+  /// As [#kv], for a commit.
+  public StoreClient store(ConcordClient client) {
+    return key == null ? client.store() : keyed(key, client.store()::withIdempotencyKey);
+  }
+
+  private static <T> T keyed(String key, Function<String, T> view) {
     try {
-      return key == null ? client.kv() : client.kv().withIdempotencyKey(key);
+      return view.apply(key);
     } catch (IllegalArgumentException invalid) {
       throw ClientCommand.badArguments(NAME + ": " + invalid.getMessage());
     }

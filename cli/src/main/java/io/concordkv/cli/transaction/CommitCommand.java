@@ -1,6 +1,7 @@
 package io.concordkv.cli.transaction;
 
 import io.concordkv.cli.command.ClientCommand;
+import io.concordkv.cli.command.IdempotencyOption;
 import io.concordkv.cli.command.TxnText;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
@@ -13,6 +14,7 @@ import io.concordkv.proto.v1.Condition;
 import java.io.IOException;
 import java.util.ArrayList;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /// Commits writes to several keyspaces if all conditions hold.
@@ -35,6 +37,8 @@ final class CommitCommand extends ClientCommand {
       description = "low, normal or high: which transaction goes first under contention")
   private TransactionPriority priority = TransactionPriority.NORMAL;
 
+  @Mixin private IdempotencyOption idempotency = new IdempotencyOption();
+
   @Override
   public void run() throws IOException {
     var lines = new InputLines(session().in());
@@ -54,7 +58,7 @@ final class CommitCommand extends ClientCommand {
       throw new CommandFailure(
           ExitCode.INVALID_INPUT, "no write: an empty line must separate comparisons and writes");
     }
-    var answer = client().store().commit(request.build());
+    var answer = idempotency.store(client()).commit(request.build());
     out().line(answer.getCommitted() ? "SUCCESS" : "FAILURE");
     if (answer.hasFailedCondition()) {
       int index = answer.getFailedCondition();

@@ -51,6 +51,15 @@ public final class StoreClient implements StoreCalls {
     this.key = key;
   }
 
+  /// Returns a view for one commit with this idempotency key, under the rules of
+  /// [KvClient#withIdempotencyKey]. The key belongs to the client's keyspace and user. A commit
+  /// with a false condition does not use it up.
+  ///
+  /// @throws IllegalArgumentException unless the key has 1 to 255 bytes in UTF-8
+  public StoreClient withIdempotencyKey(String key) {
+    return new StoreClient(calls, WriteKeys.checked(key));
+  }
+
   /// Reads ranges of several keyspaces, all as of one point in time.
   @Override
   public ReadResponse read(ReadRequest request) {

@@ -77,6 +77,26 @@ final class IdempotencyKeyIT {
     }
   }
 
+  private static Ran commit(String input, String key) {
+    var words =
+        List.of(
+            "--endpoints=" + NODE.endpoints(), "transaction", "commit", "--idempotency-key=" + key);
+    return LocalCommand.run(Map.of("CONCORD_COMMAND_TIMEOUT", "30s"), input, words);
+  }
+
+  @Test
+  void a_commit_over_two_keyspaces_applies_once_and_a_failure_leaves_its_key_free() {
+    List.of("east", "west").forEach(name -> NODE.ok("keyspace create " + name + " --transactions"));
+    var writes = "\neast add n 1\nwest add n 2\n";
+    assertThat(commit("east ver(\"n\") = \"9\"\n" + writes, "order").out()).contains("FAILURE");
+    for (int i = 0; i < 2; i++) {
+      assertThat(commit("east ver(\"n\") = \"0\"\n" + writes, "order").out()).contains("SUCCESS");
+    }
+    assertThat(commit(writes, "order").err()).contains("has used this idempotency key");
+    assertThat(commit(writes, "").err()).contains("1 to 255 bytes");
+    assertThat(NODE.ok("get n --keyspace=west --print-value-only")).isEqualTo("2");
+  }
+
   @Test
   void an_operation_of_a_txn_has_no_key_of_its_own() {
     var words = List.of("--endpoints=" + NODE.endpoints(), "txn");
