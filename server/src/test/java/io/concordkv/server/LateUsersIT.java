@@ -26,6 +26,7 @@ import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.StatusRequest;
 import io.concordkv.proto.v1.CreateKeyspaceRequest;
+import io.concordkv.proto.v1.DropKeyspaceRequest;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.KeyspacesGrpc;
 import io.concordkv.server.auth.AuthOptions;
@@ -39,6 +40,7 @@ import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Keyspaces in a cluster that gets its users later, or never.
@@ -142,15 +144,19 @@ final class LateUsersIT {
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
+  @CsvSource({"false, false", "true, false", "true, true"})
   void auth_enable_needs_all_members_only_with_further_keyspaces(
-      boolean further, @TempDir Path own) {
+      boolean further, boolean dropped, @TempDir Path own) {
     var members = LiveServer.three(own, (_, _) -> false);
     var to = channelTo(members.getFirst().port()).build();
     try {
       if (further) {
         var create = CreateKeyspaceRequest.newBuilder().setName("t").build();
         var _ = KeyspacesGrpc.newBlockingStub(to).create(create);
+      }
+      if (dropped) {
+        var drop = DropKeyspaceRequest.newBuilder().setName("t").build();
+        var _ = KeyspacesGrpc.newBlockingStub(to).drop(drop);
       }
       members.getLast().close();
       assertThatThrownBy(() -> enable(to)).hasMessageContaining("root user does not exist");
