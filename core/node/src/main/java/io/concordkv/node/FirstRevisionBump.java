@@ -2,6 +2,7 @@ package io.concordkv.node;
 
 import io.concordkv.node.command.JournalCommand;
 import io.concordkv.node.command.ShardRole;
+import io.concordkv.node.journal.ShardJournal;
 import io.concordkv.node.requests.ShardComponent;
 import io.concordkv.node.requests.ShardContext;
 
@@ -37,7 +38,10 @@ final class FirstRevisionBump implements ShardComponent {
   public void sweep() {
     if (isAwaited() && !proposing && shard.writes().steps().leadership().here()) {
       proposing = true;
-      long floor = Math.max(1, shard.env().clock().wall().toEpochMilli() * 1000);
+      long floor =
+          ShardJournal.restoreFloor(
+              ShardJournal.bumped(shard.state().store().revision(), 0),
+              shard.env().clock().wall().toEpochMilli() * 1000);
       var promotion = new JournalCommand.SetRole(ShardRole.PRIMARY, STAMP, floor, true);
       shard.writes().submitAsLeader(promotion, () -> proposing = false, _ -> proposing = false);
     }

@@ -38,9 +38,13 @@ final class FirstRevisionBumpTest {
 
   /// Restores the snapshot of `source` at the given hour, and starts no member.
   private static TestNodes restore(TestNodes source, int hour) {
+    return restore(source, Duration.ofHours(hour));
+  }
+
+  private static TestNodes restore(TestNodes source, Duration time) {
     var nodes = TestNodes.of(NAMES.size(), NodeConfig.DEFAULT);
-    nodes.token = "hour-" + hour;
-    nodes.simulation.runFor(Duration.ofHours(hour));
+    nodes.token = "at-" + time;
+    nodes.simulation.runFor(time);
     var members = new TreeMap<String, List<String>>();
     NAMES.forEach(name -> members.put(name, List.of(TestNodes.url(name))));
     for (var name : NAMES) {
@@ -158,6 +162,17 @@ final class FirstRevisionBumpTest {
     save(first);
     long seen = write(first);
     var second = run(restore(first, 2));
+    awaitCompaction(second, resume(second.follower(), seen));
+  }
+
+  @Test
+  void the_second_restore_of_a_recently_raised_snapshot_cancels_the_watches_of_the_first() {
+    save(old);
+    var raised = run(restore(old, 1));
+    var _ = write(raised);
+    save(raised);
+    long seen = write(run(restore(raised, Duration.ofMinutes(62))));
+    var second = run(restore(raised, Duration.ofMinutes(63)));
     awaitCompaction(second, resume(second.follower(), seen));
   }
 

@@ -24,6 +24,7 @@ import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.copy.ClusterSink;
 import io.concordkv.node.copy.ClusterSource;
+import io.concordkv.node.journal.ShardJournal;
 import io.concordkv.node.journal.SinkState;
 import io.concordkv.txn.Priority;
 import io.concordkv.txn.TransactionId;
@@ -68,6 +69,12 @@ final class ObstructedRestoreTest {
 
   /// Stages the current state of a keyspace, and the records of the `later` changes.
   private ClusterSink staged(String keyspace, RestoreRequest.Users users, Runnable later) {
+    var request = new RestoreRequest("backup", 1, keyspace, users, "", "");
+    var plan = new RestoreSink.Plan(request.planId(), RestoreSink.Scope.REPLACE, false, 0);
+    return staged(keyspace, plan, later);
+  }
+
+  private ClusterSink staged(String keyspace, RestoreSink.Plan plan, Runnable later) {
     var link = calls().node().journals();
     var source = new ClusterSource(link, "test", Duration.ofMinutes(1));
     this.<Boolean>call(reply -> source.retain(ShardPositions.NONE, reply));
@@ -82,12 +89,7 @@ final class ObstructedRestoreTest {
                 reply -> source.records(id, base.piece().position(), reply))
             .records());
 
-    var request = new RestoreRequest("backup", 1, keyspace, users, "", "");
-    var sink =
-        new ClusterSink(
-            nodes.one("n0").env(),
-            link,
-            new RestoreSink.Plan(request.planId(), RestoreSink.Scope.REPLACE, false, 0));
+    var sink = new ClusterSink(nodes.one("n0").env(), link, plan);
     call(sink::open);
     this.<Boolean>call(reply -> sink.catalog(catalog, reply));
     this.<Boolean>call(reply -> sink.append(id, items, reply));
@@ -108,6 +110,26 @@ final class ObstructedRestoreTest {
     change("default", new AuthChange.DeleteRole(roles.getLast()));
     this.<Boolean>call(reply -> sink.promote(List.of(), reply));
     assertThat(shard("default").stateMachine().auth().roleNames()).isEqualTo(roles);
+  }
+
+  /// The revision of a new cluster that restores, after `delay`, a backup with a recent bump.
+  private long revisionRestoredAfter(Duration delay) {
+    nodes = TestNodes.found(1, NodeConfig.DEFAULT);
+    long bumpMicros = nodes.leader().env().clock().wall().toEpochMilli() * 1000;
+    nodes.simulation.runFor(delay);
+    var request =
+        new RestoreRequest("backup", 1, "default", RestoreRequest.Users.SAVED, "", "")
+            .withFloor(ShardJournal.bumped(bumpMicros, 0));
+    var plan = new RestoreSink.Plan(request.planId(), RestoreSink.Scope.REPLACE, true, 0);
+    var sink = staged("default", plan, () -> {});
+    this.<Boolean>call(reply -> sink.promote(List.of(), reply));
+    return shard("default").stateMachine().store().revision();
+  }
+
+  @Test
+  void a_later_restore_exceeds_an_earlier_one_while_the_backup_is_ahead_of_the_clock() {
+    long first = revisionRestoredAfter(Duration.ofMinutes(1));
+    assertThat(revisionRestoredAfter(Duration.ofMinutes(2))).isGreaterThan(first + 7_000_000);
   }
 
   @Test

@@ -14,6 +14,7 @@ import io.concordkv.node.command.JournalCommand;
 import io.concordkv.node.command.ShardRole;
 import io.concordkv.node.journal.ClusterCopies;
 import io.concordkv.node.journal.RestoreDecision;
+import io.concordkv.node.journal.ShardJournal;
 import io.concordkv.node.journal.SinkShard;
 import io.concordkv.node.journal.SinkState;
 import io.concordkv.node.journal.SinkState.Phase;
@@ -351,7 +352,7 @@ public final class SinkDriver {
     private long restoreFloor() {
       var plan = sink.plan();
       var request = plan == null ? null : RestoreRequest.ofPlanId(plan.id());
-      return Math.max(context.floor(), request == null ? 0 : request.floor());
+      return ShardJournal.restoreFloor(request == null ? 0 : request.floor(), context.floor());
     }
 
     private boolean bumpsRevisions() {

@@ -22,6 +22,9 @@ public final class ShardJournal {
   /// A bump adds at least this much to a position or a revision.
   public static final long LEAST_BUMP = 1_000_000_000;
 
+  /// The factor by which a floor that is ahead of the clock rises more slowly than the clock.
+  private static final int SLOWDOWN = 8;
+
   private long position;
   private long trimmed;
   private long bytes;
@@ -41,6 +44,18 @@ public final class ShardJournal {
   /// A number that the source of a copy at `value` cannot have reached.
   public static long bumped(long value, long floor) {
     return Math.max(floor, value + LEAST_BUMP);
+  }
+
+  /// The floor of a restore: at least the time and `least`, and higher than that of an earlier
+  /// restore of the same data, which the cluster cannot see.
+  ///
+  /// After a recent bump, `least` is ahead of the clock and equal for both restores. The floor then
+  /// rises above it at 125,000 per second, until the clock overtakes it.
+  ///
+  /// @param least the lowest number that the source of the data cannot have reached
+  public static long restoreFloor(long least, long nowMicros) {
+    long riseStartMicros = least - SLOWDOWN * LEAST_BUMP;
+    return Math.max(nowMicros, least + Math.max(0, nowMicros - riseStartMicros) / SLOWDOWN);
   }
 
   public void load(Engine engine) {
