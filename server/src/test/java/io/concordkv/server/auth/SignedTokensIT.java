@@ -68,7 +68,7 @@ final class SignedTokensIT {
   private static String withoutId(String secret, Duration fromNow) {
     var clock = InstantSource.offset(InstantSource.system(), fromNow);
     return Objects.requireNonNull(
-        new JwtTokens("HS256", secret, "", TTL, clock).ofKeyspace("b").issue("root", 100));
+        new JwtTokens("HS256", secret, "", TTL, clock).ofKeyspace("b").issue("root", 3));
   }
 
   @Test

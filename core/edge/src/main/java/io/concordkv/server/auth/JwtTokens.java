@@ -47,7 +47,8 @@ import org.jspecify.annotations.Nullable;
 /// `keyspace_id`. All keyspaces have the same keys, so without these claims a user could act as the
 /// user of the same name in another keyspace.
 ///
-/// The claims `founding` and `history` bind a token to its [TokenScope].
+/// The claims `founding` and `history` bind a token to its [TokenScope]. Each token is invalid
+/// while its `revision` is ahead of the users, as after a restore: no new password could end it.
 ///
 /// A step of the wall clock must not prolong a token. So the claim `deadline` has the expiry of a
 /// login on the monotonic clock of the process in the claim `process`. Other tokens get such a
@@ -316,7 +317,7 @@ public final class JwtTokens implements TokenVerifier {
               from,
               expiry.toInstant(),
               deadline,
-              scopeOf(claims, revision))
+              scopeOf(claims).and(scope -> revision <= scope.revision()))
           : null;
     } catch (ParseException | JOSEException | RuntimeException malformed) {
       // Nimbus throws unchecked exceptions, too, as for the header `null`.
@@ -324,7 +325,7 @@ public final class JwtTokens implements TokenVerifier {
     }
   }
 
-  private Predicate<TokenScope> scopeOf(JWTClaimsSet claims, long revision) throws ParseException {
+  private Predicate<TokenScope> scopeOf(JWTClaimsSet claims) throws ParseException {
     if (claims.getClaim(HISTORY) == null) {
       // No earlier release issued a token for longer than `ttl`. Those of other issuers stay valid.
       var issued = claims.getIssueTime() == null ? Instant.MIN : claims.getIssueTime().toInstant();
@@ -337,8 +338,7 @@ public final class JwtTokens implements TokenVerifier {
       return scope -> scope.history() == history;
     }
     long founding = HexFormat.fromHexDigitsToLong(claims.getStringClaim(FOUNDING));
-    return scope ->
-        scope.history() == history && scope.founding() == founding && revision <= scope.revision();
+    return scope -> scope.history() == history && scope.founding() == founding;
   }
 
   private boolean isForKeyspace(JWTClaimsSet claims, Instant expiry) throws ParseException {

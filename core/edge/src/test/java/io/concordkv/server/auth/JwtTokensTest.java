@@ -207,6 +207,23 @@ final class JwtTokensTest {
   }
 
   @Test
+  void an_external_token_is_invalid_if_its_revision_is_ahead_of_the_users() throws Exception {
+    var tokens = tokens("HS256", secret(), "");
+    var claims =
+        new JWTClaimsSet.Builder()
+            .claim("username", "ann")
+            .claim("revision", 9)
+            .expirationTime(Date.from(now.plus(TTL.multipliedBy(10))));
+    var withoutHistory = signed(JWSAlgorithm.HS256, claims.build());
+    var withHistory = signed(JWSAlgorithm.HS256, claims.claim("history", "02").build());
+
+    for (var token : List.of(withoutHistory, withHistory)) {
+      assertThat(tokens.verify(token, new TokenScope(1, 2, 9, now))).isNotNull();
+      assertThat(tokens.verify(token, new TokenScope(1, 2, 8, now))).isNull();
+    }
+  }
+
+  @Test
   void a_step_back_revives_no_token() throws IOException {
     var issuer = tokens("HS256", secret(), "");
     var other = tokens("HS256", secret(), "");
