@@ -10,6 +10,7 @@ import io.concordkv.cli.print.ShownText;
 import io.concordkv.cli.restoration.OmissionWarnings;
 import io.concordkv.client.Endpoint;
 import io.concordkv.client.MaintenanceClient;
+import io.concordkv.client.SnapshotOption;
 import io.concordkv.client.SnapshotStream;
 import io.concordkv.node.shard.OmittedData;
 import java.io.IOException;
@@ -21,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -126,15 +128,14 @@ public final class SnapshotCommand implements Runnable {
         throw badArguments(ShownText.of(name) + " is a directory; name a file in it");
       }
       var bar = new ProgressBar(session().err(), "bytes");
-      try (var stream =
-          consistency.equals("s")
-              ? maintenance.serializableSnapshot(endpoint)
-              : maintenance.snapshot(endpoint)) {
-        if (stream.isEncryptedAtRest() && !plain) {
-          throw new CommandFailure(
-              ExitCode.ERROR,
-              "the member encrypts its data, but the file would be plaintext. Use `concord backup save --key-file` or --at-member, or accept that with --plain");
-        }
+      var accepted = EnumSet.noneOf(SnapshotOption.class);
+      if (consistency.equals("s")) {
+        accepted.add(SnapshotOption.SERIALIZABLE);
+      }
+      if (plain) {
+        accepted.add(SnapshotOption.PLAINTEXT);
+      }
+      try (var stream = maintenance.snapshot(endpoint, accepted)) {
         if (options().limitsCommands(session().environment())) {
           endAfter(stream, options().client(session()).callTimeout());
         }

@@ -4,10 +4,12 @@ import io.concordkv.base.CorruptionError;
 import io.concordkv.cli.print.GoText;
 import io.concordkv.cli.source.EtcdCluster;
 import io.concordkv.cli.source.UnnamedFile;
+import io.concordkv.client.SnapshotOption;
 import io.concordkv.node.auth.AuthCopy;
 import io.concordkv.node.etcdfile.EtcdSnapshotFile;
 import io.concordkv.shadow.ShadowObstacle;
 import java.nio.file.Path;
+import java.util.Set;
 import java.util.function.BiConsumer;
 
 /// A checked snapshot of a running etcd, in an [UnnamedFile].
@@ -57,7 +59,9 @@ final class EtcdSnapshot {
     requireSpace(workDirectory, member.status().getDbSize());
     var file = UnnamedFile.in(workDirectory);
     boolean complete = false;
-    try (var stream = member.client().maintenance().snapshot(member.endpoint())) {
+    // The file has no name, and ends with this process.
+    var options = Set.of(SnapshotOption.PLAINTEXT);
+    try (var stream = member.client().maintenance().snapshot(member.endpoint(), options)) {
       long size = 0;
       for (var blob = stream.next(); blob != null; blob = stream.next()) {
         file.write(size, blob.asReadOnlyByteBuffer());

@@ -21,6 +21,7 @@ import io.concordkv.proto.v1.SnapshotsGrpc;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /// Status requests and commands to single members.
@@ -123,14 +124,16 @@ public final class MaintenanceClient {
   }
 
   /// Starts to read the state of the member at `endpoint`, with all acknowledged writes. There is
-  /// no time limit. In a cluster with several keyspaces, the client must select one.
+  /// no time limit. In a cluster with several keyspaces, the client must select one. A member that
+  /// encrypts its data refuses the call.
   public SnapshotStream snapshot(Endpoint endpoint) throws InterruptedException {
-    return SnapshotStream.open(calls.member(endpoint), calls.login(), false);
+    return snapshot(endpoint, Set.of());
   }
 
-  /// As [#snapshot], but needs no quorum. The state may lack acknowledged writes.
-  public SnapshotStream serializableSnapshot(Endpoint endpoint) throws InterruptedException {
-    return SnapshotStream.open(calls.member(endpoint), calls.login(), true);
+  /// As [#snapshot(Endpoint)], with weaker guarantees.
+  public SnapshotStream snapshot(Endpoint endpoint, Set<SnapshotOption> options)
+      throws InterruptedException {
+    return SnapshotStream.open(calls.member(endpoint), calls.login(), options);
   }
 
   /// Checks, starts or ends a downgrade of the cluster.

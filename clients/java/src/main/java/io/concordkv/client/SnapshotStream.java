@@ -10,6 +10,7 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.Set;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.jspecify.annotations.Nullable;
 
@@ -34,13 +35,15 @@ public final class SnapshotStream implements AutoCloseable {
   private long receivedBytes;
   private long totalBytes;
   private boolean over;
-  private volatile boolean encryptedAtRest;
 
-  private SnapshotStream(MemberConnection member, String token, boolean serializable) {
+  private SnapshotStream(MemberConnection member, String token, Set<SnapshotOption> options) {
     this.endpoint = member.endpoint();
     this.call = member.call(MaintenanceGrpc.getSnapshotMethod(), CallOptions.DEFAULT, false, token);
     var headers = new Metadata();
-    if (serializable) {
+    if (options.contains(SnapshotOption.PLAINTEXT)) {
+      headers.put(Metadata.Key.of("concord-plaintext", Metadata.ASCII_STRING_MARSHALLER), "true");
+    }
+    if (options.contains(SnapshotOption.SERIALIZABLE)) {
       headers.put(
           Metadata.Key.of("concord-consistency", Metadata.ASCII_STRING_MARSHALLER), "serializable");
     }
@@ -51,11 +54,11 @@ public final class SnapshotStream implements AutoCloseable {
   }
 
   /// Starts a stream and waits for its first message.
-  static SnapshotStream open(MemberConnection member, LoginToken login, boolean serializable)
+  static SnapshotStream open(MemberConnection member, LoginToken login, Set<SnapshotOption> options)
       throws InterruptedException {
     for (int logins = 1; ; logins++) {
       var token = CallRouter.await(login.token());
-      var stream = new SnapshotStream(member, token, serializable);
+      var stream = new SnapshotStream(member, token, options);
       try {
         stream.first = stream.receive();
         return stream;
@@ -65,11 +68,6 @@ public final class SnapshotStream implements AutoCloseable {
         }
       }
     }
-  }
-
-  /// Whether the member encrypts its files. The stream is always plaintext.
-  public boolean isEncryptedAtRest() {
-    return encryptedAtRest;
   }
 
   private static MessageDigest sha256() {
@@ -159,11 +157,6 @@ public final class SnapshotStream implements AutoCloseable {
   private record Ended(Status status) implements Item {}
 
   private final class Listener extends ClientCall.Listener<SnapshotResponse> {
-    @Override
-    public void onHeaders(Metadata headers) {
-      encryptedAtRest = headers.keys().contains("concord-encrypted-at-rest");
-    }
-
     @Override
     public void onMessage(SnapshotResponse message) {
       items.add(new Message(message));

@@ -35,6 +35,9 @@ public final class EtcdRestoration {
   private final TreeMap<Long, Long> leaseTimes = new TreeMap<>();
   private long unflushedBytes;
 
+  /// The revision of the last change of a key that has been read.
+  private long lastChange;
+
   private record Part(WriteBatch batch, boolean last) {}
 
   private EtcdRestoration(
@@ -99,6 +102,7 @@ public final class EtcdRestoration {
         keyspace.revision(versions.revision());
         // A restoration by etcd that raises the revision leaves a row without a key.
         if (!pair.key().isEmpty()) {
+          lastChange = versions.revision();
           keyspace.version(pair, versions.sub(), versions.tombstone(), batch);
         }
       }
@@ -136,6 +140,10 @@ public final class EtcdRestoration {
     keyspace.complete(snapshot.compactRevision(), batch);
     var auth = snapshot.auth();
     auth.write(batch);
+    // A later change proves that the file is from an etcd that has served clients since.
+    if (snapshot.shadowRevision() >= Math.max(1, lastChange)) {
+      MembershipReset.closeShadowCopy(batch);
+    }
     engine.write(MembershipReset.begin(batch, auth.used()));
     engine.rotateMemtable();
     engine.whenDurable(() -> {

@@ -1,10 +1,12 @@
 package io.concordkv.node;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
+import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.mvcc.KeyValue;
 import io.concordkv.mvcc.Operation;
@@ -42,6 +44,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.zip.GZIPInputStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -237,13 +240,40 @@ public final class EtcdSnapshotTest {
             List.of(),
             shard.auth().copy(),
             shard.applied().last(),
-            omitted)) {
+            omitted,
+            false)) {
       export.open();
       write(env.files(), "snapshot", export.next(Integer.MAX_VALUE));
     }
     try (var file = EtcdSnapshotFile.open(env.files(), "snapshot")) {
       assertThat(file.omitted()).isEqualTo(omitted);
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, COPY_OF_SHADOW", "true,"})
+  void the_copy_of_a_shadow_is_closed_unless_an_etcd_has_changed_it(
+      boolean changed, @Nullable ErrorCode refusal) {
+    var nodes = TestNodes.found(1, NodeConfig.DEFAULT);
+    var old = nodes.leader();
+    for (int revision = 2; revision <= '9'; revision++) {
+      nodes.put(old, "key");
+    }
+    old.submitWithoutGate(old.node().defaultShard().stateMachine().tables().shadow().closeCopy(1));
+    nodes.settle();
+    var env = simulation.env("x");
+    var content = new StringBuilder();
+    stream(nodes, old).forEach(blob -> content.append(new String(blob.toArray(), ISO_8859_1)));
+    // Moves the mark before the last change. The revision of a key is followed by an underscore.
+    var file =
+        changed
+            ? content.toString().replaceAll("(\\x00{7})9(?!_)", "$1" + '8')
+            : content.toString();
+    write(env.files(), "snapshot", List.of(Bytes.wrap(file.getBytes(ISO_8859_1))));
+
+    var restored = restore(env, 100).defaultShard().stateMachine();
+
+    assertThat(restored.tables().shadow().refusal()).isEqualTo(refusal);
   }
 
   @Test

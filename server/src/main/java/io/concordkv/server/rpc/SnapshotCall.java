@@ -34,8 +34,9 @@ final class SnapshotCall extends LongCall<SnapshotRequest, SnapshotResponse>
   private static final Metadata.Key<String> CONSISTENCY =
       Metadata.Key.of("concord-consistency", Metadata.ASCII_STRING_MARSHALLER);
 
-  private static final Metadata.Key<String> ENCRYPTED =
-      Metadata.Key.of("concord-encrypted-at-rest", Metadata.ASCII_STRING_MARSHALLER);
+  /// With the value `true`, the caller accepts plaintext from a member that encrypts its data.
+  private static final Metadata.Key<String> PLAINTEXT =
+      Metadata.Key.of("concord-plaintext", Metadata.ASCII_STRING_MARSHALLER);
 
   private final EtcdStore store;
   private final SnapshotScope scope;
@@ -54,7 +55,8 @@ final class SnapshotCall extends LongCall<SnapshotRequest, SnapshotResponse>
     scope =
         new SnapshotScope(
             SelectedKeyspace.keyspace(headers) != null,
-            "serializable".equals(headers.get(CONSISTENCY)));
+            "serializable".equals(headers.get(CONSISTENCY)),
+            "true".equals(headers.get(PLAINTEXT)));
   }
 
   /// A stopping server lets this call finish.
@@ -77,11 +79,7 @@ final class SnapshotCall extends LongCall<SnapshotRequest, SnapshotResponse>
     snapshot = opened;
     left = opened.bytes();
     opened.omitted().warnings().forEach(LOG::warn);
-    var headers = new Metadata();
-    if (opened.isEncryptedAtRest()) {
-      headers.put(ENCRYPTED, "true");
-    }
-    open(headers);
+    open();
     opened.next(this::sendPart, this::failed);
   }
 

@@ -61,13 +61,9 @@ public abstract class LongCall<Q, A> extends ServerCall.Listener<ReceivedMessage
   }
 
   /// Sends the response headers. Call it once, before the first answer.
-  protected final void open() {
-    open(new Metadata());
-  }
-
-  protected final synchronized void open(Metadata headers) {
+  protected final synchronized void open() {
     if (!ended) {
-      call.sendHeaders(headers);
+      call.sendHeaders(new Metadata());
     }
   }
 

@@ -36,6 +36,7 @@ public final class EtcdExport implements AutoCloseable {
   private final AuthCopy auth;
   private final LogPosition applied;
   private final OmittedData omitted;
+  private final boolean shadow;
   private final MessageDigest digest = Sha256.start();
   private @Nullable BoltWriter file;
   private Bytes rest = Bytes.EMPTY;
@@ -43,16 +44,19 @@ public final class EtcdExport implements AutoCloseable {
 
   public EtcdExport(
       KeyspaceExport keyspace, List<Alarm> alarms, AuthCopy auth, LogPosition applied) {
-    this(keyspace, alarms, auth, applied, OmittedData.NONE);
+    this(keyspace, alarms, auth, applied, OmittedData.NONE, false);
   }
 
   /// @param omitted the file names this data, so that its readers can warn
+  /// @param shadow whether the clients of the keyspace use etcd
   public EtcdExport(
       KeyspaceExport keyspace,
       List<Alarm> alarms,
       AuthCopy auth,
       LogPosition applied,
-      OmittedData omitted) {
+      OmittedData omitted,
+      boolean shadow) {
+    this.shadow = shadow;
     this.omitted = omitted;
     this.auth = auth;
     this.keyspace = keyspace;
@@ -101,6 +105,10 @@ public final class EtcdExport implements AutoCloseable {
     addNames(buckets, EtcdRows.OMITTED_KEYSPACES, omitted.keyspaces());
     addNames(buckets, EtcdRows.OMITTED_TRANSACTIONS, omitted.transactions());
     addNames(buckets, EtcdRows.OMITTED_DECLARATIONS, omitted.declarations());
+    if (shadow) {
+      var revision = new Pair(EtcdRows.number(keyspace.revision()), Bytes.EMPTY);
+      buckets.put(EtcdRows.SHADOW, BoltBucket.of(List.of(revision)));
+    }
     file = new BoltWriter(buckets);
     return file.bytes();
   }

@@ -23,6 +23,9 @@ final class EtcdRows {
   static final String OMITTED_TRANSACTIONS = "concordkvOmittedTransactions";
   static final String OMITTED_DECLARATIONS = "concordkvOmittedDeclarations";
 
+  /// The bucket with the revision of a keyspace whose clients use etcd. etcd ignores it.
+  static final String SHADOW = "concordkvShadow";
+
   static final Bytes CONSISTENT_INDEX = Bytes.of("consistent_index");
   static final Bytes TERM = Bytes.of("term");
   static final Bytes SCHEDULED_COMPACTION = Bytes.of("scheduledCompactRev");

@@ -182,6 +182,13 @@ public final class EtcdSnapshotFile implements AutoCloseable {
         names(EtcdRows.OMITTED_DECLARATIONS));
   }
 
+  /// The revision at which the file was saved from a keyspace whose clients used etcd, or 0 if it
+  /// was not. An etcd that was restored from such a file passes the mark on to its own snapshots.
+  public long shadowRevision() {
+    var rows = database.rows(EtcdRows.SHADOW);
+    return rows.next() ? ByteBuffer.wrap(rows.key().toArray()).getLong() : 0;
+  }
+
   private List<String> names(String bucket) {
     var names = new ArrayList<String>();
     var rows = database.rows(bucket);

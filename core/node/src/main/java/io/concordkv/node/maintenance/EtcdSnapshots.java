@@ -80,11 +80,6 @@ public final class EtcdSnapshots implements ShardComponent {
       return bytes;
     }
 
-    /// Whether the member encrypts its files. The stream is plaintext.
-    public boolean isEncryptedAtRest() {
-      return env.files().encrypts();
-    }
-
     /// The data of the cluster that the snapshot lacks.
     public OmittedData omitted() {
       return export.omitted();
@@ -150,7 +145,13 @@ public final class EtcdSnapshots implements ShardComponent {
   public void open(SnapshotScope scope, Reply<Stream> reply) {
     env.loop()
         .post(() -> {
-          if (!refuses(reply)) {
+          if (env.files().encrypts() && !scope.plaintext()) {
+            reply.failed(
+                SnapshotAdmission.failure(
+                    "the member encrypts its data, but the file would be plaintext. Use"
+                        + " `concord backup save --key-file` or `concord snapshot save NAME --at-member`,"
+                        + " or accept that with `concord snapshot save FILE --plain`"));
+          } else if (!refuses(reply)) {
             admission.admit(scope, reply, () -> freeze(reply));
           }
         });
@@ -182,7 +183,8 @@ public final class EtcdSnapshots implements ShardComponent {
             shard.notices().alarms(),
             shard.auth().copy(),
             shard.applied().last(),
-            OmittedData.of(shard).with(declarations.get()));
+            OmittedData.of(shard).with(declarations.get()),
+            shard.tables().shadow().refusal() != null);
     scans.run(
         export::open,
         bytes -> reply.done(new Stream(export, bytes, reserved)),

@@ -86,7 +86,7 @@ public final class NodeSnapshots implements ShardComponent {
         .post(() -> {
           if (!refuses(name, base, reply)) {
             admission.admit(
-                new SnapshotScope(selected, false), reply, () -> start(name, base, reply));
+                new SnapshotScope(selected, false, false), reply, () -> start(name, base, reply));
           }
         });
   }

@@ -47,7 +47,7 @@ record SnapshotAdmission(ShardStateMachine shard, LinearizableReads reads, Keysp
             + " anyway, use `concord snapshot save FILE --consistency=s`");
   }
 
-  private static ConcordException failure(String cause) {
+  static ConcordException failure(String cause) {
     var code = ErrorCode.SNAPSHOT_FAILED;
     return new ConcordException(code, code.message() + ": " + cause);
   }

@@ -3,6 +3,7 @@ package io.concordkv.node.table;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Clock;
+import io.concordkv.node.auth.Principal;
 import io.concordkv.node.command.ShadowMode;
 import io.concordkv.node.command.UpdateCopies;
 import io.concordkv.node.intent.ResultArchive;
@@ -37,6 +38,12 @@ public final class MembershipReset {
     return batch
         .put(ShardKeys.APPLIED, ShardKeys.encode(mark, feature(users)))
         .mark(mark.last().index());
+  }
+
+  /// Adds the state of a closed copy of a shadow to `batch`, which [#refound] keeps.
+  public static void closeShadowCopy(WriteBatch batch) {
+    var shadow = new ShadowTable();
+    var _ = shadow.apply(shadow.closeCopy(0), Principal.CLUSTER, 1, batch);
   }
 
   /// Writes to `engine`, not yet durably. Returns the start of the new members' log.

@@ -83,15 +83,16 @@ final class SnapshotIntentsTest {
     keyspaces.nodes.kill("n2");
     assertFails(file(shard, SnapshotScope.KEYSPACE), "--consistency=s");
     assertFails(directory(shard, true), "no quorum");
-    assertThat(file(shard, new SnapshotScope(true, true))).isInstanceOf(EtcdSnapshots.Stream.class);
+    assertThat(file(shard, new SnapshotScope(true, true, false)))
+        .isInstanceOf(EtcdSnapshots.Stream.class);
   }
 
   @Test
   void a_cluster_with_several_keyspaces_saves_only_a_selected_one() {
     var member = keyspaces.nodes.one("n0");
     var shard = member.node().defaultShard();
-    assertFails(file(shard, new SnapshotScope(false, false)), "concord backup save");
-    assertFails(file(shard, new SnapshotScope(false, true)), "concord backup save");
+    assertFails(file(shard, new SnapshotScope(false, false, false)), "concord backup save");
+    assertFails(file(shard, new SnapshotScope(false, true, false)), "concord backup save");
     assertFails(directory(shard, false), "concord backup save");
 
     assertThat(directory(shard, true)).isInstanceOf(NodeSnapshots.Saved.class);

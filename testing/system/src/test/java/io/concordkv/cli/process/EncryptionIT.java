@@ -1,6 +1,7 @@
 package io.concordkv.cli.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.cli.LocalCommand;
 import io.concordkv.cli.cluster.TestCluster;
@@ -50,6 +51,9 @@ final class EncryptionIT {
       assertThat(LocalCommand.run(at, "snapshot", "save", file.toString()).err())
           .contains("--plain");
       assertThat(file).doesNotExist();
+      // This is the request of etcdctl.
+      assertThatThrownBy(() -> client.maintenance().snapshot(cluster.endpoint(0)).close())
+          .hasMessageContaining("concord snapshot save FILE --plain");
       LocalCommand.run(at, "snapshot", "save", file.toString(), "--plain").succeeded();
       assertThat(file).isNotEmptyFile();
       cluster.kill(0);
