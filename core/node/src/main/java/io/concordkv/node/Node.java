@@ -189,7 +189,8 @@ public final class Node {
             config.members().splitBytes(),
             hosted.stateMachine()::shardMap,
             keyspaces(),
-            shards::replica);
+            shards::replica,
+            () -> shards.levels().isFinalized(ClusterFeature.RESENT_OUTCOMES));
     clocks = new ClockWatch(env, transport, this::peerIds, this::hasRetention);
     hosted.access().revokeBy(clocks::latestMillis);
     var copies = new CopyContext(env, id(), cluster(), access, keyspaces(), clocks::latestMillis);

@@ -235,8 +235,9 @@ final class LeaseCheckpoints implements ShardComponent {
     waiting.forEach(Runnable::run);
   }
 
+  /// An incomplete half of a split may have timers from before it knew the TTLs.
   private boolean mayRecord() {
-    return !refused && shard.clientRefusal() == null && tracks();
+    return !refused && shard.tables().split().serves() && shard.clientRefusal() == null && tracks();
   }
 
   @Override

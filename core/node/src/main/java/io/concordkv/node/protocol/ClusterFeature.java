@@ -80,7 +80,8 @@ public enum ClusterFeature {
   /// Results of keyed writes that are only on disk. An older release would not look there.
   RESULT_ARCHIVE(23, 14),
   /// A second table for the outcomes of resent commits, which an older release would mix with the
-  /// first. Also bindings of chosen keys that a rejected write releases.
+  /// first. Also bindings of chosen keys that a rejected write releases, and the recorded times of
+  /// leases in the pieces of a split.
   RESENT_OUTCOMES(24, 15);
 
   /// The newest feature that this release knows.

@@ -12,6 +12,9 @@ import io.concordkv.node.command.SplitCommand;
 import io.concordkv.node.intent.TransactionKeys;
 import io.concordkv.node.requests.ShardContext;
 import io.concordkv.node.shard.StateReads;
+import io.concordkv.node.table.LeaseTimes;
+import io.concordkv.storage.engine.KeyRange;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -65,7 +68,9 @@ final class HalfCopier {
   /// Sends the next piece, unless one is on its way.
   ///
   /// @param target the replica of the half on this node
-  void send(ShardContext target) {
+  /// @param withLeaseTimes whether the half gets the recorded times of leases. A frozen parent
+  ///   confirms no renewal, so they never end a lease early
+  void send(ShardContext target, boolean withLeaseTimes) {
     var received = target.state().tables().split();
     if (busy || received.isFilled()) {
       return;
@@ -74,13 +79,15 @@ final class HalfCopier {
     var split = parent.state().tables().split();
     boolean frozen = split.phase() == SplitCommand.Phase.FROZEN;
     var archived = parent.state().transactions().results().archive().closedRows(split.lowerHalf());
+    var last = new ArrayList<KeyRange>(withLeaseTimes ? List.of(LeaseTimes.ROWS) : List.of());
+    last.addAll(TransactionKeys.recordsAndResultsWithout(archived));
     var plan =
         new PartialCopy.Plan(
             wanted,
             split.baseRevision(),
             frozen,
             List.of(archived, TransactionKeys.OUTCOMES),
-            TransactionKeys.recordsAndResultsWithout(archived));
+            last);
     var config = parent.config();
     int bytes =
         Math.min(

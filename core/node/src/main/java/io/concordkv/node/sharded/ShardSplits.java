@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
@@ -31,7 +32,8 @@ import org.jspecify.annotations.Nullable;
 /// 1. The shard map reserves both halves on the nodes of the parent ([SplitPlans]).
 /// 2. The leader of the parent copies its rows into them, and follows new changes ([SplitJob]).
 /// 3. The parent begins no more transactions over several shards, and ends the open ones.
-/// 4. It freezes. The halves get the last changes, the leases and the revision.
+/// 4. It freezes. The halves get the last changes, the leases with their recorded times, and the
+///    revision.
 /// 5. One change of the shard map replaces the parent by the halves. This is the commit point.
 ///
 /// Invariants:
@@ -64,10 +66,13 @@ public final class ShardSplits {
       long splitBytes,
       Supplier<ShardMap> map,
       KeyspaceChanges keyspaces,
-      LongFunction<@Nullable LocalReplica> replicas) {
+      LongFunction<@Nullable LocalReplica> replicas,
+      BooleanSupplier copiesLeaseTimes) {
     this.env = env;
     this.splitBytes = splitBytes;
-    host = new SplitJob.Host(map, keyspaces, replicas, line -> observer.accept(line));
+    host =
+        new SplitJob.Host(
+            map, keyspaces, replicas, copiesLeaseTimes, line -> observer.accept(line));
   }
 
   /// Reports the end of each split that this node drives, one line each. On the loop.

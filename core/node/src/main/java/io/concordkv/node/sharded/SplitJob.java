@@ -16,6 +16,7 @@ import io.concordkv.node.table.SplitTable;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
@@ -32,10 +33,13 @@ final class SplitJob {
   private static final Duration PAUSE_PATIENCE = Duration.ofSeconds(4);
 
   /// The parts of the node that all jobs use.
+  ///
+  /// @param copiesLeaseTimes whether all members accept the recorded times of leases in a piece
   record Host(
       Supplier<ShardMap> map,
       KeyspaceChanges keyspaces,
       LongFunction<@Nullable LocalReplica> replicas,
+      BooleanSupplier copiesLeaseTimes,
       Consumer<String> log) {}
 
   private final Host host;
@@ -160,7 +164,7 @@ final class SplitJob {
       filled &= half.context().state().tables().split().isFilled();
       caughtUp &= copier.isCaughtUp();
       if (periodic || frozen || !copier.isCaughtUp()) {
-        copier.send(half.context());
+        copier.send(half.context(), host.copiesLeaseTimes.getAsBoolean());
       }
     }
     if (frozen && filled) {

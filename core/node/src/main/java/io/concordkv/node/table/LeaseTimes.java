@@ -2,6 +2,7 @@ package io.concordkv.node.table;
 
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
+import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Outcome;
@@ -12,6 +13,7 @@ import io.concordkv.node.auth.Principal;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.storage.engine.Engine;
+import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.WriteBatch;
 import java.util.Collections;
@@ -24,6 +26,8 @@ import org.jspecify.annotations.Nullable;
 /// The remaining times of leases according to the log. A new leader shortens its timers to them. A
 /// lease without one has its full time.
 public final class LeaseTimes implements ReplicatedTable<Command.CheckpointLeases>, ApplyObserver {
+  public static final KeyRange ROWS = ShardKeys.ALL_LEASE_TIMES;
+
   private final TreeMap<Long, Long> secondsByLease = new TreeMap<>();
   private final LongPredicate exists;
 
@@ -75,6 +79,11 @@ public final class LeaseTimes implements ReplicatedTable<Command.CheckpointLease
   void put(long lease, long seconds, WriteBatch batch) {
     secondsByLease.put(lease, seconds);
     batch.put(ShardKeys.leaseTime(lease), new ByteWriter().varint(seconds).finish());
+  }
+
+  /// Adds a row of the shard that this one is a half of.
+  void inherit(Bytes key, Bytes value, WriteBatch batch) {
+    put(ShardKeys.leaseOfTime(key), new ByteReader(value).varint(), batch);
   }
 
   /// Removes the times of leases that `changes` ended. Their ids may be granted again.

@@ -36,14 +36,14 @@ public final class ShardTables {
   private final MemberTable members = add(new MemberTable());
   private final ClusterNotices notices = add(new ClusterNotices());
   private final ShardMapTable shardMap = add(new ShardMapTable());
-  private final SplitTable split = add(new SplitTable(notices));
+  private final SplitTable split;
   private final CopyTable copies = add(new CopyTable());
   private final ScheduleTable schedules = add(new ScheduleTable());
   private final HistoryTable histories = add(new HistoryTable(copies.copies()));
   private final UpgradeTable upgrade = add(new UpgradeTable());
   private final ShadowTable shadow = add(new ShadowTable());
   private final RevisionAgeTable ages = add(new RevisionAgeTable());
-  private final WriteResultTable results = add(new WriteResultTable(split));
+  private final WriteResultTable results;
   private final LeaseTimes leaseTimes;
   private final AuthTable auth;
   private final ArrayDeque<Long> mapChangeMillis = new ArrayDeque<>(0);
@@ -53,8 +53,10 @@ public final class ShardTables {
   /// @param clock ends the sessions of users, which are not stored
   /// @param leaseExists whether a lease exists in the state to which commands are applied
   public ShardTables(Clock clock, LongPredicate leaseExists) {
-    all.add(new ShardGrowthTable());
     leaseTimes = add(new LeaseTimes(leaseExists));
+    split = add(new SplitTable(notices, leaseTimes));
+    results = add(new WriteResultTable(split));
+    all.add(new ShardGrowthTable());
     auth = add(new AuthTable(new AuthStore(new UserSessions(clock))));
   }
 

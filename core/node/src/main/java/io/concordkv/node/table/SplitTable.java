@@ -28,6 +28,7 @@ public final class SplitTable implements ReplicatedTable<SplitCommand>, ApplyObs
   private record Parts(MvccStore store, StoredTransactions transactions, Runnable opened) {}
 
   private final ClusterNotices notices;
+  private final LeaseTimes leaseTimes;
   private final List<Runnable> observers = new ArrayList<>();
   private @Nullable Parts parts;
   private long lowerHalf;
@@ -43,8 +44,9 @@ public final class SplitTable implements ReplicatedTable<SplitCommand>, ApplyObs
   /// Whether the current batch starts or ends the service of the shard.
   private boolean switched;
 
-  SplitTable(ClusterNotices notices) {
+  SplitTable(ClusterNotices notices, LeaseTimes leaseTimes) {
     this.notices = notices;
+    this.leaseTimes = leaseTimes;
   }
 
   /// Sets the state that the commands change.
@@ -170,6 +172,8 @@ public final class SplitTable implements ReplicatedTable<SplitCommand>, ApplyObs
     for (var row : fill.rows()) {
       if (TransactionKeys.ALL.contains(row.key())) {
         state.transactions.inherit(row.key(), row.value(), index, batch);
+      } else if (LeaseTimes.ROWS.contains(row.key())) {
+        leaseTimes.inherit(row.key(), row.value(), batch);
       } else {
         keys.add(row);
       }

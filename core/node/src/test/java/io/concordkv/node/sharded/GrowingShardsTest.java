@@ -30,6 +30,8 @@ import io.concordkv.node.cluster.ShardRouter;
 import io.concordkv.node.cluster.ShardedLeaseIds;
 import io.concordkv.node.cluster.SplitPlans;
 import io.concordkv.node.command.Command;
+import io.concordkv.node.command.FinalizeUpgrade;
+import io.concordkv.node.protocol.ClusterFeature;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -141,6 +143,86 @@ final class GrowingShardsTest {
     assertThat(keys()).isEqualTo(20);
     nodes.simulation.runFor(Duration.ofSeconds(2));
     assertThat(keys()).isZero();
+  }
+
+  private long remainingSeconds(long lease) {
+    return replica(router().home(lease).id()).stateMachine().lessor().remainingSeconds(lease);
+  }
+
+  private void splitCompletely() {
+    node().splits().begin(FIRST, expected());
+    nodes.until("it is replaced", () -> map().wasDropped(FIRST));
+    nodes.simulation.runFor(Duration.ofSeconds(1));
+  }
+
+  @Test
+  void a_lease_keeps_its_remaining_time_in_a_split() {
+    long lease = spreadLease();
+    nodes.simulation.runFor(Duration.ofSeconds(45));
+    long before = remainingSeconds(lease);
+    splitCompletely();
+    assertThat(remainingSeconds(lease)).isBetween(before - 2, before + 15);
+    nodes.kill("n0");
+    nodes.start("n0");
+    nodes.simulation.runFor(Duration.ofSeconds(5));
+    assertThat(remainingSeconds(lease)).isBetween(before - 7, before + 15);
+  }
+
+  @Test
+  void a_renewal_during_a_split_replaces_the_recorded_time() {
+    long lease = spreadLease();
+    nodes.simulation.runFor(Duration.ofSeconds(45));
+    var split = replica(FIRST).stateMachine().tables().split();
+    node().splits().begin(FIRST, expected());
+    nodes.until("it copies", split::isRunning);
+    nodes.<Long>ask(reply -> replica(FIRST).keepAlive(lease, reply));
+    nodes.until("it is replaced", () -> map().wasDropped(FIRST));
+    nodes.simulation.runFor(Duration.ofSeconds(1));
+    assertThat(remainingSeconds(lease)).isGreaterThan(595);
+  }
+
+  /// Release 1.2 would take a recorded time for the last row of the copy.
+  @Test
+  void a_split_copies_no_remaining_time_before_the_upgrade_is_finalized() {
+    var held = new MemberRules(true, 1, 0, MemberRules.REPLACE_AFTER, null, 0, false);
+    nodes = TestNodes.of(1, NodeConfig.builder().members(held).build());
+    nodes.startUpgraded("n0");
+    nodes.settle();
+    nodes.leader().submitWithoutGate(new FinalizeUpgrade(ClusterFeature.RESULT_ARCHIVE));
+    nodes.simulation.runFor(Duration.ofSeconds(1));
+    long lease = spreadLease();
+    assertThat(replica(FIRST).stateMachine().tables().leaseTimes().all()).containsKey(lease);
+    splitCompletely();
+    assertThat(remainingSeconds(lease)).isGreaterThan(595);
+  }
+
+  /// A half knows a lease from its keys before it knows the TTL.
+  @Test
+  void the_leader_of_an_incomplete_half_records_no_remaining_time() {
+    var small = BackgroundLimits.builder().snapshotChunkBytes(1024).build();
+    nodes = TestNodes.found(1, NodeConfig.builder().background(small).build());
+    create(1);
+    long lease = ShardedLeaseIds.of(0);
+    for (long id = lease; id < lease + 200; id++) {
+      long each = id;
+      nodes.<Result>ask(reply -> replica(FIRST).grantLease(each, 600, reply));
+    }
+    IntStream.range(0, 8).forEach(i -> put("key" + i, lease));
+    nodes.<Long>ask(reply -> replica(FIRST).keepAlive(lease, reply));
+    node().splits().begin(FIRST, expected());
+    var half = replica(FIRST + 1);
+    var state = half.stateMachine();
+    nodes.until("it has a key", () -> state.store().lease(lease) != null);
+    // As an election does.
+    state.restartLeases();
+    nodes.until(
+        "it has the TTL",
+        () -> Objects.requireNonNull(state.store().lease(lease)).ttlSeconds() > 0);
+    assertThat(state.tables().split().isFilled()).isFalse();
+    half.moveLeader(node().id(), expected());
+    nodes.until("it is replaced", () -> map().wasDropped(FIRST));
+    nodes.simulation.runFor(Duration.ofSeconds(10));
+    assertThat(keys()).isEqualTo(8);
   }
 
   /// Returns a long lease with keys in two shards. Its home is the first one.
