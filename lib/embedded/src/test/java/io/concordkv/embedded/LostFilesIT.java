@@ -185,7 +185,7 @@ final class LostFilesIT {
 
   @ParameterizedTest
   @MethodSource("engines")
-  void a_checkpoint_of_release_1_2_reports_the_loss_of_its_engine(String engine)
+  void a_checkpoint_of_release_1_2_has_all_its_data_or_reports_the_loss(String engine)
       throws IOException {
     var checkpoint = fresh();
     try (var db = openWithData(fresh(), SMALL.withEngine(engine))) {
@@ -195,11 +195,26 @@ final class LostFilesIT {
     Files.delete(checkpoint.resolve("HISTORY"));
     assertThat(keys(copy(checkpoint, fresh()), false)).isEqualTo(100);
 
-    remove(checkpoint.resolve("engine"));
-
     var faults = new ArrayList<String>();
-    examine(checkpoint, engine, 100, "without engine/", faults);
+    for (var part : parts(checkpoint)) {
+      for (var change : List.of(Change.REMOVED, Change.EMPTIED)) {
+        var changed = copy(checkpoint, fresh());
+        change(changed.resolve(part), change, checkpoint);
+        examine(changed, engine, 100, part + " " + change, faults);
+      }
+    }
     assertThat(faults).isEmpty();
+  }
+
+  @ParameterizedTest
+  @MethodSource("engines")
+  void an_empty_checkpoint_of_release_1_2_opens(String engine) throws IOException {
+    var checkpoint = fresh();
+    try (var db = ConcordDb.open(fresh(), SMALL.withEngine(engine))) {
+      db.checkpoint(checkpoint);
+    }
+    Files.delete(checkpoint.resolve("HISTORY"));
+    assertThat(keys(checkpoint, false)).isZero();
   }
 
   private ConcordDb openWithData(Path store, Options options) {
@@ -284,6 +299,30 @@ final class LostFilesIT {
         .hasMessageContaining("was deleted while the store was open")
         .hasCauseInstanceOf(ConcordException.class);
     assertThatThrownBy(db::close).isInstanceOf(StoppedException.class);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "log", "log/acked", "engine", "LOCK"})
+  void a_flush_and_the_close_report_the_loss_of_unsynced_writes(String part) throws IOException {
+    var never = Duration.ofHours(1);
+    for (var durability : List.of(Durability.written(never), Durability.interval(never))) {
+      for (boolean flushes : List.of(true, false)) {
+        var store = fresh();
+        var db = openWithData(store, SMALL.withDurability(durability));
+        remove(store.resolve(part));
+        try {
+          put(db, 100, 110);
+        } catch (StoppedException _) {
+          // The periodic check came first.
+        }
+        if (flushes) {
+          assertThatThrownBy(db::flush).isInstanceOf(StoppedException.class);
+        }
+        assertThatThrownBy(db::close)
+            .isInstanceOf(StoppedException.class)
+            .hasMessageContaining("Acknowledged writes may be lost");
+      }
+    }
   }
 
   @Test

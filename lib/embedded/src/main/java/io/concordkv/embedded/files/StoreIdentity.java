@@ -48,8 +48,9 @@ public record StoreIdentity(long id, EngineDirectory current, @Nullable EngineDi
   }
 
   /// As [#openOrCreate], before the store is opened. This is the first file of a store: throws a
-  /// [CorruptionError] if it is missing while others exist. Only the engine's empty directory
-  /// precedes it, so that a store without that directory is never taken for a new one.
+  /// [CorruptionError] if it is missing while others exist. Only the empty directories of the
+  /// engine and the log precede it. They tell a new store from a checkpoint that has lost its
+  /// files.
   public static StoreIdentity open(Env env, String engine) {
     var files = env.files();
     if (files.exists(NAME)) {
@@ -60,16 +61,18 @@ public record StoreIdentity(long id, EngineDirectory current, @Nullable EngineDi
           files.list("").stream()
               .filter(name -> name.equals(StoreLayout.LOG) || EngineDirectory.isDirectory(name))
               .toList();
+      var first = List.of(StoreLayout.ENGINE, StoreLayout.LOG);
       boolean isNew =
           left.isEmpty()
-              || (left.equals(List.of(StoreLayout.ENGINE))
-                  && files.list(StoreLayout.ENGINE).isEmpty());
+              || files.list("").stream()
+                  .filter(StoreLayout::isStored)
+                  .allMatch(name -> first.contains(name) && files.list(name).isEmpty());
       if (!isNew) {
         throw new CorruptionError(
             "%s has %s of a store, but its file %s is missing: restore that file or a backup, or build a new store from the rest with concord engine repair --engine=NAME"
                 .formatted(files.describe(""), String.join(", ", left), NAME));
       }
-      files.createDirectories(StoreLayout.ENGINE);
+      first.forEach(files::createDirectories);
       files.syncDirectory("");
     }
     return openOrCreate(env, "", engine);

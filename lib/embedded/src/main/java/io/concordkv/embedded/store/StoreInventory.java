@@ -12,8 +12,8 @@ import io.concordkv.storage.wal.WalRescue;
 /// it, a deleted log would look like that of a checkpoint, and a deleted engine like a new one.
 ///
 /// @param lacksLog whether the store was opened before, and has no segment of a log
-/// @param lacksEngine whether the store has neither a log nor the directory of an engine. That is
-///   the only trace of the loss in a checkpoint of release 1.2, which has no record of its commits
+/// @param lacksEngine whether the store has neither a log nor an engine. That is the only trace of
+///   the loss in a checkpoint of release 1.2, which has no record of its commits
 /// @param leastCommit the store had this commit on disk
 record StoreInventory(FileSystem files, boolean lacksLog, boolean lacksEngine, long leastCommit) {
   static final String ADVICE =
@@ -31,8 +31,13 @@ record StoreInventory(FileSystem files, boolean lacksLog, boolean lacksEngine, l
             : files.exists(DiskSpace.RESERVE);
     var logStart = WalRescue.start(files, StoreLayout.LOG);
     boolean isTrimmed = logStart.orElse(0L) > 0;
+    // A new store has the directory of its log before its engine has a file.
+    boolean needsFiles = !files.exists(CommitHistory.NAME) && !files.exists(StoreLayout.LOG);
     boolean lacksEngine =
-        logStart.isEmpty() && files.list("").stream().noneMatch(EngineDirectory::isDirectory);
+        logStart.isEmpty()
+            && files.list("").stream()
+                .filter(EngineDirectory::isDirectory)
+                .allMatch(engine -> needsFiles && files.list(engine).isEmpty());
     return new StoreInventory(
         files,
         wasOpened && logStart.isEmpty(),
@@ -48,7 +53,7 @@ record StoreInventory(FileSystem files, boolean lacksLog, boolean lacksEngine, l
               .formatted(files.describe(StoreLayout.LOG), ADVICE));
     } else if (lacksEngine) {
       throw new CorruptionError(
-          "the directory %s is missing, and with it the data of the store. Put it back, or restore a backup. If the store never had data, delete it"
+          "the directory %s is missing or empty, so the data of the store is gone. Put it back, or restore a backup. If the store never had data, delete it"
               .formatted(files.describe(StoreLayout.ENGINE)));
     }
   }
