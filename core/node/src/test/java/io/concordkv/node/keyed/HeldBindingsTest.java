@@ -11,6 +11,11 @@ import io.concordkv.node.TestNodes;
 import io.concordkv.node.api.IdempotencyKey;
 import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.api.Reply;
+import io.concordkv.node.cluster.KeyspaceDescriptor.HashInput;
+import io.concordkv.node.cluster.KeyspaceDescriptor.Partitioning;
+import io.concordkv.node.cluster.KeyspaceSettings;
+import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.command.ArchiveResults;
 import io.concordkv.node.command.BindingHolder;
 import io.concordkv.node.command.FinalizeUpgrade;
@@ -22,6 +27,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -39,8 +45,19 @@ final class HeldBindingsTest {
   /// The member that gets the next request.
   private String member = "n0";
 
+  /// The home shard of the key, or 0 for the default keyspace.
+  private long home;
+
   private HostedShard shard() {
-    return nodes.one(member).node().defaultShard();
+    var node = nodes.one(member).node();
+    return home == 0 ? node.defaultShard() : Objects.requireNonNull(node.hosted(home));
+  }
+
+  private List<Long> shardsOf(String keyspace) {
+    var map = nodes.one(member).node().defaultShard().stateMachine().shardMap();
+    return map.shardsOf(Objects.requireNonNull(map.keyspace(keyspace)).id()).stream()
+        .map(ShardDescriptor::id)
+        .toList();
   }
 
   private KeyedCaller start(int fingerprint, @Nullable BindingHolder holder, long ageMillis) {
@@ -116,6 +133,27 @@ final class HeldBindingsTest {
     var late = start(FIRST, new BindingHolder(2, false), IdempotencyKey.FIRST);
     var corrected = start(OTHER, new BindingHolder(3, false), IdempotencyKey.FIRST);
     assertThat(succeeds(late)).isNotEqualTo(succeeds(corrected));
+  }
+
+  @Test
+  void the_halves_of_a_split_know_the_holders() {
+    var node = nodes.one(member).node();
+    var byTag = Partitioning.hashed(HashInput.TAG, 0);
+    node.keyspaces()
+        .create("parts", KeyspaceSettings.DEFAULT, byTag, 1, Reply.ofCluster(_ -> {}, _ -> {}));
+    nodes.simulation.runFor(Duration.ofSeconds(3));
+    home = shardsOf("parts").getFirst();
+    assertThat(binds(FIRST, 1) && binds(FIRST, 2)).isTrue();
+    node.splits().begin(home, Reply.ofCluster(_ -> {}, _ -> {}));
+    nodes.simulation.runFor(Duration.ofSeconds(15));
+    assertThat(shardsOf("parts")).hasSize(2);
+    for (long half : shardsOf("parts")) {
+      home = half;
+      release(FIRST, 1);
+      assertThat(binds(OTHER, 3)).isFalse();
+      release(FIRST, 2);
+      assertThat(binds(OTHER, 3)).isTrue();
+    }
   }
 
   @Test
