@@ -79,7 +79,8 @@ public final class BoundWrite {
     };
   }
 
-  private void respond(boolean releases, Reply<?> reply, Runnable response) {
+  /// Runs `response` once, after the release if there is one.
+  void respond(boolean releases, Reply<?> reply, Runnable response) {
     if (!releases) {
       response.run();
       return;

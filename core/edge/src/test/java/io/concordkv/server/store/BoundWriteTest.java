@@ -2,11 +2,60 @@ package io.concordkv.server.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.base.Bytes;
+import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.node.api.Caller;
+import io.concordkv.node.api.IdempotencyKey;
+import io.concordkv.node.api.Reply;
+import io.concordkv.server.keyspace.KeyspaceMethods;
+import io.grpc.Attributes;
+import io.grpc.Metadata;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class BoundWriteTest {
+  /// A client whose deadline is near.
+  private static final class HurriedCaller extends Caller implements Reply<String> {
+    @Override
+    public long remainingNanos() {
+      return 1_000_000;
+    }
+
+    @Override
+    public Caller caller() {
+      return this;
+    }
+
+    @Override
+    public void done(String response) {}
+
+    @Override
+    public void failed(ConcordException error) {}
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void a_rejection_stands_if_its_release_fails_or_gets_no_response(boolean fails) {
+    var methods = new KeyspaceMethods();
+    methods.searchWith((_, _, refused) -> {
+      if (fails) {
+        refused.accept(new ConcordException(ErrorCode.NO_LEADER));
+      }
+    });
+    var responded = new CompletableFuture<String>();
+    var calls =
+        new KeyspaceCalls(
+            methods, "k", new Metadata(), Attributes.EMPTY, _ -> responded.complete("failure"));
+    var key = IdempotencyKey.parse(Bytes.of("order"), IdempotencyKey.FIRST);
+    new BoundWrite(calls, "k", key, 2, false)
+        .respond(true, new HurriedCaller(), () -> responded.complete("rejection"));
+    assertThat(responded).succeedsWithin(Duration.ofMinutes(1)).isEqualTo("rejection");
+  }
+
   @ParameterizedTest
   @EnumSource(
       names = {
