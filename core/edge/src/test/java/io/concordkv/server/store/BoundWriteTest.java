@@ -18,11 +18,16 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class BoundWriteTest {
-  /// A client whose deadline is near.
-  private static final class HurriedCaller extends Caller implements Reply<String> {
+  private static final class DeadlineCaller extends Caller implements Reply<String> {
+    private final long remainingNanos;
+
+    DeadlineCaller(long remainingNanos) {
+      this.remainingNanos = remainingNanos;
+    }
+
     @Override
     public long remainingNanos() {
-      return 1_000_000;
+      return remainingNanos;
     }
 
     @Override
@@ -52,7 +57,10 @@ final class BoundWriteTest {
             methods, "k", new Metadata(), Attributes.EMPTY, _ -> responded.complete("failure"));
     var key = IdempotencyKey.parse(Bytes.of("order"), IdempotencyKey.FIRST);
     new BoundWrite(calls, "k", key, 2, false)
-        .respond(true, new HurriedCaller(), () -> responded.complete("rejection"));
+        .respond(
+            true,
+            new DeadlineCaller(fails ? Long.MAX_VALUE : 1_000_000),
+            () -> responded.complete("rejection"));
     assertThat(responded).succeedsWithin(Duration.ofMinutes(1)).isEqualTo("rejection");
   }
 
