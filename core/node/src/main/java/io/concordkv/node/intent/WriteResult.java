@@ -37,6 +37,11 @@ public record WriteResult(
     }
   }
 
+  /// Whether it belongs to a generated key, whose sequence number is a time in microseconds.
+  boolean isOfSlot() {
+    return sequence > Integer.MAX_VALUE;
+  }
+
   long memoryBytes() {
     return BYTES + details.length();
   }

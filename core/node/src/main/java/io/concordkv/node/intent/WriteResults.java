@@ -59,6 +59,7 @@ public final class WriteResults {
   private LinkedHashMap<WriteId, WriteResult> results = new LinkedHashMap<>();
 
   private long memoryBytes;
+  private long chosenBytes;
   private long gap;
   private long clusterGap;
 
@@ -156,7 +157,15 @@ public final class WriteResults {
 
   private void remember(WriteId id, WriteResult result) {
     var replaced = results.putLast(id, result);
-    memoryBytes += result.memoryBytes() - (replaced == null ? 0 : replaced.memoryBytes());
+    count(result, 1);
+    if (replaced != null) {
+      count(replaced, -1);
+    }
+  }
+
+  private void count(WriteResult result, int sign) {
+    memoryBytes += sign * result.memoryBytes();
+    chosenBytes += result.isOfSlot() ? 0 : sign * result.memoryBytes();
   }
 
   /// The index of the last gap; 0: it has expired.
@@ -193,9 +202,15 @@ public final class WriteResults {
     var removed = new LinkedHashMap<WriteId, WriteResult>();
     while (!results.isEmpty() && results.firstEntry().getValue().index() <= command.upTo()) {
       var oldest = results.pollFirstEntry();
-      memoryBytes -= oldest.getValue().memoryBytes();
-      batch.delete(key(oldest.getKey()));
+      count(oldest.getValue(), -1);
       removed.put(oldest.getKey(), oldest.getValue());
+    }
+    if (command instanceof ArchiveResults && removed.size() > results.size()) {
+      // Dense tombstones would make the engine merge its levels after each flush.
+      batch.deleteRange(KeyRange.prefix(RESULT_PREFIX));
+      results.forEach((id, result) -> batch.put(key(id), result.encode()));
+    } else {
+      removed.keySet().forEach(id -> batch.delete(key(id)));
     }
     if (results.isEmpty()) {
       // A map never shrinks its table.
@@ -246,6 +261,11 @@ public final class WriteResults {
 
   public long memoryBytes() {
     return memoryBytes;
+  }
+
+  /// The part of [#memoryBytes] that belongs to chosen keys.
+  public long chosenBytes() {
+    return chosenBytes;
   }
 
   /// Fills an empty table from its rows. Blocks.

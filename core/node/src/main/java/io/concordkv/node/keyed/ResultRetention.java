@@ -26,6 +26,10 @@ public final class ResultRetention implements ShardComponent {
   /// Limit of the results that one log entry removes from the memory, about 20,000.
   private static final int MAX_FORGOTTEN_BYTES = 4 << 20;
 
+  /// The memory from which the results of chosen keys leave it together. Few of these keys return,
+  /// whereas each slot does.
+  private static final int CHOSEN_BYTES = 2 << 20;
+
   /// The memory of the results during a split, in which both halves get a copy of them.
   private static final int SPLIT_BYTES = 1 << 20;
 
@@ -125,7 +129,12 @@ public final class ResultRetention implements ShardComponent {
   private long excessBytes() {
     long excess = budget.excessBytes(countedBytes, roomBytes.getAsLong());
     int most = shard.state().tables().split().isRunning() ? SPLIT_BYTES : Integer.MAX_VALUE;
-    return archives() ? Math.max(excess, countedBytes - Math.min(most, maxCachedBytes)) : excess;
+    if (!archives()) {
+      return excess;
+    }
+    excess = Math.max(excess, countedBytes - Math.min(most, maxCachedBytes));
+    long chosen = results().chosenBytes();
+    return excess > 0 || chosen >= CHOSEN_BYTES ? Math.max(excess, chosen) : 0;
   }
 
   private void remove(long upTo, boolean early) {

@@ -49,7 +49,7 @@ final class ResultArchiveProperty {
       var batch = new WriteBatch();
       switch (gen.weighted(30, 60, 1, 4)) {
         case 0 -> write(new WriteId(0, gen.below(IDS)), index, batch);
-        case 1 -> archive(gen.below(MAX_STEP), batch);
+        case 1 -> archive(gen.below(MAX_STEP), index - gen.below(10), batch);
         case 2 -> {
           hadSplit = true;
           split = split == 0 ? index : 0;
@@ -70,7 +70,7 @@ final class ResultArchiveProperty {
     split = 0;
     for (int round = 0; round < 2; round++) {
       var batch = new WriteBatch();
-      archive(KEPT, batch);
+      archive(KEPT, Long.MAX_VALUE, batch);
       engine.write(batch);
     }
     assertThat(rows(ResultArchive.ROWS)).isEmpty();
@@ -82,10 +82,11 @@ final class ResultArchiveProperty {
     model.put(id, new Stored(index, -1));
   }
 
-  private void archive(long step, WriteBatch batch) {
+  private void archive(long step, long upTo, WriteBatch batch) {
     clock += step;
-    results.expire(new ArchiveResults(Long.MAX_VALUE, true, clock, KEPT), split, batch);
-    model.replaceAll((_, each) -> each.seconds < 0 ? new Stored(each.sequence, clock) : each);
+    results.expire(new ArchiveResults(Math.max(0, upTo), true, clock, KEPT), split, batch);
+    model.replaceAll((_, each) ->
+        each.seconds < 0 && each.sequence <= upTo ? new Stored(each.sequence, clock) : each);
   }
 
   private List<Bytes> closedRows() {

@@ -31,6 +31,7 @@ import io.concordkv.node.intent.WriteResults;
 import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.node.transaction.CommitOutcome;
 import io.concordkv.node.transaction.CommitRequest;
+import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.txn.Priority;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -124,6 +125,19 @@ final class ArchivedResultsTest {
     assertThat(next).isEqualTo(new Result.PutDone(revision + 1, null));
     archive(shard());
     assertThat(send(generated(1, 6), put("k", "4"))).isEqualTo(next);
+  }
+
+  @Test
+  void the_results_of_chosen_keys_leave_a_large_memory_together_and_without_tombstones() {
+    nodes = TestNodes.found(1, NodeConfig.DEFAULT);
+
+    writeUntil(() -> !results(shard()).archive().isEmpty());
+
+    assertThat(results(shard()).size()).isLessThanOrEqualTo(200);
+    IntStream.range(0, 300).forEach(i -> send("more" + i, put("k", "")));
+    var batch = new WriteBatch();
+    results(shard()).expire(new ArchiveResults(Long.MAX_VALUE, true, 0, 1000), 0, batch);
+    assertThat(batch.changes()).noneMatch(WriteBatch.Change.Delete.class::isInstance);
   }
 
   @Test

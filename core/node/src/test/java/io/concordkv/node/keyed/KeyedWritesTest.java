@@ -167,7 +167,7 @@ final class KeyedWritesTest {
     nodes = TestNodes.found(1, NodeConfig.DEFAULT);
     for (int from = 0; from < 25_000; from += 500) {
       IntStream.range(from, from + 500)
-          .mapToObj(i -> first("w" + i).send(shard("n0"), put("k", "")))
+          .mapToObj(i -> first(generated(i, 1L << 50)).send(shard("n0"), put("k", "")))
           .toList()
           .forEach(each -> each.await(nodes));
     }
