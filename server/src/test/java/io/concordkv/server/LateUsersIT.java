@@ -35,6 +35,7 @@ import io.grpc.ManagedChannel;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Test;
@@ -208,16 +209,22 @@ final class LateUsersIT {
     }
   }
 
-  @Test
-  void without_users_a_keyspace_needs_no_quorum_of_the_default_one(@TempDir Path own) {
-    var members = LiveServer.three(own, (_, _) -> false);
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void without_users_a_keyspace_needs_no_quorum_of_the_default_one(
+      boolean staysConnected, @TempDir Path own) {
+    var cut = new AtomicBoolean();
+    var members = LiveServer.three(own, (_, _) -> cut.get());
     var to = channelTo(members.getFirst().port()).build();
     try {
       var keyspaces = KeyspacesGrpc.newBlockingStub(to);
       var _ = keyspaces.create(CreateKeyspaceRequest.newBuilder().setName("t").build());
       var tenant = with("concord-keyspace", "t", to);
       put(tenant);
-      members.subList(1, 3).forEach(LiveServer::close);
+      cut.set(true);
+      if (!staysConnected) {
+        members.subList(1, 3).forEach(LiveServer::close);
+      }
 
       // Spans several leases.
       var local = RangeRequest.newBuilder().setKey(KEY).setSerializable(true).build();
@@ -227,7 +234,7 @@ final class LateUsersIT {
       }
     } finally {
       to.shutdownNow();
-      members.getFirst().close();
+      members.subList(0, staysConnected ? 3 : 1).forEach(LiveServer::close);
     }
   }
 }

@@ -292,6 +292,14 @@ public final class Node {
     return member != id() && transport.connected(member);
   }
 
+  /// Whether this member hears the leader of `default`, or a majority of its voters. Connections
+  /// prove neither, because they outlast the start of a partition. On the loop.
+  public boolean hearsCluster() {
+    var voters = hosted.stateMachine().members().stream().filter(each -> !each.learner()).toList();
+    long heard = voters.stream().filter(each -> each.id() == id() || host.hears(each.id())).count();
+    return 2 * heard > voters.size() || host.hears(hosted.replica().status().leader());
+  }
+
   /// The members that have connected to this node, but cannot be dialed. On the loop.
   public List<UndialedMember> undialedMembers() {
     var found = new ArrayList<UndialedMember>();

@@ -343,6 +343,11 @@ public final class ReplicaHost implements AutoCloseable {
     }
   }
 
+  /// Whether a frame of this node has arrived recently, and its connection has not closed since.
+  public boolean hears(long node) {
+    return liveness.lives(node);
+  }
+
   private void receive(long from, Frame frame) {
     if (closed) {
       return;

@@ -22,7 +22,7 @@ import java.util.function.Consumer;
 ///    renew the lease in the background, and wait only if it has ended.
 /// 2. `auth enable` responds only after that second, when all leases have ended.
 ///
-/// A member that has had no connection to a majority of the voters for a second renews the lease by
+/// A member that has heard neither the leader nor a majority for a second renews the lease by
 /// itself if it has never seen a user or role. So in a cluster without users, a keyspace needs only
 /// its own quorum, and serializable reads need none. `auth enable` first ends that right at every
 /// member ([io.concordkv.node.members.UserReplication]).
@@ -32,7 +32,7 @@ public final class ClusterAuthentication {
   /// The lease, with a margin for clocks of different speed.
   private static final Duration ALL_LEASES_ENDED = LEASE.plusMillis(50);
 
-  /// The interval at which a member without a confirmation checks its connections.
+  /// The interval at which a member without a confirmation checks whom it hears.
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
 
   private static final int MAX_WAITING = 100_000;
@@ -51,11 +51,11 @@ public final class ClusterAuthentication {
   /// The calls that wait for a lease, oldest first. Only the loop uses them.
   private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
 
-  /// The last time at which the member is known to have reached a majority, or at which it began to
+  /// The last time at which the member is known to have heard the cluster, or at which it began to
   /// check that. Only the loop uses it.
-  private long connectedNanos;
+  private long heardNanos;
 
-  /// The time of the last check of the connections. Only the loop uses it.
+  /// The time of the last such check. Only the loop uses it.
   private long checkedNanos;
 
   private record Waiting(long sinceNanos, Reply<Boolean> reply) {}
@@ -63,7 +63,7 @@ public final class ClusterAuthentication {
   public ClusterAuthentication(Node node) {
     this.node = node;
     leaseEndNanos = now();
-    connectedNanos = leaseEndNanos;
+    heardNanos = leaseEndNanos;
     checkedNanos = leaseEndNanos;
     node.defaultShard().access().observe(now -> enabled = now);
   }
@@ -155,18 +155,6 @@ public final class ClusterAuthentication {
     }
   }
 
-  private boolean reachesMajority() {
-    var voters =
-        node.defaultShard().stateMachine().members().stream()
-            .filter(member -> !member.learner())
-            .toList();
-    long reached =
-        voters.stream()
-            .filter(member -> member.id() == node.id() || node.isConnected(member.id()))
-            .count();
-    return 2 * reached > voters.size();
-  }
-
   /// One linearizable read of `default`. It runs on the loop.
   private final class Renewal {
     private final long startNanos = now();
@@ -181,17 +169,17 @@ public final class ClusterAuthentication {
     }
 
     private void checkLater() {
-      var _ = node.env().loop().after(CHECK_INTERVAL, this::checkConnections);
+      var _ = node.env().loop().after(CHECK_INTERVAL, this::checkContact);
     }
 
-    private void checkConnections() {
+    private void checkContact() {
       if (ended) {
         return;
       }
       long nanos = now();
-      if (reachesMajority() || nanos - checkedNanos > LEASE.toNanos()) {
-        connectedNanos = nanos;
-      } else if (nanos - connectedNanos >= LEASE.toNanos()
+      if (node.hearsCluster() || nanos - checkedNanos > LEASE.toNanos()) {
+        heardNanos = nanos;
+      } else if (nanos - heardNanos >= LEASE.toNanos()
           && (enabled || node.users().rulesOutAuthentication())) {
         grant(nanos);
       }
