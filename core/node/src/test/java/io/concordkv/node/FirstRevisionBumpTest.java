@@ -177,6 +177,22 @@ final class FirstRevisionBumpTest {
   }
 
   @Test
+  void a_restore_of_older_data_cancels_the_watches_of_a_cluster_that_was_ahead_of_the_clock() {
+    save(old);
+    var raised = run(restore(old, 1));
+    save(raised);
+    long seen = write(run(restore(raised, Duration.ofMinutes(62))));
+
+    var older = run(restore(old, Duration.ofMinutes(63)));
+
+    long revision = write(older);
+    assertThat(revision).isLessThan(seen);
+    awaitCompaction(older, resume(older.follower(), seen));
+    assertThat(resume(older.follower(), revision + 1000)).noneMatch(WatchAnswer::canceled);
+    assertThat(resume(old.leader(), seen)).as("as in etcd").noneMatch(WatchAnswer::canceled);
+  }
+
+  @Test
   void the_copy_of_a_shadow_stays_closed() {
     old.leader().submitWithoutGate(state(old.leader()).tables().shadow().closeCopy(1));
     old.settle();

@@ -51,6 +51,13 @@ public final class WatchHub {
   /// The number of lagging watches that get their events in one task of the loop.
   private static final int FED_AT_ONCE = 8;
 
+  /// A restore or a failover compacts the store at this revision or a higher one.
+  private static final long RAISED = 1_000_000_000;
+
+  /// In such a store, a start that is further ahead comes from another copy of the data. Its watch
+  /// would stay silent.
+  private static final long MAX_LEAD = 1_000_000;
+
   private static final int FAN_OUT_RUNS = 8;
 
   /// A response costs as much as this many further events in it.
@@ -273,6 +280,11 @@ public final class WatchHub {
   }
 
   void start(RegisteredWatch watch, long startRevision) {
+    if (store.compactRevision() >= RAISED && startRevision - store.revision() > MAX_LEAD) {
+      watch.state = RegisteredWatch.State.COMPACTED;
+      watch.stream.compacted(watch, store.compactRevision());
+      return;
+    }
     previousPairs.add(watch);
     if (startRevision == 0 || startRevision > store.revision()) {
       watch.next = Math.max(startRevision, store.revision() + 1);
