@@ -367,6 +367,9 @@ public enum ErrorCode {
       Kind.FAILED_PRECONDITION,
       "concordkv: the keyspace is a copy of a shadow, and its clients may still use etcd: if they do"
           + " not, run `concord shadow open`"),
+  /// In a cluster with further keyspaces, `auth enable` needs all members. Start, reconnect or
+  /// upgrade the named ones, or stop and remove them.
+  AUTH_UNCONFIRMED(Kind.FAILED_PRECONDITION, "concordkv: authentication stays off"),
   SHADOW_NEEDS_EMPTY(
       Kind.FAILED_PRECONDITION,
       "concordkv: a shadow needs a keyspace without keys and leases: create one with `concord"

@@ -94,14 +94,15 @@ public final class UserReplication {
         missing.stream()
             .map(each -> "member " + (each.started() ? each.name() : Long.toHexString(each.id())))
             .collect(Collectors.joining(" and "));
-    var code = ErrorCode.MEMBERS_TOO_OLD;
+    var code = ErrorCode.AUTH_UNCONFIRMED;
     return new ConcordException(
         code,
         code.message()
-            + ": authentication stays off, because "
+            + ": "
             + names
-            + " could leave keyspaces open. Start, reconnect or upgrade each such member, or stop"
-            + " and remove it, and repeat the command");
+            + " did not confirm, and could leave keyspaces open. Such a member is unreachable or"
+            + " older than release 2.0. Start, reconnect or upgrade it, or stop and remove it, and"
+            + " repeat the command");
   }
 
   private void send(long member, boolean confirms) {
