@@ -2,9 +2,12 @@ package io.concordkv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.gson.JsonParser;
+import com.google.protobuf.Descriptors.Descriptor;
 import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.node.admission.KeyspaceCounts.Count;
 import io.concordkv.node.api.NodeConfig;
+import io.concordkv.proto.v1.ReadRequest;
 import io.concordkv.server.local.NodeAnswers;
 import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.spec.MethodScope;
@@ -72,7 +75,7 @@ final class ChargedMethodsIT {
   private static final Set<String> NOT_PROBED =
       Set.of("KV/RangeStream", "Election/Observe", "Shadows/Apply", "KeyedKV/BindKey");
 
-  /// The gateway ignores unknown fields, so this request suits most methods.
+  /// The fields from which [#request] builds the request of most methods.
   private static final String ANY =
       "{'key':'YQ==','name':'YQ==','TTL':60,'selector':'up','ranges':[{'key':'YQ=='}],'range':{'key':'YQ=='},'leader':{'name':'YQ==','key':'YQ==','rev':1,'lease':1}}";
 
@@ -111,6 +114,13 @@ final class ChargedMethodsIT {
       request.header("Idempotency-Key", path);
     }
     return client.send(request.build(), HttpResponse.BodyHandlers.ofString());
+  }
+
+  /// Returns those fields of [#ANY] that `type` has.
+  private static String request(Descriptor type) {
+    var json = JsonParser.parseString(ANY).getAsJsonObject();
+    json.keySet().removeIf(name -> type.findFieldByName(name) == null);
+    return json.toString();
   }
 
   private static void ok(String keyspace, String path, String json) throws Exception {
@@ -153,8 +163,8 @@ final class ChargedMethodsIT {
       } else {
         long before = counted();
         var keyspace = name.startsWith("Series/") ? "points" : "team";
-        var response =
-            post(keyspace, spec.paths().getFirst(), REQUESTS.getOrDefault(name, ANY), "1M");
+        var json = REQUESTS.getOrDefault(name, request(spec.getMethodDescriptor().getInputType()));
+        var response = post(keyspace, spec.paths().getFirst(), json, "1M");
         assertThat(counted())
             .as(
                 "%s needs the trait CHARGED, a valid request or an exemption: %s",
@@ -176,7 +186,12 @@ final class ChargedMethodsIT {
               "/v3/lease/leases",
               "/v3/concordkv/store/read",
               "/v3/concordkv/store/commit")) {
-        var json = path.endsWith("commit") ? REQUESTS.getOrDefault("Store/Commit", ANY) : ANY;
+        var json =
+            switch (path) {
+              case "/v3/concordkv/store/commit" -> REQUESTS.getOrDefault("Store/Commit", ANY);
+              case "/v3/concordkv/store/read" -> request(ReadRequest.getDescriptor());
+              default -> ANY;
+            };
         var response = post(keyspace, path, json, "300m");
         for (int i = 0; i < 30 && response.statusCode() != 429; i++) {
           response = post(keyspace, path, json, "300m");

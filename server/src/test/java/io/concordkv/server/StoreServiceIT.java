@@ -333,6 +333,8 @@ final class StoreServiceIT {
           .hasMessageContaining("lease not found");
       assertThatThrownBy(() -> store.commit(expiring(name, "x", 5, given)))
           .hasMessageContaining("but not both");
+      assertThatThrownBy(() -> store.commit(expiring(name, "x", 0, 0)))
+          .hasMessageContaining("expiring_add has neither");
       assertThatThrownBy(() -> store.commit(expiring(name, "x", -1, 0)))
           .hasMessageContaining("positive TTL");
       assertThatThrownBy(() -> store.commit(expiring(name, "t0", Long.MAX_VALUE, 0)))

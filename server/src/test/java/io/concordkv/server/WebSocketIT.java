@@ -131,6 +131,29 @@ final class WebSocketIT {
   }
 
   @Test
+  void a_second_request_fails_an_own_stream_that_takes_one() throws InterruptedException {
+    var request = "{\"range\":{\"key\":\"eg==\"}}";
+    assertThat(call("/v3/concordkv/store/watch", request + request))
+        .contains("text after the request");
+
+    var messages = new Messages();
+    var watch = connect("/v3/concordkv/store/watch", messages, PAGE);
+    watch.sendText(request, true).join();
+    var next = messages.next();
+    watch.sendText(request, true).join();
+    while (next.contains("\"cursor\"")) {
+      next = messages.next();
+    }
+    assertThat(next).contains("\"code\":3", "takes one request");
+    assertThat(messages.next()).isEqualTo(CLOSED);
+  }
+
+  @Test
+  void own_paths_refuse_unknown_fields() throws InterruptedException {
+    assertThat(call("/v3/concordkv/keyspaces/list", "{\"nam\":1}")).contains("unknown field");
+  }
+
+  @Test
   void long_requests_and_answers_are_one_message_each() throws InterruptedException {
     var value = "long".repeat(200_000);
     assertThat(put("long", value)).startsWith("{\"header\":{");

@@ -136,6 +136,9 @@ public final class HttpFront {
 
   private void call(HttpExchange exchange, JsonGateway gateway, String path) {
     var request = exchange.request();
+    if (!JsonGateway.acceptsQuery(path, request.query().parameters(), exchange)) {
+      return;
+    }
     var method = request.method().name();
     var call = new GatewayRequest(method, path, request.headers().entries(), exchange.connection());
     var feature = featureAt(path);

@@ -23,11 +23,12 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -50,16 +51,12 @@ public final class JsonGateway {
   private static final int ELEMENT_BYTES = 160;
 
   /// A sequence of requests.
-  public interface Requests {
+  interface Requests {
     /// Waits for the next request. Returns null at the end.
     @Nullable Message next(Descriptor type) throws JsonException;
 
-    /// As [#next(Descriptor)]. Requests whose texts still arrive override it.
-    ///
-    /// @param admit gets each new text before it is parsed, and may throw [ConcordException]
-    default @Nullable Message next(Descriptor type, Consumer<byte[]> admit) throws JsonException {
-      return next(type);
-    }
+    /// Under strict rules, fails if text follows the last request in its body or message.
+    void checkEnd() throws JsonException;
   }
 
   private final LocalMethods methods;
@@ -132,7 +129,17 @@ public final class JsonGateway {
 
   /// Whether `path` leads to a method that etcd does not have.
   public static boolean isOwn(String path) {
-    return path.startsWith(MethodSpec.OWN_PATHS);
+    return RequestRules.at(path) == RequestRules.STRICT;
+  }
+
+  /// Checks the query parameters of a request to `path`. Returns false if it has sent the refusal.
+  public static boolean acceptsQuery(
+      String path, Map<String, List<String>> parameters, GatewayResponse response) {
+    var refusal = RequestRules.at(path).queryRefusal(parameters);
+    if (refusal != null) {
+      GatewayErrors.send(response, Status.INVALID_ARGUMENT.withDescription(refusal));
+    }
+    return refusal == null;
   }
 
   /// Limit of the body of one request.
@@ -149,7 +156,7 @@ public final class JsonGateway {
       GatewayErrors.send(response, ErrorStatuses.of(e));
       return;
     }
-    serve(request, new JsonRequests(body)::next, response, held);
+    serve(request, new JsonRequests(body, RequestRules.at(request.path())), response, held);
   }
 
   /// Replaces the memory of the previous body by that of `body`.
@@ -167,9 +174,11 @@ public final class JsonGateway {
     }
   }
 
-  /// Runs the method of `request` with `requests`.
-  public void serve(GatewayRequest request, Requests requests, GatewayResponse response) {
-    serve(request, requests, response, memory.open());
+  /// Runs the method of `request` with the requests in `messages`.
+  public void serve(GatewayRequest request, MessageRequests messages, GatewayResponse response) {
+    var held = memory.open();
+    var requests = messages.reader(RequestRules.at(request.path()), body -> hold(body, held));
+    serve(request, requests, response, held);
   }
 
   private void serve(
@@ -192,7 +201,6 @@ public final class JsonGateway {
       Requests requests,
       GatewayResponse response,
       MemoryReservation held) {
-    Consumer<byte[]> admit = body -> hold(body, held);
     var name = method.getMethodDescriptor().getFullMethodName();
     boolean unary = method.getMethodDescriptor().getType() == MethodType.UNARY;
     var json = new JsonAnswer(response);
@@ -209,15 +217,21 @@ public final class JsonGateway {
       limited = limitTime(context, answers, CallMetadata.timeout(request));
       var type = MethodSpec.of(method.getMethodDescriptor()).getMethodDescriptor().getInputType();
       boolean single = method.getMethodDescriptor().getType().clientSendsOneMessage();
-      var first = single ? requests.next(type, admit) : null;
+      var first = single ? requests.next(type) : null;
+      if (single) {
+        requests.checkEnd();
+      }
       limited.run(() -> answers.start(methods, name, metadata, request.connection()));
       if (single) {
         var message = first == null ? DynamicMessage.getDefaultInstance(type) : first;
         received(count, message);
         answers.send(message);
         answers.halfClose();
+        if (!unary && isOwn(request.path())) {
+          var _ = Thread.startVirtualThread(() -> refuseFurther(requests, type, answers));
+        }
       } else {
-        var _ = Thread.startVirtualThread(() -> send(requests, type, admit, answers, count));
+        var _ = Thread.startVirtualThread(() -> send(requests, type, answers, count));
       }
       if (unary) {
         var answer = sent(count, answers.next());
@@ -292,16 +306,26 @@ public final class JsonGateway {
     return answer;
   }
 
-  /// Passes the requests of a stream to its method. A wrong request ends them, as in etcd.
+  /// Fails a stream with one request if a second one arrives over its WebSocket.
+  private static void refuseFurther(Requests requests, Descriptor type, LocalAnswers answers) {
+    try {
+      if (requests.next(type) != null) {
+        answers.end(Status.INVALID_ARGUMENT.withDescription(RequestRules.ONE_REQUEST));
+      }
+    } catch (JsonException e) {
+      answers.end(Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
+    } catch (ConcordException e) {
+      answers.end(ErrorStatuses.of(e));
+    }
+  }
+
+  /// Passes the requests of a stream to its method. A request that etcd rejects ends them without
+  /// an error, as in etcd.
   private static void send(
-      Requests requests,
-      Descriptor type,
-      Consumer<byte[]> admit,
-      LocalAnswers answers,
-      ServerStreamTracer count) {
+      Requests requests, Descriptor type, LocalAnswers answers, ServerStreamTracer count) {
     try {
       while (answers.awaitDemand()) {
-        var next = requests.next(type, admit);
+        var next = requests.next(type);
         if (next == null) {
           break;
         }
@@ -309,8 +333,12 @@ public final class JsonGateway {
         answers.send(next);
       }
     } catch (JsonException e) {
-      // The message quotes the request, which may be long and contain values.
-      LOG.debug("request of a stream is wrong: {}", e.getMessage());
+      if (e.isAcceptedByEtcd()) {
+        answers.end(Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
+      } else {
+        // The message quotes the request, which may be long and contain values.
+        LOG.debug("request of a stream is wrong: {}", e.getMessage());
+      }
     } catch (ConcordException e) {
       answers.end(ErrorStatuses.of(e));
     }

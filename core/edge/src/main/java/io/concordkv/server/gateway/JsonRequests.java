@@ -2,12 +2,12 @@ package io.concordkv.server.gateway;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor.JavaType;
 import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnsafeByteOperations;
-import io.concordkv.proto.v1.Add;
 import io.concordkv.server.wire.NetworkLimits;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -22,11 +22,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Reads a sequence of messages in protobuf's JSON form, with the rules and error texts of etcd:
-/// fields have their name in the `.proto` file or its camel-case form; unknown fields and names of
-/// enum values are ignored; integers may be strings; bytes are base64 of either alphabet.
-///
-/// Only an [Add] refuses unknown fields, because a misspelled bound would have no effect.
-final class JsonRequests {
+/// fields have their name in the `.proto` file or its camel-case form; integers may be strings;
+/// bytes are base64 of either alphabet. [RequestRules] decides about unknown fields and enum
+/// values.
+final class JsonRequests implements JsonGateway.Requests {
   private static final Pattern NUMBER =
       Pattern.compile("-?(0|[1-9][0-9]*)(\\.[0-9]+)?([eE][-+]?[0-9]+)?");
 
@@ -41,6 +40,7 @@ final class JsonRequests {
   static final int MAX_ELEMENTS = 100_000;
 
   private final byte[] text;
+  private final RequestRules rules;
 
   /// Start of the current message. Positions in errors count from here.
   private int start;
@@ -49,12 +49,21 @@ final class JsonRequests {
 
   private int elements;
 
-  JsonRequests(byte[] text) {
+  JsonRequests(byte[] text, RequestRules rules) {
     this.text = text;
+    this.rules = rules;
   }
 
-  /// Returns the next message, or null at the end.
-  @Nullable Message next(Descriptor type) throws JsonException {
+  @Override
+  public void checkEnd() throws JsonException {
+    int rest = JsonScanner.skipSpace(text, at);
+    if (rules == RequestRules.STRICT && rest < text.length) {
+      refuse(rest, "text after the request; " + RequestRules.ONE_REQUEST);
+    }
+  }
+
+  @Override
+  public @Nullable Message next(Descriptor type) throws JsonException {
     var scanner = new JsonScanner(text, at);
     int next = scanner.start();
     if (next < 0) {
@@ -87,15 +96,13 @@ final class JsonRequests {
       }
       int nameAt = at;
       var raw = raw();
-      var field = field(message.getDescriptorForType(), string());
+      var name = string();
+      var field = field(message.getDescriptorForType(), name);
       if (token() == ':') {
         at++;
       }
       if (field == null) {
-        if (message.getDescriptorForType().equals(Add.getDescriptor())) {
-          throw error(
-              nameAt, "unknown field " + raw + ": an add has key, delta, min, max, ttl and lease");
-        }
+        refuse(nameAt, rules.fieldRefusal(message.getDescriptorForType(), name));
         skip();
         continue;
       }
@@ -237,6 +244,9 @@ final class JsonRequests {
       throw error(
           at, "invalid value for " + kind(field) + " field " + field.getJsonName() + ": " + raw());
     }
+    if (value == null || (value instanceof EnumValueDescriptor named && named.getIndex() < 0)) {
+      refuse(at, rules.enumRefusal(field.getEnumType(), raw()));
+    }
     skip();
     return value;
   }
@@ -344,6 +354,12 @@ final class JsonRequests {
 
   private JsonException unexpected() throws JsonException {
     return new JsonException("proto: syntax error " + position(at) + ": unexpected token " + raw());
+  }
+
+  private void refuse(int where, @Nullable String refusal) throws JsonException {
+    if (refusal != null) {
+      throw new JsonException("proto: " + position(where) + ": " + refusal, true);
+    }
   }
 
   private JsonException error(int where, String what) {

@@ -10,13 +10,12 @@ import java.util.function.Consumer;
 
 /// Requests that arrive in messages, each of which has one or more of them. One thread adds the
 /// messages, another one reads the requests.
-public final class MessageRequests implements JsonGateway.Requests {
+public final class MessageRequests {
   /// An empty message marks the end.
   private static final byte[] END = new byte[0];
 
   private final BlockingQueue<byte[]> messages = new LinkedBlockingQueue<>();
   private final Runnable taken;
-  private JsonRequests current = new JsonRequests(END);
 
   /// @param taken runs when the reader has taken a message. The next one may then arrive.
   public MessageRequests(Runnable taken) {
@@ -36,24 +35,33 @@ public final class MessageRequests implements JsonGateway.Requests {
     messages.add(END);
   }
 
-  @Override
-  public Message next(Descriptor type) throws JsonException {
-    return next(type, _ -> {});
-  }
+  /// Returns the reader of the requests. It fails at the end of the messages, so that a call
+  /// without any request does not start with an empty one.
+  ///
+  /// @param admit gets each message before it is parsed, and may throw [ConcordException]
+  JsonGateway.Requests reader(RequestRules rules, Consumer<byte[]> admit) {
+    return new JsonGateway.Requests() {
+      private JsonRequests current = new JsonRequests(END, rules);
 
-  /// Fails at the end. So a call without any request does not start with an empty one.
-  @Override
-  public Message next(Descriptor type, Consumer<byte[]> admit) throws JsonException {
-    while (true) {
-      var next = current.next(type);
-      if (next != null) {
-        return next;
+      @Override
+      public Message next(Descriptor type) throws JsonException {
+        while (true) {
+          var next = current.next(type);
+          if (next != null) {
+            return next;
+          }
+          var message = take();
+          admit.accept(message);
+          current = new JsonRequests(message, rules);
+          taken.run();
+        }
       }
-      var message = take();
-      admit.accept(message);
-      current = new JsonRequests(message);
-      taken.run();
-    }
+
+      @Override
+      public void checkEnd() throws JsonException {
+        current.checkEnd();
+      }
+    };
   }
 
   private byte[] take() throws JsonException {

@@ -103,7 +103,14 @@ final class CommitParts {
     for (var write : request.getWritesList()) {
       var keyspace = names.apply(write.getKeyspace());
       if (AddWrites.isAdd(write)) {
-        part(keyspace, 0).add(AddWrites.add(write));
+        var add = AddWrites.add(write);
+        if (write.hasExpiringAdd() && add.getTtl() == 0 && add.getLease() == 0) {
+          throw new ConcordException(
+              ErrorCode.BAD_EXPIRY,
+              ErrorCode.BAD_EXPIRY.message()
+                  + ": expiring_add has neither. Set ttl or lease, or use add for a permanent key");
+        }
+        part(keyspace, 0).add(add);
       }
       part(keyspace, write.getSerializedSize()).operations.addSuccess(operation(write));
     }
