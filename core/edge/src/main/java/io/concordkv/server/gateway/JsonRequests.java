@@ -2,7 +2,7 @@ package io.concordkv.server.gateway;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.Descriptor;
-import com.google.protobuf.Descriptors.EnumValueDescriptor;
+import com.google.protobuf.Descriptors.EnumDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor.JavaType;
 import com.google.protobuf.DynamicMessage;
@@ -12,7 +12,6 @@ import io.concordkv.server.wire.NetworkLimits;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.Base64;
 import java.util.HashSet;
 import java.util.Locale;
@@ -20,6 +19,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonToken;
 
 /// Reads a sequence of messages in protobuf's JSON form, with the rules and error texts of etcd:
 /// fields have their name in the `.proto` file or its camel-case form; integers may be strings;
@@ -32,91 +33,69 @@ final class JsonRequests implements JsonGateway.Requests {
   /// No integer of 64 bits has more digits.
   private static final int MAX_DIGITS = 20;
 
-  /// Limit of the characters of a number, for the time of its conversion.
-  private static final int MAX_NUMBER_LENGTH = 1_000;
-
   /// Limit of the elements of all lists in a request. The element `{}` becomes an object, which
   /// needs far more memory than its text, and a body may have 16 MiB.
   static final int MAX_ELEMENTS = 100_000;
 
-  private final byte[] text;
+  private final JsonTokens tokens;
   private final RequestRules rules;
 
-  /// Start of the current message. Positions in errors count from here.
-  private int start;
-
-  private int at;
-
+  /// The number of list elements and map entries in the current message.
   private int elements;
 
-  JsonRequests(byte[] text, RequestRules rules) {
-    this.text = text;
+  JsonRequests(byte[] body, RequestRules rules) {
+    tokens = new JsonTokens(body);
     this.rules = rules;
   }
 
   @Override
-  public void checkEnd() throws JsonException {
-    int rest = JsonScanner.skipSpace(text, at);
-    if (rules == RequestRules.STRICT && rest < text.length) {
-      refuse(rest, "text after the request; " + RequestRules.ONE_REQUEST);
+  public @Nullable Message next(Descriptor type) throws JsonException {
+    try {
+      if (!tokens.nextRoot()) {
+        return null;
+      }
+      elements = 0;
+      return message(DynamicMessage.newBuilder(type), 1);
+    } catch (JacksonException e) {
+      throw tokens.translate(e);
     }
   }
 
   @Override
-  public @Nullable Message next(Descriptor type) throws JsonException {
-    var scanner = new JsonScanner(text, at);
-    int next = scanner.start();
-    if (next < 0) {
-      return null;
+  public void checkEnd() throws JsonException {
+    if (rules == RequestRules.STRICT && tokens.hasRest()) {
+      refuse(tokens.restOffset(), "text after the request; " + RequestRules.ONE_REQUEST);
     }
-    int end = scanner.end();
-    start = next;
-    at = next;
-    elements = 0;
-    var message = DynamicMessage.newBuilder(type);
-    object(message, 1);
-    at = end;
-    return message.build();
   }
 
-  /// Reads an object. The scanner has checked the syntax.
-  private void object(Message.Builder message, int depth) throws JsonException {
+  /// Reads from the first token of an object to its last.
+  private Message message(Message.Builder message, int depth) throws JsonException {
     if (depth > NetworkLimits.MESSAGE_DEPTH) {
       throw new JsonException("proto: exceeded max recursion depth");
     }
-    if (token() != '{') {
-      throw unexpected();
-    }
-    at++;
+    expect(JsonToken.START_OBJECT);
+    var type = message.getDescriptorForType();
     Set<Object> seen = new HashSet<>();
-    while (token() != '}') {
-      if (text[at] == ',') {
-        at++;
-        continue;
-      }
-      int nameAt = at;
-      var raw = raw();
-      var name = string();
-      var field = field(message.getDescriptorForType(), name);
-      if (token() == ':') {
-        at++;
-      }
+    while (tokens.next() != JsonToken.END_OBJECT) {
+      int nameAt = tokens.offset();
+      var name = tokens.text();
+      var field = field(type, name);
       if (field == null) {
-        refuse(nameAt, rules.fieldRefusal(message.getDescriptorForType(), name));
-        skip();
+        refuse(nameAt, rules.fieldRefusal(type, name));
+        tokens.skipValue();
         continue;
       }
       if (!seen.add(field)) {
-        throw error(nameAt, "duplicate field " + raw);
+        throw error(nameAt, "duplicate field " + tokens.quoted());
       }
-      if (token() == 'n') {
-        skip();
+      if (tokens.next() == JsonToken.VALUE_NULL) {
         continue;
       }
       var union = field.getRealContainingOneof();
       if (union != null && !seen.add(union)) {
         throw error(
-            nameAt, "error parsing " + raw + ", oneof " + union.getFullName() + " is already set");
+            nameAt,
+            "error parsing \"%s\", oneof %s is already set".formatted(name, union.getFullName()));
       }
       if (field.isMapField()) {
         map(message, field, depth);
@@ -129,7 +108,7 @@ final class JsonRequests implements JsonGateway.Requests {
         }
       }
     }
-    at++;
+    return message.build();
   }
 
   private static @Nullable FieldDescriptor field(Descriptor type, String name) {
@@ -143,66 +122,47 @@ final class JsonRequests implements JsonGateway.Requests {
 
   private void list(Message.Builder message, FieldDescriptor field, int depth)
       throws JsonException {
-    if (token() != '[') {
-      throw unexpected();
-    }
-    at++;
-    while (token() != ']') {
-      if (text[at] == ',') {
-        at++;
-        continue;
-      }
+    expect(JsonToken.START_ARRAY);
+    while (tokens.next() != JsonToken.END_ARRAY) {
       countElement();
       var value = value(message, field, depth);
       if (value != null) {
         message.addRepeatedField(field, value);
       }
     }
-    at++;
   }
 
   private void map(Message.Builder message, FieldDescriptor field, int depth) throws JsonException {
-    if (token() != '{') {
-      throw unexpected();
-    }
-    at++;
+    expect(JsonToken.START_OBJECT);
     var keyField = field.getMessageType().findFieldByName("key");
     var valueField = field.getMessageType().findFieldByName("value");
     Set<Object> seen = new HashSet<>();
-    while (token() != '}') {
-      if (text[at] == ',') {
-        at++;
-        continue;
-      }
+    while (tokens.next() != JsonToken.END_OBJECT) {
       countElement();
-      var entry = DynamicMessage.newBuilder(field.getMessageType());
-      int keyAt = at;
-      var raw = raw();
       var key = mapKey(keyField);
       if (key == null) {
-        throw error(keyAt, "invalid value for " + kind(keyField) + " key: " + raw);
+        throw error(
+            tokens.offset(), "invalid value for " + kind(keyField) + " key: " + tokens.quoted());
       }
       if (!seen.add(key)) {
-        throw error(keyAt, "duplicate map key " + raw);
+        throw error(tokens.offset(), "duplicate map key " + tokens.quoted());
       }
-      if (token() == ':') {
-        at++;
-      }
+      var _ = tokens.next();
+      var entry = DynamicMessage.newBuilder(field.getMessageType());
       var value = value(entry, valueField, depth);
       if (value != null) {
         message.addRepeatedField(
             field, entry.setField(keyField, key).setField(valueField, value).build());
       }
     }
-    at++;
   }
 
   /// Keys of all types are strings.
-  private @Nullable Object mapKey(FieldDescriptor field) throws JsonException {
+  private @Nullable Object mapKey(FieldDescriptor field) {
     return switch (field.getJavaType()) {
-      case STRING -> string();
-      case BOOLEAN -> Map.of("true", true, "false", false).get(string());
-      default -> integer(field, text[at]);
+      case STRING -> tokens.unicodeText();
+      case BOOLEAN -> Map.of("true", true, "false", false).get(tokens.text());
+      default -> integer(field);
     };
   }
 
@@ -219,50 +179,44 @@ final class JsonRequests implements JsonGateway.Requests {
     return field.getType().name().toLowerCase(Locale.ROOT);
   }
 
-  /// Returns null for an unknown name of an enum value.
+  /// Returns null for an ignored name of an enum value.
   private @Nullable Object value(Message.Builder message, FieldDescriptor field, int depth)
       throws JsonException {
-    if (field.getJavaType() == JavaType.MESSAGE) {
-      var inner = message.newBuilderForField(field);
-      object(inner, depth + 1);
-      return inner.build();
-    }
-    byte first = token();
-    int valueAt = at;
+    var token = tokens.current();
     Object value =
         switch (field.getJavaType()) {
-          case BOOLEAN -> first == 't' ? Boolean.TRUE : first == 'f' ? Boolean.FALSE : null;
-          case STRING -> first == '"' ? string() : null;
-          case BYTE_STRING -> first == '"' ? bytes() : null;
-          case ENUM -> enumValue(field, first);
-          case INT, LONG -> integer(field, first);
-          case FLOAT, DOUBLE -> fraction(field, first);
-          case MESSAGE -> throw new IllegalStateException("not a scalar: " + field);
+          case MESSAGE -> message(message.newBuilderForField(field), depth + 1);
+          case BOOLEAN -> token.isBoolean() ? (Object) (token == JsonToken.VALUE_TRUE) : null;
+          case STRING -> tokens.isString() ? tokens.unicodeText() : null;
+          case BYTE_STRING -> tokens.isString() ? bytes() : null;
+          case ENUM -> enumValue(field.getEnumType());
+          case INT, LONG -> integer(field);
+          case FLOAT, DOUBLE -> fraction(field);
         };
-    at = valueAt;
-    if (value == null && !(field.getJavaType() == JavaType.ENUM && first == '"')) {
+    if (value == null && !(field.getJavaType() == JavaType.ENUM && tokens.isString())) {
       throw error(
-          at, "invalid value for " + kind(field) + " field " + field.getJsonName() + ": " + raw());
+          tokens.offset(),
+          "invalid value for %s field %s: %s"
+              .formatted(kind(field), field.getJsonName(), tokens.quoted()));
     }
-    if (value == null || (value instanceof EnumValueDescriptor named && named.getIndex() < 0)) {
-      refuse(at, rules.enumRefusal(field.getEnumType(), raw()));
-    }
-    skip();
     return value;
   }
 
-  private @Nullable Object enumValue(FieldDescriptor field, byte first) throws JsonException {
-    if (first == '"') {
-      return field.getEnumType().findValueByName(string());
+  private @Nullable Object enumValue(EnumDescriptor type) throws JsonException {
+    var number = tokens.isString() ? null : exact(tokens.text(), Integer.SIZE - 1);
+    var known =
+        number == null
+            ? (tokens.isString() ? type.findValueByName(tokens.text()) : null)
+            : type.findValueByNumber(number.intValue());
+    if (known != null) {
+      return known;
     }
-    var number = first == '-' || Character.isDigit(first) ? exact(raw(), Integer.SIZE - 1) : null;
-    return number == null
-        ? null
-        : field.getEnumType().findValueByNumberCreatingIfUnknown(number.intValue());
+    refuse(tokens.offset(), rules.enumRefusal(type, tokens.quoted()));
+    return number == null ? null : type.findValueByNumberCreatingIfUnknown(number.intValue());
   }
 
-  private @Nullable Object integer(FieldDescriptor field, byte first) throws JsonException {
-    var digits = first == '"' ? string() : raw();
+  private @Nullable Object integer(FieldDescriptor field) {
+    var digits = tokens.text();
     boolean small = field.getJavaType() == JavaType.INT;
     boolean unsigned =
         switch (field.getType()) {
@@ -277,10 +231,10 @@ final class JsonRequests implements JsonGateway.Requests {
   }
 
   /// Returns null for a number that is too large for the field.
-  private @Nullable Object fraction(FieldDescriptor field, byte first) throws JsonException {
-    var digits = first == '"' ? string() : raw();
+  private @Nullable Object fraction(FieldDescriptor field) {
+    var digits = tokens.text();
     boolean named = Set.of("NaN", "Infinity", "-Infinity").contains(digits);
-    if (!named && (digits.length() > MAX_NUMBER_LENGTH || !NUMBER.matcher(digits).matches())) {
+    if (!named && !isNumber(digits)) {
       return null;
     }
     Number number =
@@ -292,7 +246,7 @@ final class JsonRequests implements JsonGateway.Requests {
 
   /// Returns the integer that `digits` stand for, or null if that is none of at most `bits` bits.
   private static @Nullable BigInteger exact(String digits, int bits) {
-    if (digits.length() > MAX_NUMBER_LENGTH || !NUMBER.matcher(digits).matches()) {
+    if (!isNumber(digits)) {
       return null;
     }
     try {
@@ -308,17 +262,19 @@ final class JsonRequests implements JsonGateway.Requests {
     }
   }
 
-  private @Nullable ByteString bytes() throws JsonException {
-    int end = new JsonScanner(text, at).end();
-    var base64 = Arrays.copyOfRange(text, at + 1, end - 1);
+  private static boolean isNumber(String text) {
+    return text.length() <= JsonTokens.MAX_NUMBER_LENGTH && NUMBER.matcher(text).matches();
+  }
+
+  private @Nullable ByteString bytes() {
+    var plain = tokens.plainString();
+    // Tools such as `base64` break their output into lines.
+    var base64 =
+        plain == null
+            ? tokens.text().replace("\r", "").replace("\n", "").getBytes(StandardCharsets.UTF_8)
+            : plain.toByteArray();
     boolean ofUrls = false;
     for (byte each : base64) {
-      if (each == '\\') {
-        // Tools such as `base64` break their output into lines.
-        base64 = string().replace("\r", "").replace("\n", "").getBytes(StandardCharsets.UTF_8);
-        ofUrls = new String(base64, StandardCharsets.UTF_8).matches("(?s).*[-_].*");
-        break;
-      }
       ofUrls |= each == '-' || each == '_';
     }
     try {
@@ -329,54 +285,21 @@ final class JsonRequests implements JsonGateway.Requests {
     }
   }
 
-  /// Reads a string.
-  private String string() throws JsonException {
-    int end = new JsonScanner(text, at).end();
-    var string = JsonScanner.unescaped(text, at + 1, end - 1);
-    at = end;
-    return string;
+  private void expect(JsonToken token) throws JsonException {
+    if (tokens.current() != token) {
+      throw new JsonException(
+          "proto: syntax error %s: unexpected token %s"
+              .formatted(tokens.position(tokens.offset()), tokens.quoted()));
+    }
   }
 
-  private void skip() throws JsonException {
-    at = new JsonScanner(text, at).end();
-  }
-
-  /// The text of the next token. Of an object or array, it is the first character.
-  private String raw() throws JsonException {
-    int end = text[at] == '{' || text[at] == '[' ? at + 1 : new JsonScanner(text, at).end();
-    return new String(text, at, end - at, StandardCharsets.UTF_8);
-  }
-
-  private byte token() {
-    at = JsonScanner.skipSpace(text, at);
-    return text[at];
-  }
-
-  private JsonException unexpected() throws JsonException {
-    return new JsonException("proto: syntax error " + position(at) + ": unexpected token " + raw());
-  }
-
-  private void refuse(int where, @Nullable String refusal) throws JsonException {
+  private void refuse(int offset, @Nullable String refusal) throws JsonException {
     if (refusal != null) {
-      throw new JsonException("proto: " + position(where) + ": " + refusal, true);
+      throw new JsonException("proto: " + tokens.position(offset) + ": " + refusal, true);
     }
   }
 
-  private JsonException error(int where, String what) {
-    return new JsonException("proto: " + position(where) + ": " + what);
-  }
-
-  private String position(int where) {
-    int line = 1;
-    int lineStart = start;
-    for (int i = start; i < where; i++) {
-      if (text[i] == '\n') {
-        line++;
-        lineStart = i + 1;
-      }
-    }
-    var before = new String(text, lineStart, where - lineStart, StandardCharsets.UTF_8);
-    int column = before.codePointCount(0, before.length()) + 1;
-    return "(line " + line + ":" + column + ")";
+  private JsonException error(int offset, String what) {
+    return new JsonException("proto: " + tokens.position(offset) + ": " + what);
   }
 }
