@@ -163,3 +163,15 @@ def test_each_keyspace_checks_its_own_user(secure: str, tls: Tls) -> None:
         client.transact(lambda tx: tx.put("key", ""))
         assert next(watch)[0].type == "put"
         assert watch.cursor.startswith("shards:")
+
+
+def test_the_variables_select_the_cluster_and_the_keyspace(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("CONCORD_KEYSPACE", "orders")
+    assert AsyncClient("a")._calls.keyspace == "orders"
+    assert AsyncClient("a", keyspace="other")._calls.keyspace == "other"
+    monkeypatch.setenv("CONCORD_KEYSPACE", "")
+    with pytest.raises(ValueError, match="CONCORD_KEYSPACE is empty"):
+        AsyncClient("a")
+    monkeypatch.setenv("CONCORD_ENDPOINTS", "")
+    with pytest.raises(ValueError, match="no endpoints"):
+        AsyncClient(keyspace="orders")

@@ -12,7 +12,7 @@ import { ignoreFailure, isNamed, OverdueError, type RejectedError } from "./erro
 import { followMembers } from "./following.js";
 import { toBuffer } from "./keys.js";
 import { Generations, type Headers, historyOf, idIn, Member, NEEDS_LEADER, pathOf, type Request } from "./member.js";
-import { type CallOptions, type ClientOptions, checkOptions, loadTls, type User } from "./options.js";
+import { type CallOptions, type ClientOptions, checkOptions, loadTls, selectedKeyspace, type User } from "./options.js";
 import { type Keyspace, Keyspaces } from "./proto/concord/keyspaces_pb.js";
 import { Store } from "./proto/concord/store_pb.js";
 import { Auth, Cluster, Lease, Watch } from "./proto/etcd/rpc_pb.js";
@@ -75,7 +75,7 @@ export class Calls {
 
   constructor(options: ClientOptions) {
     checkOptions(options);
-    const { keyspace = "", user, password, token = "", keyspaceUsers = {} } = options;
+    const { keyspace = selectedKeyspace(options), user, password, token = "", keyspaceUsers = {} } = options;
     const selection = { "concord-keyspace": keyspace };
     const tls = loadTls(options.tls);
     this.keyspace = keyspace;

@@ -16,7 +16,7 @@ export interface Endpoint {
 
 /** Endpoints without a scheme use TLS if `tls` is set or another one does, so no password leaves in clear text. */
 export function parseEndpoints(given: string | readonly string[] | undefined, hasTls: boolean): Endpoint[] {
-  const texts = String(given ?? (process.env.CONCORD_ENDPOINTS || "127.0.0.1")).match(/[^,\s]+/g);
+  const texts = String(given ?? process.env.CONCORD_ENDPOINTS ?? "127.0.0.1").match(/[^,\s]+/g);
   if (!texts) throw new TypeError("there are no endpoints: list the members of the cluster, such as 127.0.0.1:2379");
   const tls = hasTls || texts.some((text) => /^https:/i.test(text));
   return [...new Set(texts)].map((text) => {

@@ -13,6 +13,7 @@ export interface User {
 export interface ClientOptions extends Partial<User> {
   /** All members. The default is the variable `CONCORD_ENDPOINTS`, or else `127.0.0.1:2379`. */
   endpoints?: string | readonly string[];
+  /** The default is the variable `CONCORD_KEYSPACE`. */
   keyspace?: string;
   /** A signed token from elsewhere, instead of a user. */
   token?: string;
@@ -67,7 +68,7 @@ export function checkOptions(options: ClientOptions): void {
   if (/[^!-~]/.test(options.token?.trim() ?? "")) {
     throw new TypeError("a token has only printable ASCII characters, without blanks");
   }
-  for (const name of [options.keyspace || "default", ...Object.keys(options.keyspaceUsers ?? {})]) {
+  for (const name of [selectedKeyspace(options) || "default", ...Object.keys(options.keyspaceUsers ?? {})]) {
     if (!/^[a-z0-9-]{1,63}$/.test(name)) {
       throw new TypeError(`"${name}" is no keyspace: a name has 1 to 63 lower-case letters, digits and hyphens`);
     }
@@ -93,4 +94,12 @@ export function loadTls(tls: SecureContextOptions = {}): SecureContext {
   } catch (cause) {
     throw new TypeError(`tls needs the contents of PEM files, and a matching key: ${cause}`, { cause });
   }
+}
+
+/** Returns the option, or else the variable. It is empty if the endpoints select the keyspace. */
+export function selectedKeyspace(options: ClientOptions): string {
+  if (options.keyspace === undefined && process.env.CONCORD_KEYSPACE === "") {
+    throw new TypeError("CONCORD_KEYSPACE is empty: give it a value, or unset it");
+  }
+  return options.keyspace ?? process.env.CONCORD_KEYSPACE ?? "";
 }

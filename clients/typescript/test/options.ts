@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { test } from "node:test";
-import { ALL_KEYS, query } from "@concordkv/client";
+import { ALL_KEYS, Client, query } from "@concordkv/client";
 import { Auth } from "@concordkv/client/proto/etcd/rpc";
 import { client, endpoints, freeAddresses, open, secure } from "./servers.js";
 
@@ -21,6 +21,14 @@ test("bad options are named", () => {
   assert.throws(() => open({ user: "app" }), /both user and password/);
   assert.throws(() => open({ keyspace: "Team A" }), /lower-case/);
   assert.throws(() => open({ tls: { ca: "ca.pem" } }), /contents of PEM files/);
+});
+
+test("the variables select the cluster and the keyspace, and must not be empty", (t) => {
+  t.mock.property(process, "env", { CONCORD_KEYSPACE: "Team A", CONCORD_ENDPOINTS: "" });
+  assert.throws(() => new Client({ endpoints: "a" }), /Team A/);
+  assert.throws(() => new Client({ keyspace: "a" }), /no endpoints/);
+  process.env.CONCORD_KEYSPACE = "";
+  assert.throws(() => new Client({ endpoints: "a" }), /CONCORD_KEYSPACE is empty/);
 });
 
 test("each call names its options after an unknown one", async () => {

@@ -20,7 +20,7 @@ from ._http2 import Call, Headers
 from ._member import KEYSPACE, NEEDS_LEADER, Generations, Member
 from ._membership import follow_members
 from ._method import Method
-from ._options import Options, Password, check_options, parse_endpoints
+from ._options import Options, Password, check_options, parse_endpoints, selected_keyspace
 from ._process import in_thread
 from ._renewals import Renewals
 from ._resend import KeyedWrite, KeySlots, keeping_unknown, needs_key
@@ -66,7 +66,7 @@ class _Routers(list[Router]):
 class Calls:
     def __init__(self, endpoints: str | Iterable[str] | None, options: Options) -> None:
         check_options(options)
-        self.keyspace = options.get("keyspace", "")
+        self.keyspace = selected_keyspace(options)
         self.timeout = positive("timeout", options.get("timeout", 5))
         self.deadline = math.inf
         """The time at which all requests end, on the monotonic clock."""

@@ -77,15 +77,24 @@ def check_options(options: Options) -> None:
         raise ValueError("give either a user or a token")
     if not re.fullmatch(r"[!-~]*", (options.get("token") or "").strip()):
         raise ValueError("a token has only printable ASCII characters, without blanks")
-    for name in (options.get("keyspace") or "default", *options.get("keyspace_users", {})):
+    for name in (selected_keyspace(options) or "default", *options.get("keyspace_users", {})):
         if not re.fullmatch(r"[a-z0-9-]{1,63}", name):
             raise ValueError(f"{name!r} is no keyspace: a name has 1 to 63 lower-case letters, digits and hyphens")
+
+
+def selected_keyspace(options: Options) -> str:
+    """Returns the option, or else the variable. It is empty if the endpoints select the keyspace."""
+    if "keyspace" in options:
+        return options["keyspace"]
+    if os.environ.get("CONCORD_KEYSPACE") == "":
+        raise ValueError("CONCORD_KEYSPACE is empty: give it a value, or unset it")
+    return os.environ.get("CONCORD_KEYSPACE", "")
 
 
 def parse_endpoints(endpoints: str | Iterable[str] | None, tls: bool) -> list[Endpoint]:
     """Endpoints without a scheme use TLS if `tls` is set or another one does, so no password leaves in clear text."""
     if endpoints is None:
-        endpoints = os.environ.get("CONCORD_ENDPOINTS") or "127.0.0.1"
+        endpoints = os.environ.get("CONCORD_ENDPOINTS", "127.0.0.1")
     texts = re.findall(r"[^,\s]+", endpoints if isinstance(endpoints, str) else ",".join(endpoints))
     if not texts:
         raise ValueError("there are no endpoints: list the members of the cluster, such as 127.0.0.1:2379")
