@@ -76,6 +76,11 @@ public final class SinkCommand {
               new SinkDelivery(plugins.plugins(session().environment()), file, skipped, status);
           var client = guard.open(options)) {
         end.exitWith(ExitCode.OK.number());
+        status.log(
+            "covers %s in the keyspace %s"
+                .formatted(
+                    file.prefix().isEmpty() ? "all keys" : "the prefix " + file.prefix(),
+                    options.keyspace().isEmpty() ? "that the endpoints select" : keyspace));
         if (metrics != null) {
           status.listen(metrics);
         }

@@ -27,20 +27,24 @@ record SinkFile(
     PluginSettings settings) {
   private static final List<String> KEYS =
       List.of("name", "keyspace", "prefix", "plugin", "too-large", "settings");
-  private static final Pattern VARIABLE = Pattern.compile("\\$\\{(\\w+)}");
+  private static final Pattern VARIABLE = Pattern.compile("\\$\\{([^}]*)}");
+
+  /// A variable without braces, or a wildcard.
+  private static final Pattern SHELL_SYNTAX = Pattern.compile("\\$[A-Za-z_]|\\*$");
 
   /// @param environment has the values for `${NAME}`
   /// @throws ConfigException if the file is wrong
   static SinkFile read(String path, Map<String, String> environment) {
     var texts = new HashMap<String, String>();
     var settings = new HashMap<String, String>();
-    YamlFile.read(path)
+    YamlFile.readWhole(path)
         .forEach((typed, node) -> {
           var key = typed.toLowerCase(Locale.ROOT);
           if (!KEYS.contains(key)) {
             throw new ConfigException(
                 path + " has the unknown key " + typed + "; the keys are " + KEYS);
           } else if (!key.equals("settings")) {
+            requireValue(key, node);
             texts.put(key, text(key, node, environment));
           } else if (node instanceof MappingNode map) {
             for (var entry : map.getValue()) {
@@ -81,6 +85,22 @@ record SinkFile(
         new PluginSettings(settings));
   }
 
+  /// An absent prefix or keyspace selects more data or other data, so a mistake must not pass as
+  /// one.
+  private static void requireValue(String key, Node node) {
+    if (YamlFile.isNull(node)) {
+      throw new ConfigException(key + " has no value. Give it one, or remove its line");
+    } else if (key.equals("prefix")
+        && node instanceof ScalarNode scalar
+        && scalar.isPlain()
+        && SHELL_SYNTAX.matcher(scalar.getValue()).find()) {
+      throw new ConfigException(
+          "prefix has no wildcards, and a variable needs braces, as in ${NAME}. If the keys really start with "
+              + scalar.getValue()
+              + ", put it in quotes");
+    }
+  }
+
   private static String text(String key, Node node, Map<String, String> environment) {
     if (!(node instanceof ScalarNode scalar)) {
       throw new ConfigException(key + " needs a single value");
@@ -88,9 +108,13 @@ record SinkFile(
     return VARIABLE
         .matcher(YamlFile.isNull(node) ? "" : scalar.getValue())
         .replaceAll(each -> {
-          var value = environment.get(each.group(1));
-          if (value == null) {
-            throw new ConfigException(key + " needs the environment variable " + each.group(1));
+          if (!each.group(1).matches("\\w+")) {
+            throw new ConfigException(key + " supports only variables of the form ${NAME}");
+          }
+          var value = environment.getOrDefault(each.group(1), "");
+          if (value.isEmpty()) {
+            throw new ConfigException(
+                key + " needs the environment variable " + each.group(1) + ", with a value");
           }
           return java.util.regex.Matcher.quoteReplacement(value);
         });

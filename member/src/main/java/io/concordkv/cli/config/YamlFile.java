@@ -1,8 +1,9 @@
 package io.concordkv.cli.config;
 
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.snakeyaml.engine.v2.api.DumpSettings;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.api.lowlevel.Compose;
@@ -40,16 +41,29 @@ public final class YamlFile {
   /// As [#read], for a text from `path`.
   public static Map<String, Node> parse(String path, String text) {
     var file = new YamlFile(path);
-    var root = file.compose(text);
-    if (root.isEmpty() || isNull(root.get())) {
+    return file.topLevel(file.compose(text, 1));
+  }
+
+  private Map<String, Node> topLevel(List<Node> documents) {
+    if (documents.isEmpty() || isNull(documents.getFirst())) {
       return Map.of();
     }
-    if (!(root.get() instanceof MappingNode map)) {
-      throw file.refused("the configuration file " + path + " is not a list of key: value");
+    if (!(documents.getFirst() instanceof MappingNode map)) {
+      throw refused("the configuration file " + path + " is not a list of key: value");
     }
     var values = new LinkedHashMap<String, Node>();
-    file.collect(map, values, 0);
+    collect(map, values, 0);
     return values;
+  }
+
+  /// As [#read], but refuses a file in which a further document has content.
+  public static Map<String, Node> readWhole(String path) {
+    var file = new YamlFile(path);
+    var documents = file.compose(ConfigText.read(path), Integer.MAX_VALUE);
+    if (documents.stream().skip(1).anyMatch(each -> !isNull(each))) {
+      throw file.refused(path + " has a second document after ---. Move it to a file of its own");
+    }
+    return file.topLevel(documents);
   }
 
   /// Returns the entries of an inner map.
@@ -81,13 +95,18 @@ public final class YamlFile {
         };
   }
 
-  private Optional<Node> compose(String text) {
+  /// Returns the first documents, at most `limit`.
+  private List<Node> compose(String text, int limit) {
     var yaml = text;
     for (int tabs = 0; ; tabs++) {
       try {
         var documents =
             new Compose(LoadSettings.builder().build()).composeAllFromString(yaml).iterator();
-        return documents.hasNext() ? Optional.of(documents.next()) : Optional.empty();
+        var first = new ArrayList<Node>();
+        while (first.size() < limit && documents.hasNext()) {
+          first.add(documents.next());
+        }
+        return first;
       } catch (MarkedYamlEngineException e) {
         int at = e.getProblemMark().map(mark -> mark.getIndex()).orElse(0);
         int tab = yaml.offsetByCodePoints(0, Math.min(at, yaml.codePointCount(0, yaml.length())));

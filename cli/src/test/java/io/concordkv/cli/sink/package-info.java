@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.cli.sink;
+
+import org.jspecify.annotations.NullMarked;
