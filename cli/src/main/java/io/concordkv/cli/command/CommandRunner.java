@@ -52,7 +52,7 @@ public final class CommandRunner {
     line.getSubcommands().values().forEach(CommandRunner::withHelp);
     literal(line);
     var usage = new UsageErrors(root.session());
-    line.setExecutionStrategy(new CommandLine.RunLast());
+    line.setExecutionStrategy(new OptionChecks(root));
     line.setParameterExceptionHandler((e, _) -> usage.explain(e));
     line.setExecutionExceptionHandler((e, command, _) -> failed(e, command, root.session()));
     line.setUsageHelpAutoWidth(true);

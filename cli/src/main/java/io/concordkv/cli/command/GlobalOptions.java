@@ -29,6 +29,7 @@ public final class GlobalOptions {
 
   private @Nullable String endpoints;
   private @Nullable String shellEndpoints;
+  private @Nullable String shellKeyspace;
 
   public GlobalOptions() {
     this(Map.of());
@@ -114,7 +115,8 @@ public final class GlobalOptions {
   public List<String> asArguments() {
     var arguments = new ArrayList<String>();
     add(arguments, "--endpoints", givenEndpoints());
-    arguments.addAll(withoutEndpoints());
+    add(arguments, "--keyspace", givenKeyspace());
+    arguments.addAll(otherArguments());
     return arguments;
   }
 
@@ -123,14 +125,19 @@ public final class GlobalOptions {
   /// @return the words to put in front of the line
   public List<String> passTo(GlobalOptions line) {
     line.shellEndpoints = givenEndpoints();
-    return withoutEndpoints();
+    line.shellKeyspace = givenKeyspace();
+    return otherArguments();
+  }
+
+  private @Nullable String givenKeyspace() {
+    return keyspace == null ? shellKeyspace : keyspace;
   }
 
   private @Nullable String givenEndpoints() {
     return endpoints == null ? shellEndpoints : endpoints;
   }
 
-  private List<String> withoutEndpoints() {
+  private List<String> otherArguments() {
     var arguments = new ArrayList<String>();
     add(arguments, "--write-out", writeOut);
     add(arguments, "--command-timeout", commandTimeout);
@@ -138,7 +145,6 @@ public final class GlobalOptions {
     add(arguments, "--user", user);
     add(arguments, "--password", password);
     add(arguments, "--auth-jwt-token", token);
-    add(arguments, "--keyspace", keyspace);
     tls.addTo(arguments);
     others.addTo(arguments);
     add(arguments, "--hex", TlsFlags.text(hex));
@@ -179,16 +185,27 @@ public final class GlobalOptions {
             command,
             credentials(session),
             files,
-            first(environment, keyspace, "KEYSPACE", ""));
+            selection(environment, givenKeyspace(), "KEYSPACE"));
     // Some commands open a client for each endpoint, which must then decide alike.
     return options.withEndpoints(options.endpoints().stream().map(options::protect).toList());
   }
 
   private String addresses(Map<String, String> environment) {
-    var given = first(environment, givenEndpoints(), "ENDPOINTS", "");
+    var given = selection(environment, givenEndpoints(), "ENDPOINTS");
     return givenEndpoints() != null || !given.isEmpty()
         ? given
         : ClientDefaults.ofProgram().endpoints(environment).orElse(DEFAULT_ENDPOINTS);
+  }
+
+  /// As [#first], for an option whose default would be other data. etcdctl's variables may be
+  /// empty.
+  private static String selection(
+      Map<String, String> environment, @Nullable String flag, String name) {
+    if (flag == null && "".equals(environment.get("CONCORD_" + name))) {
+      throw new CommandFailure(
+          ExitCode.BAD_ARGUMENTS, "CONCORD_" + name + " is empty. Give it a value, or unset it");
+    }
+    return first(environment, flag, name, "");
   }
 
   /// Whether the user limits the time of a command. Some commands have a longer default.

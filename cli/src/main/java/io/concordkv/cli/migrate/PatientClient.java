@@ -3,6 +3,7 @@ package io.concordkv.cli.migrate;
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.outcome.ServerErrors;
 import io.concordkv.cli.source.MigrationLog;
+import io.concordkv.cli.source.SameStore;
 import io.concordkv.cli.source.UserListing;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
@@ -11,7 +12,6 @@ import io.concordkv.client.Endpoint;
 import io.concordkv.client.history.HistoryGuard;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -22,7 +22,6 @@ import java.util.stream.Collectors;
 final class PatientClient implements AutoCloseable {
   private static final Duration GIVE_UP = Duration.ofMinutes(10);
   private static final Duration PAUSE = Duration.ofSeconds(1);
-  private static final long PROBE_SECONDS = 60;
 
   private final String name;
   private final ClientOptions options;
@@ -87,20 +86,10 @@ final class PatientClient implements AutoCloseable {
     }
   }
 
-  /// Whether `other` reaches the same store. The id of a cluster is a hash of its first peer URLs
-  /// and its token, so different clusters can have equal ids. Then a lease, which is revoked at
-  /// once, shows the difference.
+  /// Whether `other` reaches the same store.
   boolean isSameStore(PatientClient other, ByteString key) throws InterruptedException {
-    if (header(MigrationTarget.RECORD).getClusterId() != other.header(key).getClusterId()) {
-      return false;
-    }
-    long id = new SecureRandom().nextLong(1, Long.MAX_VALUE);
-    var _ = call(client -> client.lease().grant(PROBE_SECONDS, id));
-    try {
-      return other.call(client -> client.lease().timeToLive(id, false)).getGrantedTTL() > 0;
-    } finally {
-      var _ = call(client -> client.lease().revoke(id));
-    }
+    return header(MigrationTarget.RECORD).getClusterId() == other.header(key).getClusterId()
+        && SameStore.sharesLeases(other::call, this::call);
   }
 
   /// Executes a call. The outcome of a write can still be unknown, which is never repeated here.

@@ -6,6 +6,7 @@ import io.concordkv.cli.command.EncodedRange;
 import io.concordkv.cli.command.GlobalOptions;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.cli.source.SameStore;
 import io.concordkv.cli.text.ByteText;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
@@ -56,6 +57,12 @@ public final class MakeMirrorCommand extends ClientCommand {
   private boolean removePrefix;
 
   @Option(
+      names = "--dest-keyspace",
+      paramLabel = "name",
+      description = "keyspace at the destination; required if the source's keyspace is named")
+  private String newKeyspace = "";
+
+  @Option(
       names = "--dest-user",
       paramLabel = "name[:password]",
       description = "user at the destination; asks for the password if none is given")
@@ -101,14 +108,20 @@ public final class MakeMirrorCommand extends ClientCommand {
     if (maxOperations < 1) {
       throw badArguments("--max-txn-ops must be at least 1");
     }
+    var given = options().client(session());
+    if (newKeyspace.isEmpty() && !given.keyspace().isEmpty()) {
+      throw badArguments(
+          "the source is the keyspace %s. Name that of the destination with --dest-keyspace; for an etcd, it is default"
+              .formatted(given.keyspace()));
+    }
     var credentials =
         GlobalOptions.credentials(
             user,
             password,
             name -> session().password("destination " + name, "Destination Password: "));
     var options =
-        options()
-            .client(session())
+        given
+            .withKeyspace(newKeyspace)
             .withEndpoints(GlobalOptions.endpoints(arguments.getFirst()))
             .withCredentials(credentials)
             .withTls(tls());
@@ -116,10 +129,16 @@ public final class MakeMirrorCommand extends ClientCommand {
     var to = removePrefix || !newPrefix.isEmpty() ? ByteText.encode(newPrefix) : from;
     source.reset();
     destination.reset();
-    try (var reader = source.open(options().client(session()));
+    try (var reader = source.open(given);
         var writer = destination.open(options)) {
       // A wrong address or certificate is reported at once. Later failures are retried.
-      var _ = writer.cluster().members(false);
+      long id = writer.cluster().members(false).getHeader().getClusterId();
+      if ((from.startsWith(to) || to.startsWith(from))
+          && id == reader.cluster().members(false).getHeader().getClusterId()
+          && SameStore.sharesLeases(SameStore.of(reader), SameStore.of(writer))) {
+        throw badArguments(
+            "the copy would overwrite its own source. Choose another destination, --dest-keyspace or --dest-prefix");
+      }
       mirror(reader, from, new MirrorTarget(writer, from, to, maxOperations));
     } catch (ClientException.Compacted e) {
       throw new CommandFailure(

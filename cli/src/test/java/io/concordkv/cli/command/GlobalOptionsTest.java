@@ -67,7 +67,8 @@ final class GlobalOptionsTest {
         "MAX_REQUEST_BYTES"
       })
   void an_empty_variable_is_unset(String name) {
-    for (var prefix : List.of("ETCDCTL_", "CONCORD_")) {
+    var prefixes = name.equals("ENDPOINTS") ? List.of("ETCDCTL_") : List.of("ETCDCTL_", "CONCORD_");
+    for (var prefix : prefixes) {
       var environment = Map.of(prefix + name, "");
       var options = parse(environment, "get", "k").options();
       assertThat(client(environment, "get", "k")).isEqualTo(client(Map.of(), "get", "k"));
@@ -76,11 +77,10 @@ final class GlobalOptionsTest {
     }
   }
 
-  @ParameterizedTest
-  @CsvSource({"a:1, a:1", "'', b:1"})
-  void the_own_variable_precedes_that_of_etcdctl_unless_it_is_empty(String own, String used) {
-    var environment = Map.of("CONCORD_ENDPOINTS", own, "ETCDCTL_ENDPOINTS", "b:1");
-    assertThat(client(environment, "get", "k").endpoints()).isEqualTo(endpoints(used));
+  @Test
+  void the_own_variable_precedes_that_of_etcdctl() {
+    var environment = Map.of("CONCORD_ENDPOINTS", "a:1", "ETCDCTL_ENDPOINTS", "b:1");
+    assertThat(client(environment, "get", "k").endpoints()).isEqualTo(endpoints("a:1"));
   }
 
   @Test

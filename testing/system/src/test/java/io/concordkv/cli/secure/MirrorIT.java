@@ -13,6 +13,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// `make-mirror` to a destination with certificates and users. Source and destination are the same
 /// cluster.
@@ -57,6 +59,31 @@ final class MirrorIT {
         mirror.kill();
       }
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--dest-prefix=from/copy/, own source",
+    "--dest-prefix=fr, own source",
+    "--dest-prefix=from/, own source",
+    "--keyspace=default, --dest-keyspace",
+    "--dest-keyspace=absent, absent"
+  })
+  void a_copy_onto_its_source_or_into_an_unnamed_keyspace_is_refused(String option, String cause) {
+    var servers = CLUSTER.servers();
+    var command =
+        command(
+            option,
+            "--dest-user=" + SharedCluster.USER + ":" + SharedCluster.PASSWORD,
+            "--dest-cacert=" + servers.certificates().file("authority.pem"),
+            "--dest-cert=" + servers.certificates().file("client.pem"),
+            "--dest-key=" + servers.certificates().file("client.key"),
+            servers.url(1));
+
+    var ran = LocalCommand.run(command.toArray(String[]::new));
+
+    assertThat(ran.exit()).isNotZero();
+    assertThat(ran.err().lines().findFirst().orElseThrow()).contains(cause);
   }
 
   @Test
