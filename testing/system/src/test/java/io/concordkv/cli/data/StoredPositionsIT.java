@@ -3,6 +3,7 @@ package io.concordkv.cli.data;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.history.HistoryGuard;
 import io.concordkv.client.kv.KvBatch;
@@ -347,7 +348,15 @@ final class StoredPositionsIT {
     var backup = save();
     var migration = new BackgroundCommand(server, words);
     from.kv().put("order/lost", "");
-    await("the copy", () -> server.client(target).kv().get("order/lost").isPresent());
+    await(
+        "the copy",
+        () -> {
+          try {
+            return server.client(target).kv().get("order/lost").isPresent();
+          } catch (ClientException.Rejected whileItsRevisionIsRaised) {
+            return false;
+          }
+        });
     if (!running) {
       migration.stop();
     }
