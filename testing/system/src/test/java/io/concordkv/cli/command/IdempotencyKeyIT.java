@@ -53,7 +53,7 @@ final class IdempotencyKeyIT {
     assertThat(run(NODE.endpoints(), command + key).succeeded()).isEqualTo(first);
 
     assertThat(NODE.refused("put k 71" + key)).contains("has used this idempotency key");
-    var invalid = run(NODE.endpoints(), command + " --idempotency-key=");
+    var invalid = run(NODE.endpoints(), command + " --idempotency-key=" + "k".repeat(256));
     assertThat(invalid.err()).contains("1 to 255 bytes");
     assertThat(invalid.exit()).isEqualTo(128);
     assertThat(NODE.ok("get k --print-value-only")).isEqualTo("70");
@@ -93,7 +93,7 @@ final class IdempotencyKeyIT {
       assertThat(commit("east ver(\"n\") = \"0\"\n" + writes, "order").out()).contains("SUCCESS");
     }
     assertThat(commit(writes, "order").err()).contains("has used this idempotency key");
-    assertThat(commit(writes, "").err()).contains("1 to 255 bytes");
+    assertThat(commit(writes, "k".repeat(256)).err()).contains("1 to 255 bytes");
     assertThat(NODE.ok("get n --keyspace=west --print-value-only")).isEqualTo("2");
   }
 
