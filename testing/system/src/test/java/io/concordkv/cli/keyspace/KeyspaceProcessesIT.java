@@ -220,9 +220,7 @@ final class KeyspaceProcessesIT {
         .isEqualTo("Keyspace team-a created\n");
     assertThat(run(endpoints, "--keyspace=team-a", "put", "k", "v")).isEqualTo("OK\n");
     assertThat(run(endpoints, "--keyspace=team-a", "get", "k")).isEqualTo("k\nv\n");
-    assertThat(run(endpoints, "--keyspace=team-a", "keyspace", "list"))
-        .startsWith("default\n")
-        .contains("team-a\n");
+    assertThat(run(endpoints, "keyspace", "list")).startsWith("default\n").contains("team-a\n");
     assertThat(run(endpoints, "keyspace", "describe", "team-a"))
         .contains("\"QuotaBytes\" : 1000000");
     assertThat(run(endpoints, "keyspace", "drop", "team-a")).isEqualTo("Keyspace team-a dropped\n");

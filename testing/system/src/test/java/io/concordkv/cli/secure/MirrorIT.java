@@ -67,7 +67,7 @@ final class MirrorIT {
     "--dest-prefix=fr, own source",
     "--dest-prefix=from/, own source",
     "--keyspace=default, --dest-keyspace",
-    "--dest-keyspace=absent, absent"
+    "--dest-keyspace=absent, no keyspace of this name"
   })
   void a_copy_onto_its_source_or_into_an_unnamed_keyspace_is_refused(String option, String cause) {
     var servers = CLUSTER.servers();
