@@ -213,12 +213,10 @@ final class SkewedShardsIT {
 
   @Test
   void a_mirror_to_a_sharded_keyspace_names_the_option_that_works() {
-    var _ = keys(client("sharded"), "mirrored");
+    NODE.ok("keyspace create copy --shards=4");
+    IntStream.range(0, 30).forEach(i -> keys(client("sharded"), "mirrored" + i));
     var ran =
-        NODE.runAt(
-            0,
-            "--keyspace=sharded make-mirror --dest-keyspace=sharded --prefix=mirrored --dest-prefix=copy/ "
-                + NODE.endpoint(0));
+        NODE.runAt(0, "--keyspace=sharded make-mirror --dest-keyspace=copy " + NODE.endpoint(0));
     assertThat(ran.err()).contains("--max-txn-ops=1");
   }
 
