@@ -9,7 +9,8 @@ import java.util.function.Function;
 /// The ID of a cluster is a hash of its first peer URLs and its token, so different clusters can
 /// have equal IDs. A lease, which is revoked at once, then shows the difference.
 public final class SameStore {
-  private static final int PROBE_SECONDS = 60;
+  private static final int MIN_SECONDS = 60;
+  private static final int MAX_SECONDS = 3600;
 
   /// The calls to one side of a copy.
   public interface Calls {
@@ -30,10 +31,11 @@ public final class SameStore {
 
   /// Whether `source` has a lease that is granted at `destination`.
   public static boolean sharesLeases(Calls source, Calls destination) throws InterruptedException {
-    long id = new SecureRandom().nextLong(1, Long.MAX_VALUE);
-    var _ = destination.call(client -> client.lease().grant(PROBE_SECONDS, id));
+    // A sharded keyspace chooses the ID itself, so the TTL tells leases with one ID apart.
+    long ttl = new SecureRandom().nextLong(MIN_SECONDS, MAX_SECONDS);
+    long id = destination.call(client -> client.lease().grant(ttl)).getID();
     try {
-      return source.call(client -> client.lease().timeToLive(id, false)).getGrantedTTL() > 0;
+      return source.call(client -> client.lease().timeToLive(id, false)).getGrantedTTL() == ttl;
     } finally {
       var _ = destination.call(client -> client.lease().revoke(id));
     }

@@ -218,6 +218,8 @@ final class SkewedShardsIT {
     var ran =
         NODE.runAt(0, "--keyspace=sharded make-mirror --dest-keyspace=copy " + NODE.endpoint(0));
     assertThat(ran.err()).contains("--max-txn-ops=1");
+    var itself = "--keyspace=sharded make-mirror --dest-keyspace=sharded " + NODE.endpoint(0);
+    assertThat(NODE.runAt(0, itself).err()).contains("its own source");
   }
 
   @Test
