@@ -193,7 +193,9 @@ public final class Node {
             () -> shards.levels().isFinalized(ClusterFeature.RESENT_OUTCOMES));
     clocks = new ClockWatch(env, transport, this::peerIds, this::hasRetention);
     hosted.access().revokeBy(clocks::latestMillis);
-    var copies = new CopyContext(env, id(), cluster(), access, keyspaces(), clocks::latestMillis);
+    users = new UserReplication(env, id(), hosted.stateMachine(), hosted.replica(), transport);
+    var copies =
+        new CopyContext(env, id(), cluster(), access, keyspaces(), users, clocks::latestMillis);
     journals = new ClusterJournals(copies, transport, shards::journal);
     ids = new IdAssignment(copies, isNew && identity.founder());
     hosted.whenReady(ids::sweep);
@@ -224,7 +226,6 @@ public final class Node {
             hosted.stateMachine()::members,
             () -> upgrade.isFinalized(ClusterFeature.CALL_FRAMES),
             introductions::knows);
-    users = new UserReplication(env, id(), hosted.stateMachine(), hosted.replica(), transport);
     env.loop().post(this::sweep);
   }
 

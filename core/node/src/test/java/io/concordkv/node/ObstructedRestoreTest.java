@@ -26,6 +26,7 @@ import io.concordkv.node.copy.ClusterSink;
 import io.concordkv.node.copy.ClusterSource;
 import io.concordkv.node.journal.ShardJournal;
 import io.concordkv.node.journal.SinkState;
+import io.concordkv.node.members.UserReplication;
 import io.concordkv.txn.Priority;
 import io.concordkv.txn.TransactionId;
 import io.concordkv.txn.TransactionRank;
@@ -167,6 +168,72 @@ final class ObstructedRestoreTest {
     nodes.until("it ends", () -> !shard("default").stateMachine().copies().sink().isRestoring());
     assertThat(shard("team").id()).isNotEqualTo(replaced);
     assertThat(shard("team").stateMachine().auth().userNames()).containsExactly("root");
+  }
+
+  /// Stages a `default` with authentication in a cluster without it.
+  ///
+  /// @param cutsOff whether `n2` then fails
+  private ClusterSink stagedUsers(boolean hasKeyspace, boolean cutsOff) {
+    nodes = TestNodes.found(3, NodeConfig.DEFAULT);
+    if (hasKeyspace) {
+      calls().create("team", KeyspaceSettings.DEFAULT, 0);
+    }
+    var sink = staged("default", RestoreRequest.Users.SAVED, () -> enableUsers("default"));
+    change("default", new AuthChange.Disable());
+    if (cutsOff) {
+      nodes.kill("n2");
+      nodes.settle();
+    }
+    return sink;
+  }
+
+  @Test
+  void a_restore_does_not_start_authentication_while_a_member_could_miss_it() {
+    var sink = stagedUsers(true, true);
+
+    assertThatThrownBy(() -> this.<Boolean>call(reply -> sink.promote(List.of(), reply)))
+        .hasMessageContainingAll("nothing was replaced", "member n2 did not confirm");
+
+    assertThat(shard("default").stateMachine().auth().enabled()).isFalse();
+    change("default", new AuthChange.AddRole("accepts-writes"));
+  }
+
+  @Test
+  void without_further_keyspaces_a_majority_restores_authentication() {
+    var sink = stagedUsers(false, true);
+
+    this.<Boolean>call(reply -> sink.promote(List.of(), reply));
+
+    assertThat(shard("default").stateMachine().auth().enabled()).isTrue();
+  }
+
+  @Test
+  void a_restore_of_authentication_ends_only_after_the_leases_of_members() {
+    var sink = stagedUsers(true, false);
+    var state = nodes.leader().node().defaultShard().stateMachine();
+    sink.promote(List.of(), Completion.of(_ -> {}, _ -> {}));
+    nodes.until("authentication is on", () -> state.auth().enabled());
+
+    nodes.simulation.runFor(UserReplication.LEASE);
+
+    assertThat(state.copies().sink().isRestoring()).isTrue();
+    nodes.until("it ends", () -> !state.copies().sink().isRestoring());
+    assertThat(state.copies().sink().failure()).isEmpty();
+  }
+
+  @Test
+  void a_member_rules_out_authentication_only_while_no_restore_is_being_completed() {
+    nodes = TestNodes.found(1, NodeConfig.DEFAULT);
+    var node = calls().node();
+    var sink = staged("default", RestoreRequest.Users.SAVED, () -> {});
+    nodes.until("it rules it out", node.users()::rulesOutAuthentication);
+
+    sink.promote(List.of(), Completion.of(_ -> {}, _ -> {}));
+
+    var copies = node.defaultShard().stateMachine().copies();
+    nodes.until("it is being completed", () -> copies.sink().phase() != SinkState.Phase.COPYING);
+    nodes.until("it rules it out again", node.users()::rulesOutAuthentication);
+    assertThat(copies.sink().isRestoring()).isFalse();
   }
 
   @Test

@@ -4,6 +4,7 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.Node;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.members.UserReplication;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Context;
 import io.grpc.Metadata;
@@ -24,13 +25,10 @@ import java.util.function.Consumer;
 ///
 /// A member that has heard neither the leader nor a majority for a second renews the lease by
 /// itself if it has never seen a user or role. So in a cluster without users, a keyspace needs only
-/// its own quorum, and serializable reads need none. `auth enable` first ends that right at every
-/// member ([io.concordkv.node.members.UserReplication]).
+/// its own quorum, and serializable reads need none. `auth enable` and restores first end that
+/// right at every member ([UserReplication]).
 public final class ClusterAuthentication {
-  private static final Duration LEASE = Duration.ofSeconds(1);
-
-  /// The lease, with a margin for clocks of different speed.
-  private static final Duration ALL_LEASES_ENDED = LEASE.plusMillis(50);
+  private static final Duration LEASE = UserReplication.LEASE;
 
   /// The interval at which a member without a confirmation checks whom it hears.
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
@@ -130,7 +128,7 @@ public final class ClusterAuthentication {
               if (!cluster.auth().used()) {
                 // The proposal could follow a new keyspace and a new root that a member misses.
                 ready.failed(new ConcordException(ErrorCode.ROOT_USER_NOT_FOUND));
-              } else if (enforced || !needsAllMembers()) {
+              } else if (enforced) {
                 ready.done(true);
               } else {
                 node.users().await(() -> ready.done(true), ready::failed);
@@ -138,21 +136,10 @@ public final class ClusterAuthentication {
             });
   }
 
-  /// A member that is cut off may still serve a dropped keyspace. One that knows a later keyspace
-  /// also knows the users, which precede it in the log.
-  private boolean needsAllMembers() {
-    var cluster = node.defaultShard().stateMachine();
-    return cluster.members().size() > 1 && cluster.shardMap().hasHadKeyspaces();
-  }
-
   /// Runs `done` when no member admits clients without a login any more. Call it on the loop, after
   /// `auth enable` is applied.
   public void afterLeases(Runnable done) {
-    if (needsAllMembers()) {
-      var _ = node.env().loop().after(ALL_LEASES_ENDED, done);
-    } else {
-      done.run();
-    }
+    node.users().afterLeases(done);
   }
 
   /// One linearizable read of `default`. It runs on the loop.

@@ -180,9 +180,11 @@ public final class ShardMap {
     return head.nextShard();
   }
 
-  /// Whether a keyspace other than `default` exists or has been dropped.
+  /// Whether a keyspace other than `default` exists or has been dropped. Unfinished copies do not
+  /// count.
   public boolean hasHadKeyspaces() {
-    return head.nextKeyspace() > EMPTY.head.nextKeyspace();
+    long copies = keyspaces().stream().filter(each -> each.isHidden() && !each.closing()).count();
+    return head.nextKeyspace() - copies > EMPTY.head.nextKeyspace();
   }
 
   public ClusterSites sites() {

@@ -15,6 +15,7 @@ import io.concordkv.node.control.ControlledShards;
 import io.concordkv.node.control.KeyspaceChanges;
 import io.concordkv.node.journal.ClusterCopies;
 import io.concordkv.node.journal.CopyErrors;
+import io.concordkv.node.members.UserReplication;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -32,18 +33,11 @@ public record CopyContext(
     long clusterId,
     ControlledShards shards,
     KeyspaceChanges keyspaces,
+    UserReplication users,
     LongSupplier latestMillis) {
   private static final int INDEX_BITS = 40;
   private static final int MAX_ATTEMPTS = 20;
   private static final Duration POLL = Duration.ofMillis(20);
-
-  /// @deprecated use the canonical constructor
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public CopyContext(
-      Env env, long self, long clusterId, ControlledShards shards, KeyspaceChanges keyspaces) {
-    this(env, self, clusterId, shards, keyspaces, () -> env.clock().wall().toEpochMilli());
-  }
 
   public ClusterCopies copies() {
     return shards.cluster().copies();

@@ -37,6 +37,7 @@ import java.util.stream.Stream;
 /// - An intent commits exactly if a shard of the cut has the record of its transaction. So no
 ///   record is deleted before the last intent has ended.
 /// - The copy of a shadow is closed before clients can reach it.
+/// - A restore turns authentication on only if no member can miss that.
 public final class SinkDriver {
   private static final int MAX_REPLAYS = 16;
 
@@ -294,9 +295,40 @@ public final class SinkDriver {
             } else {
               requireCurrent();
               protection.protect(
-                  stamp, Completion.of(notes -> commit(floor, notes), this::cancelIfRefused));
+                  stamp,
+                  Completion.of(
+                      notes -> confirmUsers(() -> commit(floor, notes)), this::cancelIfRefused));
             }
           });
+    }
+
+    private void confirmUsers(Runnable then) {
+      if (!trial.exists() || hasAuthentication()) {
+        then.run();
+        return;
+      }
+      shards.users(
+          trial.shard(),
+          after(users -> {
+            if (users.enabled()) {
+              context.users().await(then, this::cancelIfRefused);
+            } else {
+              then.run();
+            }
+          }));
+    }
+
+    private boolean hasAuthentication() {
+      return context.shards().cluster().auth().enabled();
+    }
+
+    /// Members admit clients without a login for a moment after `default` has its new users.
+    private void awaitUsers(Runnable then) {
+      if (sink.plan() != null && ids.contains(ShardMap.DEFAULT_SHARD) && hasAuthentication()) {
+        context.users().afterLeases(then);
+      } else {
+        then.run();
+      }
     }
 
     private void commit(long floor, List<String> notes) {
@@ -307,7 +339,14 @@ public final class SinkDriver {
     }
 
     private void cancelIfRefused(ConcordException error) {
-      if (error.code() == ErrorCode.RESTORE_REFUSED
+      if (error.code() == ErrorCode.AUTH_UNCONFIRMED) {
+        store(
+            sink.cancel(
+                String.valueOf(error.getMessage())
+                    .replace(
+                        error.code().message(),
+                        "nothing was replaced, because the backup would turn authentication on")));
+      } else if (error.code() == ErrorCode.RESTORE_REFUSED
           || error.code() == ErrorCode.REQUEST_TOO_LARGE) {
         store(
             sink.cancel(
@@ -397,7 +436,7 @@ public final class SinkDriver {
             FanOut.<Long, JournalStatus>all(
                 copies.shadowCopies().stream().filter(ids::contains).toList(),
                 shards::closeCopy,
-                after(_ -> publish(this::end)));
+                after(_ -> publish(() -> awaitUsers(this::end))));
           }));
     }
 

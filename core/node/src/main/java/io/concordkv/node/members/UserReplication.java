@@ -6,6 +6,7 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.journal.SinkState;
 import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.node.table.Member;
@@ -18,12 +19,19 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/// Confirms before `auth enable` that every member durably knows that the cluster has users. On the
-/// loop.
+/// Makes sure that no member misses the start of authentication, by `auth enable` or by a restore.
+/// On the loop.
 ///
-/// A member without a majority cannot learn of `auth enable`. But it can rule one out while its
-/// replica of `default` has never had a user or role, because it has then confirmed nothing.
+/// A member without a majority cannot learn of that start. But it can rule one out while its
+/// replica of `default` shows neither users nor a restore that may bring them, because it has then
+/// confirmed nothing.
 public final class UserReplication {
+  /// The time for which a member may rely on finding that authentication is off.
+  public static final Duration LEASE = Duration.ofSeconds(1);
+
+  /// The lease, with a margin for clocks of different speed.
+  private static final Duration ALL_LEASES_ENDED = LEASE.plusMillis(50);
+
   /// Time limit for the confirmations.
   private static final Duration PATIENCE = Duration.ofSeconds(3);
 
@@ -35,9 +43,12 @@ public final class UserReplication {
   private final Replica replica;
   private final Transport transport;
 
-  /// The time of each member's last confirmation. An old one does not count, because the member may
-  /// have been rolled back to a release that leaves keyspaces open.
-  private final TreeMap<Long, Long> confirmedNanos = new TreeMap<>();
+  /// The last confirmation of each member. An old one does not count, because the member may have
+  /// been rolled back to a release that leaves keyspaces open.
+  private final TreeMap<Long, Position> confirmed = new TreeMap<>();
+
+  /// An applied index of the log of `default`, and the time at which this member learned of it.
+  private record Position(long index, long nanos) {}
 
   private boolean closed;
 
@@ -54,39 +65,65 @@ public final class UserReplication {
   /// Whether this member is certain, without a quorum, that authentication is off.
   public boolean rulesOutAuthentication() {
     // The users may be in the log of a member that has restarted, or ahead of one that joins.
+    var sink = shard.copies().sink();
     return !shard.auth().used()
+        && (!sink.isRestoring() || sink.phase() == SinkState.Phase.COPYING)
         && replica.applyLag() == 0
         && shard.members().stream().anyMatch(member -> member.id() == self);
   }
 
-  /// Runs `then` when all members with data have confirmed, or `failed` with the names of the
-  /// others.
+  /// Runs `then` when all members with data have durably applied as much of `default` as this one,
+  /// or `failed` with the names of the others.
   public void await(Runnable then, Consumer<ConcordException> failed) {
-    poll(env.clock().nanos(), then, failed);
+    if (needsAllMembers()) {
+      poll(new Position(appliedIndex(), env.clock().nanos()), then, failed);
+    } else {
+      then.run();
+    }
   }
 
-  private void poll(long startNanos, Runnable then, Consumer<ConcordException> failed) {
+  /// Runs `then` when no member admits clients without a login any more. Call it after the start of
+  /// authentication is applied.
+  public void afterLeases(Runnable then) {
+    if (needsAllMembers()) {
+      env.loop().after(ALL_LEASES_ENDED, then);
+    } else {
+      then.run();
+    }
+  }
+
+  /// A member that is cut off may still serve a dropped keyspace. One that knows a later keyspace
+  /// also knows the users, which precede it in the log.
+  private boolean needsAllMembers() {
+    return shard.members().size() > 1 && shard.shardMap().hasHadKeyspaces();
+  }
+
+  private long appliedIndex() {
+    return shard.applied().last().index();
+  }
+
+  private void poll(Position start, Runnable then, Consumer<ConcordException> failed) {
     if (closed) {
       failed.accept(new ConcordException(ErrorCode.STOPPED));
       return;
     }
     var missing =
         shard.members().stream()
-            .filter(member -> !member.witness() && !hasConfirmed(member.id(), startNanos))
+            .filter(member -> !member.witness() && !hasConfirmed(member.id(), start))
             .toList();
     if (missing.isEmpty()) {
       then.run();
-    } else if (env.clock().nanos() - startNanos >= PATIENCE.toNanos()) {
+    } else if (env.clock().nanos() - start.nanos >= PATIENCE.toNanos()) {
       failed.accept(refusal(missing));
     } else {
-      missing.forEach(member -> send(member.id(), false));
-      env.loop().after(POLL, () -> poll(startNanos, then, failed));
+      missing.forEach(member -> send(member.id(), false, start.index));
+      env.loop().after(POLL, () -> poll(start, then, failed));
     }
   }
 
-  private boolean hasConfirmed(long member, long sinceNanos) {
-    var nanos = confirmedNanos.get(member);
-    return nanos != null && nanos - sinceNanos >= 0;
+  private boolean hasConfirmed(long member, Position start) {
+    var last = confirmed.get(member);
+    return last != null && last.index >= start.index && last.nanos - start.nanos >= 0;
   }
 
   private static ConcordException refusal(List<Member> missing) {
@@ -105,11 +142,11 @@ public final class UserReplication {
             + " repeat the command");
   }
 
-  private void send(long member, boolean confirms) {
+  private void send(long member, boolean confirms, long index) {
     if (member == self) {
-      handle(self, confirms);
+      handle(self, confirms, index);
     } else {
-      var payload = new ByteWriter().flag(confirms).finish();
+      var payload = new ByteWriter().flag(confirms).varint(index).finish();
       transport.send(member, FrameKind.USERS_STORED.frame(ShardMap.DEFAULT_SHARD, payload));
     }
   }
@@ -119,15 +156,16 @@ public final class UserReplication {
     if (!FrameKind.USERS_STORED.matches(frame)) {
       return false;
     }
-    handle(from, new ByteReader(frame.payload()).flag());
+    var in = new ByteReader(frame.payload());
+    handle(from, in.flag(), in.varint());
     return true;
   }
 
-  private void handle(long from, boolean confirms) {
+  private void handle(long from, boolean confirms, long index) {
     if (confirms) {
-      confirmedNanos.put(from, env.clock().nanos());
-    } else if (shard.auth().used()) {
-      replica.syncCommitIndex(() -> send(from, true));
+      confirmed.put(from, new Position(index, env.clock().nanos()));
+    } else if (appliedIndex() >= index) {
+      replica.syncCommitIndex(() -> send(from, true, index));
     }
   }
 

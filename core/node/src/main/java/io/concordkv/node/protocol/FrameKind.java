@@ -103,7 +103,7 @@ public enum FrameKind {
   /// A message about a call that the server of a member forwards.
   CALL(125),
 
-  /// Asks a member to confirm that it durably knows of users, or confirms that.
+  /// Before authentication starts, asks a member to confirm an applied index, or confirms it.
   USERS_STORED(126);
 
   private static final @Nullable FrameKind[] BY_NUMBER = new FrameKind[256];

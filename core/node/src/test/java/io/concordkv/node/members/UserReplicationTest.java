@@ -8,16 +8,35 @@ import io.concordkv.node.api.Header;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.auth.AuthChange;
+import io.concordkv.node.cluster.KeyspaceDescriptor.HashInput;
+import io.concordkv.node.cluster.KeyspaceDescriptor.Partitioning;
+import io.concordkv.node.cluster.KeyspaceSettings;
+import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.protocol.FrameKind;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 final class UserReplicationTest {
   private static final List<String> NAMES = List.of("n0", "n1", "n2");
 
   private final TestNodes nodes = TestNodes.found(NAMES.size(), NodeConfig.DEFAULT);
+
+  @BeforeEach
+  void createKeyspace() {
+    var node = nodes.leader().node();
+    var created = new ArrayList<ShardMap>();
+    node.keyspaces()
+        .create(
+            "team",
+            KeyspaceSettings.DEFAULT,
+            Partitioning.hashed(HashInput.KEY, 0),
+            1,
+            Reply.from(created::add, _ -> {}));
+    nodes.until("the keyspace exists", () -> !created.isEmpty());
+  }
 
   private void addRole() {
     var done = new ArrayList<Header>();
