@@ -43,6 +43,8 @@ export interface Aggregation<Name> extends Query {
   orderBy?: Name;
   descending?: boolean;
   limit?: number;
+  /** Treats values that could not be indexed as absent. By default, they fail the call. */
+  skipInvalid?: boolean;
 }
 
 export interface Hit {
@@ -142,7 +144,7 @@ export class Index {
     measures: Record<Name, pb.GroupMeasure>,
     options: Aggregation<NoInfer<Name>> = {},
   ): Promise<Row<Name>[]> {
-    checkCall(options, ...QUERY, "by", "orderBy", "descending", "limit");
+    checkCall(options, ...QUERY, "by", "orderBy", "descending", "limit", "skipInvalid");
     const names = Object.keys(measures);
     const place = options.orderBy === undefined ? 0 : names.indexOf(options.orderBy) + 1;
     if (!place && (options.orderBy || options.descending)) {
@@ -154,6 +156,7 @@ export class Index {
       measures: Object.values<pb.GroupMeasure>(measures),
       orderBy: options.descending ? -place : place,
       limit: options.limit,
+      skipInvalid: options.skipInvalid,
     };
     const kind = options.serializable ? "local read" : "read";
     return (await this.#calls.send(kind, methods.aggregate, request, options)).rows.map((row) => ({

@@ -133,10 +133,14 @@ class AsyncIndex:
         descending: bool = False,
         limit: int = 0,
         time_zone: str = "",
+        skip_invalid: bool = False,
     ) -> list[Row]:
-        """Computes the named measures for each group. The rows are ordered by group, or by the measure `order_by`."""
+        """Computes the named measures for each group. The rows are ordered by group, or by the measure `order_by`.
+
+        A value that could not be indexed fails the call. With `skip_invalid`, it counts as absent.
+        """
         query = pb.IndexQuery(index=self._name, text=text, where=where, time_zone=time_zone)
-        request = pb.AggregateRequest(query=query, measures=measures.values(), limit=limit)
+        request = pb.AggregateRequest(query=query, measures=measures.values(), limit=limit, skip_invalid=skip_invalid)
         for each in [by] if isinstance(by, str) else by:
             request.by.append(pb.FieldGrouping(field=each) if isinstance(each, str) else each)
         if order_by is not None or descending:

@@ -68,13 +68,22 @@ final class IndexAggregateCommand extends OfIndexQuery {
   @Option(names = "--limit", description = "the number of rows; all by default")
   int limit;
 
+  @Option(
+      names = "--skip-invalid",
+      description = "treat values that could not be indexed as absent")
+  boolean skipsInvalid;
+
   @Override
   public void run() {
     var printer = queryPrinter();
     if (limit < 0) {
       throw badArguments("--limit cannot be negative");
     }
-    var request = AggregateRequest.newBuilder().setQuery(query()).setLimit(limit);
+    var request =
+        AggregateRequest.newBuilder()
+            .setQuery(query())
+            .setLimit(limit)
+            .setSkipInvalid(skipsInvalid);
     groupings.forEach(
         list -> QuerySyntax.list(list).forEach(each -> request.addBy(grouping(each))));
     inTypedOrder(

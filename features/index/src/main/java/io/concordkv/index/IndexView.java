@@ -149,17 +149,6 @@ public final class IndexView implements AutoCloseable {
     return searcher.search(query, top.get()).scoreDocs;
   }
 
-  /// All groups of the matching keys.
-  ///
-  /// @deprecated use the overload with slices; slice 0 of 1 has all groups
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public ShardQueryResponse.Builder aggregate(
-      AggregateRequest request, @Nullable List<TermRange> readable, QueryAllowance allowance)
-      throws IOException {
-    return aggregate(request, 0, 1, readable, allowance);
-  }
-
   /// The groups whose hash modulo `slices` is `slice`.
   public ShardQueryResponse.Builder aggregate(
       AggregateRequest request,
@@ -176,11 +165,35 @@ public final class IndexView implements AutoCloseable {
         checked(() ->
             searcher.rewrite(
                 query(request.getQuery(), plan.zone, WordWeights.equal(), readable, allowance)));
+    if (slice == 0) {
+      requireValidFields(searcher, request, plan.zone, readable, allowance);
+    }
     var answer =
         searcher.search(
             query, (CollectorManager<GroupCollector, ShardQueryResponse.Builder>) groups);
     allowance.checkTime();
     return answer;
+  }
+
+  private void requireValidFields(
+      IndexSearcher searcher,
+      AggregateRequest request,
+      ZoneId zone,
+      @Nullable List<TermRange> readable,
+      QueryAllowance allowance)
+      throws IOException {
+    for (var field : InvalidFields.checked(request)) {
+      if (reader.docFreq(new Term(PairDocuments.INVALID, schema.column(field, "").name())) == 0) {
+        continue;
+      }
+      var keys = InvalidFields.keysWith(field, request.getQuery());
+      if (checked(() -> searcher.count(query(keys, zone, WordWeights.equal(), readable, allowance)))
+          > 0) {
+        throw IndexSchema.badQuery(
+            "the field %s has values that could not be indexed, such as texts in place of numbers. `concord index search --invalid` finds their keys. Correct them, or leave them out with --skip-invalid (skip_invalid)"
+                .formatted(IndexSchema.quoted(field)));
+      }
+    }
   }
 
   /// Lucene checks coordinates and the size of a query.

@@ -74,6 +74,11 @@ public record IndexAggregation(AggregateRequest request) {
     return with(next -> next.setOrderBy(-1).setLimit(groups));
   }
 
+  /// Treats values that could not be indexed as absent. By default, they fail the aggregation.
+  public IndexAggregation skipInvalid() {
+    return with(next -> next.setSkipInvalid(true));
+  }
+
   private IndexAggregation measure(GroupMeasure.Function function, String field, double percent) {
     return with(next ->
         next.addMeasuresBuilder().setFunction(function).setField(field).setPercent(percent));

@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.function.LongFunction;
@@ -65,7 +66,8 @@ record KeyspaceQuery(
     return sum.build();
   }
 
-  /// If the groups do not fit into memory, it finds the top ones slice by slice.
+  /// If the groups do not fit into memory, it finds the top ones slice by slice. All slices of a
+  /// shard are from one revision.
   AggregateResponse aggregate(AggregateRequest request) throws StatusException {
     for (int slices = 1; ; slices *= MORE_SLICES) {
       try {
@@ -84,7 +86,8 @@ record KeyspaceQuery(
     try {
       var groups = new MergedGroups(schema, request, memory);
       var part = ShardQueryRequest.newBuilder().setAggregate(request).setSlices(slices);
-      collect(part, groups);
+      var revisions = new HashMap<Long, Long>();
+      collect(part, revisions, groups);
       for (int slice = 1; slice < slices; slice++) {
         try (var _ = memory) {
           memory = call.untilSent();
@@ -97,7 +100,7 @@ record KeyspaceQuery(
               });
         }
         memory.checkTime();
-        collect(part.setSlice(slice), groups);
+        collect(part.setSlice(slice), revisions, groups);
       }
       return compute(groups::rows);
     } catch (StatusException | ConcordException e) {
@@ -107,14 +110,24 @@ record KeyspaceQuery(
     }
   }
 
-  private void collect(ShardQueryRequest.Builder part, MergedGroups groups) throws StatusException {
-    askAll(
-        part,
-        (_, answer) ->
-            compute(() -> {
-              groups.add(answer);
-              return groups;
-            }));
+  /// @param revisions that of each shard's first slice, which fills the map
+  private void collect(
+      ShardQueryRequest.Builder part, Map<Long, Long> revisions, MergedGroups groups)
+      throws StatusException {
+    var request = part.build();
+    ask(
+        revisions.isEmpty() ? shards.all() : List.copyOf(revisions.keySet()),
+        shard -> request.toBuilder().setRevision(revisions.getOrDefault(shard, 0L)),
+        (shard, answer) -> {
+          // A member of release 1.2 responds with its latest revision.
+          if (revisions.computeIfAbsent(shard, _ -> answer.getRevision()) != answer.getRevision()) {
+            throw ReplicaQuery.otherRevision(shard);
+          }
+          compute(() -> {
+            groups.add(answer);
+            return groups;
+          });
+        });
   }
 
   /// Searches again if a compaction removes the revision of the hits before their pairs are read.
@@ -165,12 +178,17 @@ record KeyspaceQuery(
   }
 
   private void askAll(ShardQueryRequest.Builder part, Receiver receiver) throws StatusException {
-    var request = part.setId(id).setFormat(ReplicaIndex.FORMAT_NUMBER).build();
+    ask(shards.all(), _ -> part, receiver);
+  }
+
+  private void ask(
+      List<Long> asked, LongFunction<ShardQueryRequest.Builder> part, Receiver receiver)
+      throws StatusException {
     shards.ask(
-        shards.all(),
-        _ -> request,
+        asked,
+        shard -> part.apply(shard).setId(id).setFormat(ReplicaIndex.FORMAT_NUMBER).build(),
         (shard, answer) -> {
-          if (!request.hasStatus() && answer.getFormat() != request.getFormat()) {
+          if (!answer.hasStatus() && answer.getFormat() != ReplicaIndex.FORMAT_NUMBER) {
             throw ReplicaQuery.otherFormat(shard);
           }
           receiver.accept(shard, answer);

@@ -4,6 +4,7 @@ import io.concordkv.index.IndexView;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -17,11 +18,25 @@ final class PublishedViews {
       return era >= mark.era() && revision >= mark.revision();
     }
 
+    Version share() {
+      return new Version(view.share(), era, revision);
+    }
+
     @Override
     public void close() throws IOException {
       view.close();
     }
   }
+
+  /// The limits of the versions that queries keep between their passes.
+  private static final int MAX_KEPT = 8;
+
+  private static final Duration KEPT_IDLE = Duration.ofSeconds(30);
+
+  private record Kept(Version version, long usedNanos) {}
+
+  /// By revision, in the order of their last use.
+  private final LinkedHashMap<Long, Kept> kept = new LinkedHashMap<>();
 
   private final Runnable wake;
   private final List<IndexedKeys.Mark> wanted = new ArrayList<>();
@@ -46,9 +61,31 @@ final class PublishedViews {
     } finally {
       wanted.remove(mark);
     }
-    return current == null || current.era < mark.era()
-        ? null
-        : new Version(current.view.share(), current.era, current.revision);
+    return current == null || current.era < mark.era() ? null : current.share();
+  }
+
+  /// Keeps `version` for the further passes of a query.
+  synchronized void keep(Version version) throws IOException {
+    var replaced = kept.putLast(version.revision, new Kept(version.share(), System.nanoTime()));
+    if (replaced != null) {
+      replaced.version.close();
+    } else if (kept.size() > MAX_KEPT) {
+      kept.pollFirstEntry().getValue().version.close();
+    }
+  }
+
+  /// Returns the version of an earlier pass, or null if it is gone.
+  synchronized @Nullable Version kept(long revision) {
+    var found = kept.get(revision);
+    return found == null ? null : found.version.share();
+  }
+
+  private void releaseKept(boolean all) throws IOException {
+    while (!kept.isEmpty()
+        && (all
+            || System.nanoTime() - kept.firstEntry().getValue().usedNanos > KEPT_IDLE.toNanos())) {
+      kept.pollFirstEntry().getValue().version.close();
+    }
   }
 
   synchronized boolean isReady() {
@@ -67,6 +104,7 @@ final class PublishedViews {
       old = current;
       current = next;
       notifyAll();
+      releaseKept(next == null || old == null || next.era != old.era);
     }
     if (old != null) {
       old.close();

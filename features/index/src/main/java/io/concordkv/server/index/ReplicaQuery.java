@@ -63,7 +63,9 @@ record ReplicaQuery(LocalIndexes indexes, HostedShard replica, QueryCall call) {
             : query.getSerializable() ? SHORT_PATIENCE : LAG_PATIENCE;
     var threads = indexes.shared().threads;
     try (var version =
-        follower.views.await(mark, request.hasStatus() ? SHORT_PATIENCE : patience)) {
+        request.getRevision() != 0
+            ? follower.views.kept(request.getRevision())
+            : follower.views.await(mark, request.hasStatus() ? SHORT_PATIENCE : patience)) {
       if (request.hasStatus()) {
         var status =
             version == null
@@ -73,14 +75,19 @@ record ReplicaQuery(LocalIndexes indexes, HostedShard replica, QueryCall call) {
         var shown = readable == null ? status.setTotalKeys(mark.keys()) : status.clear();
         return ShardQueryResponse.newBuilder().setStatus(shown.setReady(version != null)).build();
       }
-      if (version == null) {
+      if (version == null && request.getRevision() != 0) {
+        throw otherRevision(replica.id());
+      } else if (version == null) {
         throw notReady(
             readable == null ? progress(follower.progress(), mark) : "it is being built");
       }
-      if (!query.getSerializable() && !version.has(mark)) {
+      if (!query.getSerializable() && request.getRevision() == 0 && !version.has(mark)) {
         throw notReady(
             "it is %d revisions behind the writes; a serializable query accepts this lag"
                 .formatted(mark.revision() - version.revision()));
+      }
+      if (request.getSlices() > 1) {
+        follower.views.keep(version);
       }
       // A waiting query keeps the deletion marks of its view.
       memory.reserve(version.view().keys() / Byte.SIZE);
@@ -149,6 +156,11 @@ record ReplicaQuery(LocalIndexes indexes, HostedShard replica, QueryCall call) {
   /// Indexes of two formats find different keys, so their answers must not be merged.
   static ConcordException otherFormat(long shard) {
     return notReady(shard, "a member of another release has it, until all members are upgraded");
+  }
+
+  /// A key could count in two passes of an aggregation, or in none.
+  static ConcordException otherRevision(long shard) {
+    return notReady(shard, "the revision of the query's first pass is no longer available");
   }
 
   private ConcordException notReady(String reason) {

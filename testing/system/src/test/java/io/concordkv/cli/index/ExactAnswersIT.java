@@ -15,7 +15,11 @@ import io.concordkv.proto.v1.WordCounts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntConsumer;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -74,6 +78,57 @@ final class ExactAnswersIT {
     assertThat(run("search w 中国 --highlight")).contains("上海是[中国]最大");
     assertThat(run("search w co2|会社|tea --highlight"))
         .contains("[CO₂] m² 5㎏ [㍿] Acme™ 1½ ①[Tea] H2O");
+  }
+
+  @Test
+  void an_aggregation_fails_for_the_invalid_values_that_it_might_cover() {
+    create(
+        "bad",
+        "--number=n --keyword=k",
+        "{'n':10,'k':'a'}",
+        "{'n':'20','k':'b'}",
+        "{'n':30,'k':'a'}");
+    for (var use :
+        List.of("--sum=n", "--group-by=n", "--where=n>15", "--missing=n", "--where=k=b --avg=n")) {
+      assertThat(server.concord("--keyspace=parts index aggregate bad " + use).err())
+          .as(use)
+          .contains("\"n\" has values that could not be indexed", "--skip-invalid");
+    }
+    assertThat(run("aggregate bad --count --sum=n --skip-invalid -w csv")).endsWith(" 3,40");
+    assertThat(run("aggregate bad --where=k=a --sum=n -w csv")).endsWith(" 40");
+    assertThat(run("aggregate bad --group-by=k -w csv")).endsWith(" a,2 b,1");
+    assertThat(run("aggregate bad --invalid --missing=n -w csv")).endsWith(" 1");
+  }
+
+  @Test
+  void a_key_that_changes_its_group_counts_once_in_the_passes_of_an_aggregation() {
+    var values = new String[110];
+    Arrays.setAll(
+        values,
+        i ->
+            IntStream.range(i * 1000, (i + 1) * 1000)
+                .mapToObj("'g%d'"::formatted)
+                .collect(Collectors.joining(",", "{'k':[", "]}")));
+    create("many", "--keyword=k --number=n", values);
+    IntConsumer move = group -> client.kv().put("many/moves", "{\"k\":\"m" + group + "\",\"n\":7}");
+    move.accept(0);
+    var queries =
+        CompletableFuture.runAsync(() -> {
+          for (int i = 0; i < 3; i++) {
+            var top =
+                client
+                    .index("many")
+                    .aggregate(IndexAggregation.ofAll().groupBy("k").max("n").top(2));
+            assertThat(top.getGroups()).isEqualTo(110_001);
+            assertThat(top.getRowsList())
+                .map(row -> row.getValues(0))
+                .containsExactly(7.0, Double.NaN);
+          }
+        });
+    for (int group = 1; !queries.isDone(); group++) {
+      move.accept(group);
+    }
+    queries.join();
   }
 
   private static List<String> keys(SearchResponse page) {
@@ -149,14 +204,15 @@ final class ExactAnswersIT {
         "{'t':[50000000000,63072000000,-31536000000]}",
         "{'t':86400000}");
     var march = "t --where=t>=2026-03-01 --where=t<2026-04-01 --time-zone=";
-    assertThat(run("aggregate " + march + "Asia/Shanghai --group-by=t:month -w csv"))
+    assertThat(run("aggregate " + march + "Asia/Shanghai --group-by=t:month --skip-invalid -w csv"))
         .isEqualTo("t,count 2026-03-01T00:00:00+08:00,3");
-    assertThat(run("aggregate " + march + "America/New_York --group-by=t:month -w csv"))
+    assertThat(
+            run("aggregate " + march + "America/New_York --group-by=t:month --skip-invalid -w csv"))
         .isEqualTo("t,count 2026-03-01T00:00:00-05:00,3");
     assertThat(found(march + "Asia/Shanghai --order=t --limit=1")).isEqualTo("2 0 6");
     assertThat(found("t --invalid")).isEqualTo("3 4 5 8");
     assertThat(found("t --where=t<1969-01-02")).isEqualTo("7");
-    assertThat(run("aggregate " + march + "asia/shanghai --min=t --max=t -w csv"))
+    assertThat(run("aggregate " + march + "asia/shanghai --min=t --max=t --skip-invalid -w csv"))
         .endsWith(" 2026-03-01T00:00:00+08:00,2026-03-01T18:00:00+08:00");
   }
 

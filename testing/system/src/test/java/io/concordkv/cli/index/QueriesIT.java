@@ -247,7 +247,8 @@ final class QueriesIT {
             "odd/5,,,,,");
     assertThat(
             server
-                .concord("index aggregate odd --group-by=n:0.1 --max=t --count -w csv")
+                .concord(
+                    "index aggregate odd --group-by=n:0.1 --max=t --count --skip-invalid -w csv")
                 .succeeded()
                 .lines())
         .containsExactly("n,max(t),count", "-0.3,2024-03-01T11:00:00Z,1", "0.3,,1", ",,3");
