@@ -41,6 +41,11 @@ public final class SinkCommand {
     private boolean resync;
 
     @Option(
+        names = "--same-receiver",
+        description = "continue from the saved position, although the receiver's address is new")
+    private boolean moved;
+
+    @Option(
         names = "--skip",
         paramLabel = "ID",
         description = "skip the put with this id, which the receiver rejects; may be repeated")
@@ -92,7 +97,7 @@ public final class SinkCommand {
                 sharded -> session().client(sharded ? options.withKeyspace("default") : options),
                 delivery,
                 status)
-            .run(Duration.ofSeconds(ttlSeconds), resync);
+            .run(Duration.ofSeconds(ttlSeconds), resync, moved);
       } catch (InterruptedException | CancellationException signal) {
         // The user ends the sink.
       }

@@ -1,5 +1,6 @@
 package io.concordkv.cli.sink;
 
+import io.concordkv.base.Sha256;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.ShownText;
@@ -15,6 +16,7 @@ import io.concordkv.plugin.host.PluginThreads;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.ServiceConfigurationError;
@@ -54,6 +56,7 @@ final class SinkDelivery implements AutoCloseable {
   private final LoadedPlugin plugin;
   private final PluginThreads thread;
   private final ChangeSink sink;
+  private final String receiver;
   private final SinkStatus status;
   private final boolean skipsLarge;
   private final List<String> skipped;
@@ -75,6 +78,16 @@ final class SinkDelivery implements AutoCloseable {
     plugin = opened;
     thread = new PluginThreads(file.plugin(), 1);
     sink = opened.call(() -> opened.factory(ChangeSinkFactory.class).create(file.settings()));
+    // An address may contain a token.
+    var address = file.plugin() + " " + opened.call(sink::receiver);
+    receiver =
+        HexFormat.of()
+            .formatHex(Sha256.start().digest(address.getBytes(StandardCharsets.UTF_8)), 0, 8);
+  }
+
+  /// A hash of the plugin's name and its receiver.
+  String receiver() {
+    return receiver;
   }
 
   /// Drops the changes of an earlier leadership.

@@ -24,8 +24,9 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /// The stored position of a sink: the `WatchRangeRequest` that continues its stream, as JSON. The
-/// further fields `history`, `reset` and `millis` have the id of its history, the number of the
-/// last reset and the time of the write. Only the present leader of the sink can advance it.
+/// further fields `history`, `receiver`, `reset` and `millis` have the id of its history, that of
+/// its receiver, the number of the last reset and the time of the write. Only the present leader of
+/// the sink can advance it.
 ///
 /// The position is on the disks of the cluster, so an older snapshot or a clone has an older one.
 /// Only a process that has seen the newer position can notice that.
@@ -43,13 +44,19 @@ final class SinkPosition {
   private String history = "";
   private long reset;
 
+  /// The receiver of this process, and the stored one. That is empty before release 2.0.
+  private final String receiver;
+
+  private String storedReceiver = "";
+
   /// The stored text and its revision; 0: there is no position.
   private String text = "";
 
   private long revision;
 
   /// Reads the position.
-  SinkPosition(KvClient kv, String folder, String prefix) {
+  SinkPosition(KvClient kv, String folder, String prefix, String receiver) {
+    this.receiver = receiver;
     this.kv = kv;
     key = folder + "position";
     var keys = PrefixRange.of(prefix);
@@ -68,6 +75,7 @@ final class SinkPosition {
       JsonFormat.parser().ignoringUnknownFields().merge(text, stored);
       var fields = JsonMapper.shared().readTree(text);
       history = fields.path("history").asString("");
+      storedReceiver = fields.path("receiver").asString("");
       reset = fields.path("reset").asLong(0);
     } catch (InvalidProtocolBufferException | JacksonException _) {
       stored.clear();
@@ -77,6 +85,16 @@ final class SinkPosition {
   /// Empty without a position, and if the sink or the cluster was of an older release.
   String history() {
     return history;
+  }
+
+  /// Whether the changes up to this position have gone to another receiver.
+  boolean isOfOtherReceiver() {
+    return stored.getCursorCount() > 0 && !storedReceiver.isEmpty() && !namesReceiver();
+  }
+
+  /// Whether the stored position has the receiver of this process.
+  boolean namesReceiver() {
+    return storedReceiver.equals(receiver);
   }
 
   /// Whether the cluster has lost a later position than this one, and no reset has followed.
@@ -135,6 +153,7 @@ final class SinkPosition {
   /// @throws SinkDelivery.Deposed if another process leads the sink, or the position has changed
   void write(Leadership leadership, List<WatchPosition> cursor, String ofHistory) {
     history = ofHistory;
+    storedReceiver = receiver;
     String request;
     try {
       request = JsonFormat.printer().print(stored.clear().setRange(range).addAllCursor(cursor));
@@ -145,6 +164,7 @@ final class SinkPosition {
         JsonMapper.shared()
             .readValue(request, ObjectNode.class)
             .put("history", history)
+            .put("receiver", receiver)
             .put("reset", reset)
             .put("millis", System.currentTimeMillis())
             .toString();

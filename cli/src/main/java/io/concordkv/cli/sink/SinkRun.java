@@ -81,7 +81,9 @@ final class SinkRun {
   }
 
   /// Runs until an interrupt, or an error that needs an operator.
-  void run(Duration failover, boolean resync) throws InterruptedException {
+  ///
+  /// @param moved whether the receiver has all earlier changes, although its address is new
+  void run(Duration failover, boolean resync, boolean moved) throws InterruptedException {
     boolean forget = resync;
     while (true) {
       try {
@@ -102,6 +104,11 @@ final class SinkRun {
           }
           requireUnreverted(position);
           requireHistory(position.history().isEmpty() ? followed : position.history());
+          if (position.isOfOtherReceiver() && !moved) {
+            throw new CommandFailure(
+                ExitCode.ERROR,
+                "the earlier changes have gone to another plugin, URL, topic or list of brokers. Start the sink once with --resync, which sends a reset and all keys, or with --same-receiver if the receiver has them");
+          }
           lead(leadership, position);
         }
       } catch (ClientException.Rejected e) {
@@ -125,7 +132,8 @@ final class SinkRun {
   private SinkPosition readPosition() {
     guard.reset();
     var _ = probe();
-    var position = new SinkPosition(homes.apply(sharded).kv(), folder, file.prefix());
+    var position =
+        new SinkPosition(homes.apply(sharded).kv(), folder, file.prefix(), delivery.receiver());
     if (seen != null && seen.history().equals(guard.history())) {
       position.checkFollows(seen);
     }
@@ -239,7 +247,7 @@ final class SinkRun {
                 ? !reached.equals(stored)
                 : reached.getFirst().getRevision() > stored.getFirst().getRevision() + 1
                     && System.nanoTime() - storedNanos > IDLE_WRITES.toNanos();
-        boolean adopts = !position.history().equals(guard.history());
+        boolean adopts = !position.history().equals(guard.history()) || !position.namesReceiver();
         if (urgent || adopts || moved) {
           followed = guard.history();
           position.write(leadership, reached, followed);

@@ -19,6 +19,13 @@ public interface ChangeSink extends AutoCloseable {
     return true;
   }
 
+  /// Identifies the receiver, as its address does, but not its credentials. A sink stores a hash of
+  /// it, and does not continue with another receiver, which would lack the earlier keys. Since
+  /// version 4 of the API.
+  default String receiver() {
+    return "";
+  }
+
   @Override
   default void close() {}
 }

@@ -18,7 +18,7 @@ import java.util.jar.JarFile;
 /// [PluginException].
 public final class LoadedPlugin {
   /// The version of the interfaces. It rises when they grow.
-  public static final int API_VERSION = 3;
+  public static final int API_VERSION = 4;
 
   private static final String API = "Concord-Plugin-Api";
   private static final int MAX_CAUSES = 8;

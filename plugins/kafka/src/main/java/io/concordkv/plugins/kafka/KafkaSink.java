@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -22,14 +23,11 @@ import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.RecordBatchTooLargeException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Writes each change as a record with its key. A deletion is a tombstone. A reset goes to all
 /// partitions, with the empty key, which no pair has. Tombstones for the [StaleKeys] end it.
 final class KafkaSink implements ChangeSink {
-  private static final Logger LOG = LoggerFactory.getLogger(KafkaSink.class);
-
+  private final String brokers;
   private final String topic;
   private final boolean removesStale;
   private final Supplier<Producer<byte[], byte[]>> producers;
@@ -44,14 +42,21 @@ final class KafkaSink implements ChangeSink {
   private @Nullable StaleKeys stale;
 
   KafkaSink(
+      String brokers,
       String topic,
       boolean removesStale,
       Supplier<Producer<byte[], byte[]>> producers,
       Supplier<Consumer<byte[], byte[]>> consumers) {
+    this.brokers = brokers;
     this.topic = topic;
     this.removesStale = removesStale;
     this.producers = producers;
     this.consumers = consumers;
+  }
+
+  @Override
+  public String receiver() {
+    return Stream.of(brokers.split(",")).map(String::strip).sorted().toList() + topic;
   }
 
   private Producer<byte[], byte[]> producer() {
@@ -130,9 +135,11 @@ final class KafkaSink implements ChangeSink {
         return false;
       }
     } catch (AuthorizationException e) {
-      LOG.warn(
-          "the topic {} may keep deleted keys, because the sink may not read it: permit that and repeat --resync, or use a new topic",
-          topic);
+      close();
+      throw new DeliveryException(
+          DeliveryException.Kind.PERMANENT,
+          "the sink may not read the topic %s, which may have deleted keys. Permit that, use a new topic, or leave these keys with keep-stale-keys"
+              .formatted(topic));
     } catch (InterruptedException e) {
       close();
       throw e;

@@ -110,7 +110,11 @@ public final class KafkaSinkFactory implements ChangeSinkFactory {
                   NativeCodecs.ADVICE));
     }
     return new KafkaSink(
-        topic, removesStale, () -> new KafkaProducer<>(config), () -> StaleKeys.consumer(config));
+        settings.required("bootstrap.servers"),
+        topic,
+        removesStale,
+        () -> new KafkaProducer<>(config),
+        () -> StaleKeys.consumer(config));
   }
 
   private static void check(String name, String value) {

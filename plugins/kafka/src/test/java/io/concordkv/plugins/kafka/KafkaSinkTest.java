@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
+import java.util.function.BinaryOperator;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.MockProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -36,7 +37,8 @@ final class KafkaSinkTest {
   private final KafkaSink sink = sink(true);
 
   private KafkaSink sink(boolean removesStale) {
-    return new KafkaSink(MemoryTopic.NAME, removesStale, topic::producer, topic::consumer);
+    return new KafkaSink(
+        "b:1, a:1", MemoryTopic.NAME, removesStale, topic::producer, topic::consumer);
   }
 
   private static byte[] utf8(String text) {
@@ -124,10 +126,21 @@ final class KafkaSinkTest {
   }
 
   @Test
-  void a_failed_search_is_an_error_unless_the_sink_may_not_read() throws Exception {
+  void the_receiver_is_the_topic_at_its_brokers_in_any_order() {
+    BinaryOperator<String> receiver =
+        (brokers, name) ->
+            new KafkaSink(brokers, name, true, topic::producer, topic::consumer).receiver();
+    assertThat(sink.receiver())
+        .isEqualTo(receiver.apply("a:1,b:1", MemoryTopic.NAME))
+        .isNotIn(receiver.apply("c:1", MemoryTopic.NAME), receiver.apply("a:1,b:1", "other"));
+  }
+
+  @Test
+  void a_failed_search_is_an_error() throws Exception {
     sink.deliver(List.of(put("a/stale", "x"), RESET));
     topic.readFailure = new TopicAuthorizationException("denied");
-    finishReset(sink);
+    assertThatThrownBy(() -> finishReset(sink))
+        .hasMessageContainingAll("may not read", "keep-stale-keys");
     topic.readFailure = new TimeoutException("no broker");
     assertThatThrownBy(() -> finishReset(sink))
         .hasMessageContaining("cannot remove the stale keys");

@@ -54,6 +54,11 @@ final class WebhookSink implements ChangeSink {
   }
 
   @Override
+  public String receiver() {
+    return target.copy().build().uri().toString();
+  }
+
+  @Override
   public void deliver(List<SinkChange> changes)
       throws IOException, InterruptedException, GeneralSecurityException {
     id = changes.equals(failed) ? id : "msg_" + UUID.randomUUID();

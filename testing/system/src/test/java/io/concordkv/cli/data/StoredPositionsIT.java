@@ -114,6 +114,32 @@ final class StoredPositionsIT {
   }
 
   @Test
+  void a_sink_does_not_continue_with_another_receiver() throws IOException {
+    try (var trial = new Trial("narrow")) {
+      try (var _ = trial.sink()) {
+        trial.deliver("order/first");
+      }
+      var moved = trial.file.replaceFirst("(url: \"?[^\\s\",]+)", "$1?token=secret");
+      assertThat(BackgroundCommand.sink(server, moved).failure())
+          .contains("--resync", "--same-receiver");
+
+      var before = trial.position();
+      try (var _ = BackgroundCommand.sink(server, moved, "--same-receiver")) {
+        await("the position has the new receiver", () -> !trial.position().equals(before));
+      }
+      try (var _ = BackgroundCommand.sink(server, moved)) {
+        trial.deliver("order/second");
+      }
+      assertThat(trial.receiver.resets).hasSize(1);
+      assertThat(trial.position()).doesNotContain("secret");
+
+      try (var _ = trial.sink("--resync")) {
+        await("a second reset", () -> trial.receiver.resets.size() == 2);
+      }
+    }
+  }
+
+  @Test
   void a_sink_that_stops_at_any_step_loses_nothing() throws IOException {
     a_fault_at_any_step_loses_nothing("narrow", Fault.STOP_BEFORE_STORING);
   }
