@@ -11,8 +11,8 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.slf4j.LoggerFactory;
 
-/// Counts the data that a successful write does not store, and warns of it in the log. Each warning
-/// appears at most once a minute. Any thread may call it.
+/// Counts the data that a write does not store, and warns of it in the log. Each warning appears at
+/// most once a minute. Any thread may call it.
 public final class DroppedData implements MetricSource {
   private static final long PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
 

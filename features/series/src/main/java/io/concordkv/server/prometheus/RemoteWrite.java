@@ -42,6 +42,7 @@ final class RemoteWrite {
   private final RemoteCalls calls;
   private final List<SeriesPoints> batch = new ArrayList<>();
   private long bytes;
+  private long expired;
   private long histograms;
   private long exemplars;
   private @Nullable ConcordException wrong;
@@ -50,7 +51,8 @@ final class RemoteWrite {
     this.calls = calls;
   }
 
-  /// Stores the valid series before it fails for a wrong one, since the sender drops the request.
+  /// Stores all that it can before it fails for the rest, since the sender drops the request. Only
+  /// metadata is dropped with a success, because Prometheus sends it by default.
   ///
   /// @param request an encoded [RemoteSeriesList]
   static void run(byte[] request, RemoteCalls calls, DroppedData dropped)
@@ -74,6 +76,17 @@ final class RemoteWrite {
     dropped.unsupported(write.histograms, write.exemplars, metadata);
     if (write.wrong != null) {
       throw write.wrong;
+    }
+    requireNone(
+        write.expired,
+        "samples are older than the retention. Send times in milliseconds, check the sender's clock, or use `concord series alter --retention`");
+    requireNone(write.histograms, "native histograms are not supported. Send classic histograms");
+    requireNone(write.exemplars, "exemplars are not supported. Turn off send_exemplars");
+  }
+
+  private static void requireNone(long dropped, String cause) {
+    if (dropped > 0) {
+      throw SeriesName.invalid("the other data was stored, but " + dropped + " " + cause);
     }
   }
 
@@ -108,10 +121,12 @@ final class RemoteWrite {
   /// Halves an append that is too large. The limit may be that of another member.
   private void append(List<SeriesPoints> all) throws StatusException {
     try {
-      var _ =
-          calls.call(
-              SeriesGrpc.getAppendMethod(),
-              AppendSeriesRequest.newBuilder().addAllSeries(all).build());
+      expired +=
+          calls
+              .call(
+                  SeriesGrpc.getAppendMethod(),
+                  AppendSeriesRequest.newBuilder().addAllSeries(all).build())
+              .getExpired();
     } catch (StatusException e) {
       if (all.isEmpty() || !ErrorStatuses.isTooLarge(e.getStatus())) {
         throw e;

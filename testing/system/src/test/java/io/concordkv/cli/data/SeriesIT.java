@@ -42,6 +42,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -476,14 +477,30 @@ final class SeriesIT {
         .addAllExemplars(Collections.nCopies(2, ByteString.EMPTY))
         .addSamplesBuilder()
         .setMillis(System.currentTimeMillis());
-    for (int status : List.of(200, 400)) {
+    for (int round = 0; round < 2; round++) {
       var before = dropped();
-      assertThat(server.post(write, snappy(request.build())).statusCode()).isEqualTo(status);
+      assertThat(server.post(write, snappy(request.build())).statusCode()).isEqualTo(400);
       var after = dropped();
       assertThat(IntStream.range(0, 4).mapToObj(i -> after.get(i) - before.get(i)))
           .containsExactly(4L, 3L, 2L, 1L);
       request.addSeriesBuilder().addSamplesBuilder();
     }
+    assertThat(server.run("", "series", "range", name, "{__name__=~\".+\"}").succeeded())
+        .hasLineCount(1);
+    var series = request.getSeriesBuilder(0);
+    request.removeSeries(2).removeSeries(1);
+    Consumer<String> refused =
+        cause ->
+            assertThat(server.post(write, snappy(request.build())).body())
+                .asString(StandardCharsets.UTF_8)
+                .contains(cause);
+    refused.accept("4 samples are older than the retention");
+    series.clearSamples();
+    refused.accept("3 native histograms");
+    series.clearHistograms();
+    refused.accept("2 exemplars");
+    series.clearExemplars();
+    assertThat(server.post(write, snappy(request.build())).statusCode()).isEqualTo(200);
     var version2 = UnknownFieldSet.newBuilder().addField(5, entry).build();
     assertThat(server.post(write, snappy(version2)).body())
         .asString(StandardCharsets.UTF_8)
