@@ -11,6 +11,7 @@ import io.concordkv.proto.etcdserverpb.RangeRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -42,8 +43,9 @@ public final class LockCommand extends ClientCommand {
 
   @Option(
       names = "--wait-all",
-      description = "also hold the lock while background subprocesses of the program run")
-  private boolean waitAll;
+      fallbackValue = "true",
+      description = "false: release the lock although background subprocesses of the program run")
+  private @Nullable Boolean waitAll;
 
   private int exit;
 
@@ -69,7 +71,11 @@ public final class LockCommand extends ClientCommand {
       if (program.isEmpty()) {
         hold(lock, end);
       } else {
-        execute(lock, end, new LockedJob(session(), lock, grace, waitAll), program);
+        execute(
+            lock,
+            end,
+            new LockedJob(session(), lock, grace, !Boolean.FALSE.equals(waitAll)),
+            program);
       }
     }
   }

@@ -19,8 +19,8 @@ import java.util.stream.Collectors;
 /// - A signal, or a program that was killed by one: all processes get SIGTERM, and SIGKILL after a
 ///   grace period. The lock is renewed until the last one has ended.
 /// - A lost lock: all processes get SIGKILL at once, because the next holder may be starting.
-/// - A program that ends by itself: its subprocesses stay, as with etcdctl, since they may be
-///   daemons. The job waits for them only on request.
+/// - A program that ends by itself: the lock is held until its subprocesses have ended, unless the
+///   user has declared them daemons.
 final class LockedJob {
   private static final Duration UNLIMITED = Duration.ofNanos(Long.MAX_VALUE);
   private static final Duration RUNNING_SCAN = Duration.ofSeconds(1);
@@ -76,9 +76,12 @@ final class LockedJob {
 
     waitWhile(() -> !signalled && job.runs() && !exit.isDone(), UNLIMITED, RUNNING_SCAN);
     if (!mustStop() && !wasKilled(exit.join())) {
-      waitWhile(() -> !signalled && job.runs(), waitAll ? UNLIMITED : SIGNAL_DELAY, ENDING_SCAN);
+      waitWhile(() -> !signalled && job.runs(), SIGNAL_DELAY, ENDING_SCAN);
+      if (waitAll && !mustStop()) {
+        announceWait(job.all());
+        waitWhile(() -> !signalled && job.runs(), UNLIMITED, ENDING_SCAN);
+      }
       if (!mustStop()) {
-        warnOfDaemons(job.all());
         return job.program().await();
       }
     }
@@ -143,7 +146,7 @@ final class LockedJob {
     }
   }
 
-  private void warnOfDaemons(List<ProcessHandle> left) {
+  private void announceWait(List<ProcessHandle> left) {
     if (left.isEmpty()) {
       return;
     }
@@ -155,7 +158,7 @@ final class LockedJob {
     session
         .err()
         .printf(
-            "Warning: the lock is released while %d %s of the program still %s (PID %s). To wait for all, add --wait-all%n",
+            "The lock is held while %d %s of the program still %s (PID %s). For daemons, add --wait-all=false%n",
             left.size(),
             left.size() == 1 ? "subprocess" : "subprocesses",
             left.size() == 1 ? "runs" : "run",

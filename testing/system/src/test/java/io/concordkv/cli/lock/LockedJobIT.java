@@ -160,14 +160,14 @@ final class LockedJobIT {
 
   @Test
   void a_job_that_ends_by_itself_may_leave_daemons() throws Exception {
-    assertThat(exit(lock(WORKERS))).isZero();
+    assertThat(exit(lock(WORKERS, "--wait-all=false"))).isZero();
     assertThat(workers()).hasSize(3);
-    assertThat(read("err")).contains("3 subprocesses", "--wait-all");
   }
 
-  @Test
-  void wait_all_holds_the_lock_until_the_last_subprocess_ends() throws Exception {
-    var holder = lock("(sleep 1; echo late >log) & echo started; exit 4", "--wait-all");
+  @ParameterizedTest
+  @ValueSource(strings = {"--ttl=10", "--wait-all"})
+  void the_lock_is_held_until_the_last_subprocess_ends(String option) throws Exception {
+    var holder = lock("(sleep 1; echo late >log) & echo started; exit 4", option);
     checkNextHolderIsAlone();
     assertThat(read("log")).isEqualTo("late\n");
     assertThat(exit(holder)).isEqualTo(4);
