@@ -16,18 +16,16 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 
 /// The validators in the shard map of this member. Any thread may call it.
 ///
 /// After a start or a time without a leader, the map may lack validators that the others know. So
-/// writes then wait until the member has read the latest map. Other keyspaces must work without a
-/// quorum of the default one: their writes wait only while it has a leader, for at most
-/// [#GRACE_MILLIS].
+/// writes then wait until the member has read the latest map.
+///
+/// A keyspace without validators must work without a quorum of `default`. So a member that hears no
+/// such quorum trusts its map in this, and a keyspace gets its first validator only with all
+/// members ([ValidatorService]).
 public final class KnownValidators {
-  private static final long GRACE_MILLIS = 3000;
-
   /// For each plugin in each keyspace.
   private static final int THREADS =
       Math.clamp(Runtime.getRuntime().availableProcessors() / 2, 2, 8);
@@ -38,7 +36,6 @@ public final class KnownValidators {
   private volatile Map<String, List<DeclaredValidator>> byKeyspace = Map.of();
   private volatile ShardMap map = ShardMap.EMPTY;
   private volatile boolean current;
-  private volatile CompletableFuture<Boolean> grace = CompletableFuture.completedFuture(true);
 
   // Only the loop uses these fields.
   private Map<Declaration, DeclaredValidator> declared = Map.of();
@@ -57,9 +54,6 @@ public final class KnownValidators {
 
   private void followLeader(boolean known) {
     if (known && !hasLeader) {
-      grace =
-          new CompletableFuture<Boolean>()
-              .completeOnTimeout(false, GRACE_MILLIS, TimeUnit.MILLISECONDS);
       node.keyspaces().map(Reply.from(this::followLatest, _ -> {}));
     }
     hasLeader = known;
@@ -71,7 +65,6 @@ public final class KnownValidators {
   private void followLatest(ShardMap latest) {
     follow(latest);
     current = hasLeader;
-    grace.complete(true);
   }
 
   private void follow(ShardMap next) {
@@ -140,13 +133,30 @@ public final class KnownValidators {
 
   /// Runs `next` when this member knows the validators for a write to `keyspaces`.
   void whenKnown(Collection<String> keyspaces, UnaryCall<?> call, Runnable next) {
-    if (keyspaces.stream()
-        .anyMatch(name ->
-            name.equals(KeyspaceSelector.DEFAULT) ? !current : map.keyspace(name) == null)) {
-      refresh(call, next);
-    } else {
-      var _ = grace.thenRun(() -> call.attempt(next));
+    if (current
+        && keyspaces.stream()
+            .allMatch(
+                name -> name.equals(KeyspaceSelector.DEFAULT) || map.keyspace(name) != null)) {
+      call.attempt(next);
+      return;
     }
+    node.env()
+        .loop()
+        .post(() -> {
+          if (!node.hearsCluster() && keyspaces.stream().allMatch(this::hasNone)) {
+            call.attempt(next);
+          } else {
+            refresh(call, next);
+          }
+        });
+  }
+
+  /// Whether the local map shows a keyspace other than `default` without validators. On the loop.
+  private boolean hasNone(String keyspace) {
+    return !keyspace.equals(KeyspaceSelector.DEFAULT)
+        && node.defaultShard().replica().applyLag() == 0
+        && map.keyspace(keyspace) != null
+        && of(keyspace).isEmpty();
   }
 
   /// Runs `next` on the loop, after all changes of validators that were acknowledged before.

@@ -28,6 +28,7 @@ import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.feature.ServerFeature;
 import io.concordkv.server.feature.ServiceScope;
+import io.concordkv.server.keyspace.KeyspaceSelector;
 import io.concordkv.server.spec.MethodScope;
 import io.concordkv.server.spec.MethodSpec;
 import io.concordkv.server.spec.MethodTrait;
@@ -155,7 +156,29 @@ public record ValidatorService(
                 failure instanceof ConcordException refused
                     ? refused
                     : refusal(String.valueOf(failure.getMessage()))),
-        _ -> changes.change(map -> put(map, declaration, request.getReplace()), announcing(call)));
+        _ ->
+            call.attemptAside(() -> {
+              boolean needsAll =
+                  !keyspace.equals(KeyspaceSelector.DEFAULT)
+                      && known.of(keyspace).stream()
+                          .allMatch(
+                              each -> each.definition().getName().equals(definition.getName()));
+              if (needsAll) {
+                requireAll(notices.send(), ErrorCode.BAD_DECLARATION);
+              }
+              changes.change(
+                  map -> put(map, declaration, request.getReplace()), announcing(call, needsAll));
+            }));
+  }
+
+  /// A member that is cut off would take the keyspace for one without validators.
+  private static void requireAll(List<String> unconfirmed, ErrorCode code) {
+    if (!unconfirmed.isEmpty()) {
+      throw new ConcordException(
+          code,
+          "%s: the only validator of a keyspace needs all members, but %s did not respond. Start, reconnect or remove it, and repeat the command"
+              .formatted(code.message(), String.join(" and ", unconfirmed)));
+    }
   }
 
   /// A repeated creation succeeds, so that a client can resolve an unknown outcome.
@@ -178,19 +201,24 @@ public record ValidatorService(
           }
           return map.declarations().remove(present);
         },
-        announcing(call));
+        announcing(call, false));
   }
 
-  private Reply<ShardMap> announcing(UnaryCall<ChangeValidatorResponse> call) {
+  private Reply<ShardMap> announcing(UnaryCall<ChangeValidatorResponse> call, boolean needsAll) {
     return call.handle(_ ->
         known.refresh(
             call,
             () ->
-                call.attemptAside(() ->
-                    call.answer(
-                        ChangeValidatorResponse.newBuilder()
-                            .addAllUnconfirmedMembers(notices.send())
-                            .build()))));
+                call.attemptAside(() -> {
+                  var unconfirmed = notices.send();
+                  if (needsAll) {
+                    requireAll(unconfirmed, ErrorCode.TIMEOUT);
+                  }
+                  call.answer(
+                      ChangeValidatorResponse.newBuilder()
+                          .addAllUnconfirmedMembers(unconfirmed)
+                          .build());
+                })));
   }
 
   private ListValidatorsResponse list(String keyspace) {

@@ -288,6 +288,50 @@ class ValidatorsIT {
     }
   }
 
+  @Test
+  void a_member_without_the_quorum_of_default_serves_only_keyspaces_without_validators(
+      @TempDir Path own) throws IOException {
+    try (var cluster = new PluginMembers(own, 3)) {
+      IntStream.range(0, 3).forEach(cluster::start);
+      Eventually.holds(
+          "all members have started",
+          PluginMembers.PATIENCE,
+          () -> cluster.run("member list").out().split(", started", -1).length == 4);
+      for (var name : List.of("checked", "free")) {
+        cluster.run("keyspace create --replicas=1 " + name).succeeded();
+        cluster.run("keyspace alter " + name + " --members=n0").succeeded();
+        Eventually.holds(
+            "only n0 has the keyspace",
+            PluginMembers.PATIENCE,
+            () ->
+                cluster
+                    .run("shard list")
+                    .out()
+                    .lines()
+                    .anyMatch(line -> line.contains(name) && !line.matches(".*\\bn[12]\\b.*")));
+      }
+      cluster.run("validator create v --prefix=n/ --keyspace=checked" + NUMBERS).succeeded();
+
+      cluster.member(2).stop();
+      assertThat(cluster.run("validator create v --prefix=n/ --keyspace=free" + NUMBERS).err())
+          .contains("needs all members, but n2 did not respond");
+      assertThat(cluster.run("validator list --keyspace=free").succeeded()).doesNotContain("n/");
+      cluster.run("validator create w --prefix=m/ --keyspace=checked" + NUMBERS).succeeded();
+
+      cluster.member(1).stop();
+      var put = "put k v --command-timeout=3s --keyspace=";
+      Eventually.holds(
+          "it stops trusting its validators",
+          PluginMembers.PATIENCE,
+          () -> cluster.run(put + "checked").exit() != 0);
+      Eventually.holds(
+          "it serves the other keyspace",
+          PluginMembers.PATIENCE,
+          () -> cluster.run(put + "free").exit() == 0);
+      assertThat(cluster.run(put + "checked").exit()).isNotZero();
+    }
+  }
+
   /// The write waits at the member while it has no leader, and so cannot know the validator.
   @Test
   @Tag("long")
