@@ -43,8 +43,13 @@ final class OptionChecks implements IExecutionStrategy {
           "--user",
           "validator create --prefix");
 
-  /// The commands that work on the whole cluster, or take their keyspace from an argument.
-  private static final List<String> WITHOUT_KEYSPACE =
+  /// The commands in which an empty argument would be the current directory, or all data.
+  private static final List<String> WITHOUT_EMPTY_ARGUMENTS =
+      List.of("backup", "dump", "engine", "series delete", "snapshot");
+
+  /// The commands that work on the whole cluster or on files, or take their keyspace from an
+  /// argument.
+  static final List<String> WITHOUT_KEYSPACE =
       List.of(
           "backup list",
           "backup prune",
@@ -56,8 +61,12 @@ final class OptionChecks implements IExecutionStrategy {
           "connections",
           "datacenter",
           "doctor",
+          "dump",
+          "engine",
+          "issue-secrets",
           "keyspace",
           "node",
+          "plugin",
           "series",
           "shard",
           "standby",
@@ -91,6 +100,14 @@ final class OptionChecks implements IExecutionStrategy {
   }
 
   private static void refuseEmptyValues(ParseResult level, String command) {
+    for (var argument : level.matchedPositionals()) {
+      if (argument.originalStringValues().contains("")
+          && isAmong(command, WITHOUT_EMPTY_ARGUMENTS)) {
+        throw new CommandFailure(
+            ExitCode.BAD_ARGUMENTS,
+            argument.paramLabel() + " is empty, perhaps from an unset variable. Give it a value");
+      }
+    }
     for (var option : level.matchedOptions()) {
       var name = option.longestName();
       if (!option.typeInfo().isBoolean()
@@ -104,15 +121,19 @@ final class OptionChecks implements IExecutionStrategy {
     }
   }
 
+  private static boolean isAmong(String command, List<String> groups) {
+    return groups.stream().anyMatch(each -> (command + " ").startsWith(each + " "));
+  }
+
   private void refuseUnusedKeyspace(ParseResult level, String command) {
     var keyspace = root.options().keyspace;
     if (keyspace != null
-        && WITHOUT_KEYSPACE.stream().anyMatch(each -> (command + " ").startsWith(each + " "))
+        && isAmong(command, WITHOUT_KEYSPACE)
         && level.matchedPositionals().stream()
             .noneMatch(argument -> argument.originalStringValues().indexOf(keyspace) == 0)) {
       throw new CommandFailure(
           ExitCode.BAD_ARGUMENTS,
-          "--keyspace has no effect on `%s`, which covers the whole cluster or the keyspace in its arguments. Omit it"
+          "--keyspace has no effect on `%s`, which covers the whole cluster, files, or the keyspace in its arguments. Omit it"
               .formatted(command));
     }
   }

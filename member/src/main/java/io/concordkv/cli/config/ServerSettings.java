@@ -20,6 +20,15 @@ public final class ServerSettings {
   private static final List<String> FALSE =
       List.of("false", "0", "f", "F", "FALSE", "False", "no", "off");
 
+  /// The settings whose default is other data, or plaintext. An unset variable in a script or a
+  /// template must not select it.
+  private static final List<ServerSetting> NEVER_EMPTY =
+      List.of(
+          ServerSetting.CONFIG_FILE,
+          ServerSetting.DATA_DIR,
+          ServerSetting.ENCRYPTION_KEY_FILE,
+          ServerSetting.ENCRYPTION_KEY_COMMAND);
+
   /// The text of a setting and its origin, for messages.
   public record Value(String text, String origin) {}
 
@@ -60,7 +69,16 @@ public final class ServerSettings {
     GoFlags.parse(arguments)
         .forEach((key, text) -> given.put(full(key), new Value(text, "--" + key)));
     var warnings = new ArrayList<>(variables.warnings());
+    for (var setting : fileAlone ? List.<ServerSetting>of() : NEVER_EMPTY) {
+      var name = "CONCORD_" + setting.name();
+      if ("".equals(environment.get(name)) && !given.containsKey(setting.key())) {
+        refuseEmpty(new Value("", name));
+      }
+    }
     var path = given.remove(ServerSetting.CONFIG_FILE.key());
+    if (path != null && !fileAlone) {
+      refuseEmpty(path);
+    }
     if (path == null || path.text().isEmpty()) {
       return sorted(given, warnings, fileAlone);
     }
@@ -107,7 +125,21 @@ public final class ServerSettings {
         ServerSetting.of(key).ifPresent(setting -> values.put(setting, value));
       }
     });
+    if (!likeEtcd) {
+      NEVER_EMPTY.stream()
+          .filter(values::containsKey)
+          .map(values::get)
+          .forEach(ServerSettings::refuseEmpty);
+    }
     return new ServerSettings(values, notes, warnings, likeEtcd);
+  }
+
+  private static void refuseEmpty(Value value) {
+    if (value.text().isEmpty()) {
+      throw new ConfigException(
+          value.origin()
+              + " is empty, perhaps from an unset variable. Give it a value, or remove it");
+    }
   }
 
   /// Notes about accepted settings without effect, one line each.

@@ -180,7 +180,7 @@ final class ConfigFileTest {
         tls-max-version: 'TLS1.3'
         socket-options: {reuse-port: false, reuse-address: false}
         """;
-    for (var options : List.of(concord(sample), etcd(sample))) {
+    for (var options : List.of(concord(sample.replace("data-dir:\n", "")), etcd(sample))) {
       assertThat(options.node().snapshotEntries()).isEqualTo(10_000);
       assertThat(options.node().members().strict()).isFalse();
       assertThat(options.dataDir()).isEqualTo("data");

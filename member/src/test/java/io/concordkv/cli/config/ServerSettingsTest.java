@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -85,6 +86,26 @@ final class ServerSettingsTest {
     assertThat(options.token()).isEqualTo("etcd");
     assertThat(options.node().snapshotEntries()).isEqualTo(7);
     assertThat(options.node().catchUpEntries()).isEqualTo(5000);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"data-dir", "config-file", "encryption-key-file", "encryption-key-command"})
+  void an_empty_value_selects_neither_other_data_nor_plaintext(String key) {
+    var variable = "CONCORD_" + key.toUpperCase(Locale.ROOT).replace('-', '_');
+    assertThatThrownBy(() -> options(Map.of(variable, "")))
+        .hasMessageStartingWith(variable + " is empty");
+    assertThatThrownBy(() -> options(Map.of(), "--" + key + "="))
+        .hasMessageStartingWith("--" + key + " is empty");
+    var likeEtcd = ServerSettings.of(List.of("--" + key + "="), Map.of(), List.of("ETCD_"), true);
+    assertThat(likeEtcd.given(ServerSetting.of(key).orElseThrow())).isFalse();
+  }
+
+  @Test
+  void an_empty_data_directory_in_a_file_is_refused(@TempDir Path directory) throws IOException {
+    var file = Files.writeString(directory.resolve("config.yaml"), "data-dir:\n");
+    assertThatThrownBy(() -> options(Map.of(), "--config=" + file))
+        .hasMessageContaining("is empty");
   }
 
   @Test

@@ -29,6 +29,10 @@ final class OptionChecksTest {
     "put k v --idempotency-key=, --idempotency-key is empty",
     "backup save b --keyspace=orders, no effect on `backup save`",
     "--keyspace=default ba verify b, no effect on `backup verify`",
+    "--keyspace=a dump snapshot s, no effect on `dump snapshot`",
+    "--keyspace=a engine verify s, no effect on `engine verify`",
+    "backup prune  --keep=1, is empty",
+    "series delete m  --debug, is empty",
     "keyspace drop a --keyspace=b, no effect on `keyspace drop`",
     "--keyspace=a standby failover, no effect on `standby failover`"
   })
