@@ -58,7 +58,8 @@ record FeatureAssembly(
             others.channels(), node.memory(), others.clients()::describe, (service, _) -> service);
     var shadows = new ShadowService(server);
     var certificates = InspectionAssembly.certificates(config);
-    var tracing = config.tracing() == null ? null : new OtlpTracing(config.tracing());
+    var tracing =
+        config.tracing() == null ? null : new OtlpTracing(config.tracing(), System.getenv());
     return new FeatureAssembly(
         List.of(
             new ValidatorService(validators, node.keyspaces(), notices),

@@ -1,17 +1,21 @@
 package io.concordkv.server.otlp;
 
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnknownFieldSet;
 import io.concordkv.plugin.HttpRoute;
 import io.concordkv.plugin.HttpRoutes;
 import io.concordkv.proto.LenientNameResolver;
 import io.grpc.CallOptions;
 import io.grpc.HttpConnectProxiedSocketAddress;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ProxiedSocketAddress;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
+import io.grpc.stub.MetadataUtils;
 import io.opentelemetry.exporter.internal.otlp.traces.TraceRequestMarshaler;
 import io.opentelemetry.sdk.common.CompletableResultCode;
 import io.opentelemetry.sdk.trace.data.SpanData;
@@ -26,13 +30,16 @@ import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.URI;
 import java.util.Collection;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Sends batches of spans with OTLP over gRPC, one at a time. A failed batch is dropped.
+/// Sends batches of spans with OTLP over gRPC, one at a time. A batch is sent again after the
+/// statuses that OTLP calls retryable, until its time limit. Then it is dropped.
 ///
 /// The exporter of the SDK would add a second HTTP/2 client, and the SDKs for metrics and logs.
 final class CollectorExporter implements SpanExporter {
@@ -46,6 +53,28 @@ final class CollectorExporter implements SpanExporter {
           .setFullMethodName("opentelemetry.proto.collector.trace.v1.TraceService/Export")
           .build();
 
+  /// A service config of gRPC, for all methods.
+  private static final Map<String, ?> RETRIES =
+      Map.of(
+          "methodConfig",
+          List.of(
+              Map.of(
+                  "name",
+                  List.of(Map.of()),
+                  "retryPolicy",
+                  Map.of(
+                      "maxAttempts",
+                      4.0,
+                      "initialBackoff",
+                      "0.5s",
+                      "maxBackoff",
+                      "2s",
+                      "backoffMultiplier",
+                      2.0,
+                      "retryableStatusCodes",
+                      List.of(
+                          "CANCELLED", "ABORTED", "OUT_OF_RANGE", "UNAVAILABLE", "DATA_LOSS")))));
+
   private final HttpRoutes routes;
   private final URI target;
   private final ManagedChannel channel;
@@ -55,7 +84,10 @@ final class CollectorExporter implements SpanExporter {
   private boolean failing;
 
   /// It connects with the first batch.
-  CollectorExporter(String host, int port, HttpRoutes routes) {
+  CollectorExporter(String host, int port, HttpRoutes routes, Map<String, String> headers) {
+    var metadata = new Metadata();
+    headers.forEach((name, value) ->
+        metadata.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value));
     this.routes = routes;
     // As in Go, gRPC always takes the proxy for HTTPS, because it needs a tunnel.
     target = URI.create("https://" + host + ":" + port);
@@ -65,6 +97,8 @@ final class CollectorExporter implements SpanExporter {
                 : NettyChannelBuilder.forAddress(host, port))
             .proxyDetector(this::tunnel)
             .usePlaintext()
+            .defaultServiceConfig(RETRIES)
+            .intercept(MetadataUtils.newAttachHeadersInterceptor(metadata))
             .maxInboundMessageSize(MAX_RESPONSE_BYTES)
             .build();
   }
@@ -110,8 +144,9 @@ final class CollectorExporter implements SpanExporter {
   @Override
   public CompletableResultCode export(Collection<SpanData> spans) {
     var options = CallOptions.DEFAULT.withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    long rejected;
     try {
-      var _ = ClientCalls.blockingUnaryCall(channel, EXPORT, options, encode(spans));
+      rejected = rejected(ClientCalls.blockingUnaryCall(channel, EXPORT, options, encode(spans)));
     } catch (StatusRuntimeException failed) {
       if (!failing) {
         LOG.warn(
@@ -124,12 +159,32 @@ final class CollectorExporter implements SpanExporter {
       failing = true;
       return CompletableResultCode.ofFailure();
     }
-    if (failing) {
+    if (rejected > 0 && !failing) {
+      LOG.warn(
+          "the collector rejects spans: see its log collector={} spans={}",
+          channel.authority(),
+          rejected);
+    } else if (rejected == 0 && failing) {
       LOG.info("spans are exported again collector={}", channel.authority());
     }
-    failing = false;
-    exported.addAndGet(spans.size());
+    failing = rejected > 0;
+    exported.addAndGet(Math.max(0, spans.size() - rejected));
     return CompletableResultCode.ofSuccess();
+  }
+
+  /// Reads `partial_success.rejected_spans`. Both are the first field of their message.
+  private static long rejected(byte[] response) {
+    try {
+      long spans = 0;
+      for (var part : UnknownFieldSet.parseFrom(response).getField(1).getLengthDelimitedList()) {
+        for (long count : UnknownFieldSet.parseFrom(part).getField(1).getVarintList()) {
+          spans = Math.max(0, count);
+        }
+      }
+      return spans;
+    } catch (InvalidProtocolBufferException malformed) {
+      throw Status.INTERNAL.withCause(malformed).asRuntimeException();
+    }
   }
 
   private static byte[] encode(Collection<SpanData> spans) {

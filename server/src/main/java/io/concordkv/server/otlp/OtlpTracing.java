@@ -19,6 +19,7 @@ import io.opentelemetry.sdk.trace.SdkTracerProvider;
 import io.opentelemetry.sdk.trace.export.BatchSpanProcessor;
 import io.opentelemetry.sdk.trace.samplers.Sampler;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
@@ -40,14 +41,19 @@ public final class OtlpTracing implements CallTracer, ServerFeature {
   private final boolean startsTraces;
   private final LongAdder ended = new LongAdder();
 
-  public OtlpTracing(TracingRules rules) {
-    var service = Attributes.builder().put("service.name", rules.serviceName());
+  public OtlpTracing(TracingRules rules, Map<String, String> environment) {
+    var variables = new OtelVariables(environment);
+    var service = Attributes.builder();
+    variables.resourceAttributes().forEach(service::put);
+    service.put("service.name", rules.serviceName());
     if (!rules.instanceId().isEmpty()) {
       service.put("service.instance.id", rules.instanceId());
     }
     double ratio = (double) rules.samplesPerMillion() / TracingRules.MILLION;
     startsTraces = ratio > 0;
-    exporter = new CollectorExporter(rules.host(), rules.port(), HttpRoutes.of(System.getenv()));
+    exporter =
+        new CollectorExporter(
+            rules.host(), rules.port(), HttpRoutes.of(environment), variables.headers());
     provider =
         SdkTracerProvider.builder()
             .setResource(Resource.getDefault().merge(Resource.create(service.build())))
@@ -79,6 +85,7 @@ public final class OtlpTracing implements CallTracer, ServerFeature {
       return null;
     }
     span.setAttribute("rpc.system", "grpc")
+        .setAttribute("rpc.system.name", "grpc")
         .setAttribute("rpc.service", String.valueOf(method.getServiceName()))
         .setAttribute("rpc.method", String.valueOf(method.getBareMethodName()))
         .setAttribute("concordkv.keyspace", keyspace)

@@ -68,6 +68,7 @@ final class SampledCall implements CallSpan {
     }
     ended = true;
     span.setAttribute("rpc.grpc.status_code", status.value());
+    span.setAttribute("rpc.response.status_code", status.name());
     if (isServerFault(status)) {
       span.setStatus(StatusCode.ERROR, status.name());
     }
