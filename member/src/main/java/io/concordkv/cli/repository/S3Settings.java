@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
@@ -28,21 +29,19 @@ import software.amazon.awssdk.services.s3.S3Client;
 /// The client for a bucket, from the options of its URL and the usual variables of AWS.
 ///
 /// The default chains of the SDK end at the metadata service of the machine. So the region and the
-/// defaults are always given, and only `credentials=instance` selects the chain for credentials.
+/// defaults are always given, also for roles, and only `credentials=instance` selects the chain for
+/// credentials.
 record S3Settings(Map<String, String> options, Map<String, String> environment) {
   private static final Duration CALL = Duration.ofMinutes(3);
 
   /// @param onRequest gets the URL of each request before it is sent
   S3Client client(S3Route route, Consumer<URI> onRequest) {
     var profiles = profiles();
-    var profile = setting("profile", "AWS_PROFILE").orElse("default");
-    var region =
-        setting("region", "AWS_REGION", "AWS_DEFAULT_REGION")
-            .or(() -> profiles.profile(profile).flatMap(each -> each.property("region")));
+    var profile = profile();
     var builder =
         S3Client.builder()
             .defaultsMode(DefaultsMode.STANDARD)
-            .region(region.map(Region::of).orElse(Region.US_EAST_1))
+            .region(region(profiles))
             .credentialsProvider(credentials(profiles, profile))
             .httpClient(route.httpClient())
             .overrideConfiguration(all ->
@@ -58,9 +57,45 @@ record S3Settings(Map<String, String> options, Map<String, String> environment) 
                 s3 -> s3.chunkedEncodingEnabled(false).expectContinueEnabled(false));
     var endpoint = setting("endpoint", "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
     endpoint.ifPresent(url -> builder.endpointOverride(endpointOf(url)));
-    var addressing = setting("addressing").or(() -> endpoint.map(_ -> "path"));
+    var addressing =
+        setting("addressing")
+            .or(() -> endpoint.or(() -> profileEndpoint(profiles)).map(_ -> "path"));
     addressing.ifPresent(style -> builder.forcePathStyle(style.equalsIgnoreCase("path")));
     return builder.build();
+  }
+
+  private String profile() {
+    return setting("profile", "AWS_PROFILE").orElse("default");
+  }
+
+  private Optional<String> property(ProfileFile profiles, String name) {
+    return profiles.profile(profile()).flatMap(each -> each.property(name));
+  }
+
+  private Region region(ProfileFile profiles) {
+    return setting("region", "AWS_REGION", "AWS_DEFAULT_REGION")
+        .or(() -> property(profiles, "region"))
+        .map(Region::of)
+        .orElse(Region.US_EAST_1);
+  }
+
+  /// The SDK uses this endpoint by itself.
+  private Optional<String> profileEndpoint(ProfileFile profiles) {
+    return property(profiles, "services")
+        .flatMap(name -> profiles.getSection("services", name))
+        .flatMap(services -> services.property("s3.endpoint_url"))
+        .or(() -> property(profiles, "endpoint_url"));
+  }
+
+  /// The client that assumes a role takes its region only from the profile.
+  ProfileFile profilesWithRegions() {
+    var profiles = profiles();
+    var regions =
+        profiles.profiles().keySet().stream()
+            .map(name -> "[%s]\nregion=%s\n".formatted(name, region(profiles)))
+            .collect(Collectors.joining());
+    var defaults = ProfileFile.builder().content(regions).type(ProfileFile.Type.CREDENTIALS);
+    return ProfileFile.aggregator().addFile(profiles).addFile(defaults.build()).build();
   }
 
   private static URI endpointOf(String url) {
@@ -89,7 +124,7 @@ record S3Settings(Map<String, String> options, Map<String, String> environment) 
     } else if (profiles.profile(profile).isPresent()) {
       // Each request reads the files, and the provider is renewed when they have changed.
       return ProfileCredentialsProvider.builder()
-          .profileFile(this::profiles)
+          .profileFile(this::profilesWithRegions)
           .profileName(profile)
           .build();
     }

@@ -13,6 +13,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
@@ -29,6 +31,17 @@ final class S3Store implements ObjectStore {
   private static final int RANGE_NOT_SATISFIABLE = 416;
   private static final int NOT_IMPLEMENTED = 501;
 
+  /// The codes with which status 400 refuses a header. Others, such as those of KMS, may pass.
+  private static final List<String> REFUSED_HEADER =
+      List.of(
+          "",
+          "BadRequest",
+          "InvalidArgument",
+          "InvalidRequest",
+          "NotImplemented",
+          "UnsupportedHeader");
+
+  private static final Logger LOG = LoggerFactory.getLogger(S3Store.class);
   private static final String LISTING = "listing";
 
   private final S3Client client;
@@ -38,6 +51,7 @@ final class S3Store implements ObjectStore {
   private final String bucket;
   private final String prefix;
   private final String location;
+  private final Map<String, String> options;
 
   /// The [note][S3Route#note] for the last request. All requests go to one host.
   private volatile String routeNote = "";
@@ -51,6 +65,7 @@ final class S3Store implements ObjectStore {
     bucket = url.name();
     prefix = url.prefix();
     location = url.location();
+    options = url.options();
     this.warn = warn;
     var route = S3Route.of(environment);
     client =
@@ -131,8 +146,18 @@ final class S3Store implements ObjectStore {
       return switch (refused.statusCode()) {
         case CONFLICT -> false;
         case PRECONDITION_FAILED, NOT_FOUND, BAD_REQUEST, NOT_IMPLEMENTED -> {
+          if (refused.statusCode() == BAD_REQUEST
+              && !REFUSED_HEADER.contains(S3Errors.code(refused))) {
+            throw refused;
+          }
           // An unchanged object shows that the server cannot evaluate the condition.
           conditional = !ObjectStore.super.replace(name, expected, content);
+          if (!conditional) {
+            LOG.info(
+                "the server has no conditional writes, so writes only compare first target={} response={}",
+                location,
+                S3Errors.response(refused));
+          }
           yield !conditional;
         }
         default -> throw refused;
@@ -161,7 +186,14 @@ final class S3Store implements ObjectStore {
     var md5 = Md5Utils.md5AsBase64(bytes);
     var _ =
         client.putObject(
-            put -> condition.accept(put.bucket(bucket).key(prefix + name).contentMD5(md5)), body);
+            put ->
+                condition.accept(
+                    put.bucket(bucket)
+                        .key(prefix + name)
+                        .contentMD5(md5)
+                        .serverSideEncryption(options.get("sse"))
+                        .ssekmsKeyId(options.get("kms-key"))),
+            body);
     return true;
   }
 

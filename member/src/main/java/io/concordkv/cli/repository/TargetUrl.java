@@ -49,7 +49,7 @@ public sealed interface TargetUrl {
   /// @param prefix empty, or ends with a slash
   record Bucket(String name, String prefix, Map<String, String> options) implements TargetUrl {
     private static final List<String> OPTIONS =
-        List.of("endpoint", "region", "profile", "credentials", "addressing");
+        List.of("endpoint", "region", "profile", "credentials", "addressing", "sse", "kms-key");
 
     @Override
     public String location() {
@@ -108,7 +108,7 @@ public sealed interface TargetUrl {
     for (var option : (halves.length == 1 ? "" : halves[1]).split("&", -1)) {
       var pair = option.split("=", 2);
       var name = pair[0].toLowerCase(Locale.ROOT);
-      if (pair.length == 2 && Bucket.OPTIONS.contains(name)) {
+      if (pair.length == 2 && !pair[1].isEmpty() && Bucket.OPTIONS.contains(name)) {
         options.put(name, decoded(pair[1]));
       } else if (!option.isEmpty()) {
         throw BackupException.refused(
@@ -120,6 +120,10 @@ public sealed interface TargetUrl {
       throw BackupException.refused("the only value of the option credentials is instance");
     } else if (!options.getOrDefault("addressing", "path").matches("(?i)path|virtual")) {
       throw BackupException.refused("the option addressing must be path or virtual");
+    } else if (!options.getOrDefault("sse", "AES256").matches("AES256|aws:kms|aws:kms:dsse")) {
+      throw BackupException.refused("the option sse must be AES256, aws:kms or aws:kms:dsse");
+    } else if (options.containsKey("kms-key") && !options.getOrDefault("sse", "").contains("kms")) {
+      throw BackupException.refused("the option kms-key needs sse=aws:kms");
     }
     var prefix =
         path.length == 1 ? "" : (path[1] + "/").replaceAll("/+", "/").replaceFirst("^/", "");

@@ -2,6 +2,7 @@ package io.concordkv.cli.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.concordkv.base.Bytes;
@@ -65,6 +66,7 @@ final class FakeS3Server implements AutoCloseable {
   private int conditionStatus;
   private @Nullable Refusal refusal;
   private @Nullable String rival;
+  private Headers writeHeaders = new Headers();
 
   FakeS3Server() throws IOException {
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
@@ -123,6 +125,11 @@ final class FakeS3Server implements AutoCloseable {
     objects.put(key, new Stored(Bytes.of(text), System.nanoTime()));
   }
 
+  /// A header of the last write.
+  synchronized @Nullable String writeHeader(String name) {
+    return writeHeaders.getFirst(name);
+  }
+
   synchronized List<String> keys() {
     return List.copyOf(objects.keySet());
   }
@@ -162,6 +169,7 @@ final class FakeS3Server implements AutoCloseable {
   }
 
   private Response write(HttpExchange call, String key, byte[] body) {
+    writeHeaders = call.getRequestHeaders();
     if (rival != null) {
       put(key, rival);
       rival = null;

@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -57,6 +58,41 @@ final class ObjectStoresIT {
       s3.writeBeforeNextPut("second");
       assertThat(store.replace("lease", Bytes.of("first"), Bytes.of("own"))).isFalse();
       assertThat(store.replace("lease", Bytes.of("second"), Bytes.of("own"))).isTrue();
+    }
+  }
+
+  @Test
+  void a_passing_error_does_not_turn_conditional_writes_off() throws IOException {
+    try (var s3 = new FakeS3Server();
+        var store = TargetUrl.parse(s3.url("")).open(S3Server.CREDENTIALS)) {
+      var first = new AtomicBoolean(true);
+      s3.refuse(
+          request -> request.startsWith("PUT") && first.getAndSet(false),
+          400,
+          "KMS.DisabledException",
+          "no");
+      assertThatThrownBy(() -> store.replace("lease", null, Bytes.of("a")))
+          .hasMessageContaining("KMS");
+
+      assertThat(store.replace("lease", null, Bytes.of("a"))).isTrue();
+      assertThat(s3.writeHeader("If-None-Match")).isEqualTo("*");
+    }
+  }
+
+  @Test
+  void the_options_for_server_side_encryption_become_headers() throws IOException {
+    try (var s3 = new FakeS3Server();
+        var store =
+            TargetUrl.parse(s3.url("") + "&sse=aws:kms&kms-key=alias/a")
+                .open(S3Server.CREDENTIALS)) {
+      store.put("a", Bytes.of("a"));
+      assertThat(s3.writeHeader("x-amz-server-side-encryption")).isEqualTo("aws:kms");
+      assertThat(s3.writeHeader("x-amz-server-side-encryption-aws-kms-key-id"))
+          .isEqualTo("alias/a");
+    }
+    for (var wrong : List.of("sse=kms", "kms-key=a", "endpoint=")) {
+      assertThatThrownBy(() -> TargetUrl.parse("s3://b?" + wrong))
+          .hasMessageContaining(wrong.split("=", -1)[0]);
     }
   }
 
