@@ -88,7 +88,7 @@
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.10</logback.version>
     <bcrypt.version>0.10.2</bcrypt.version>
-    <lucene.version>10.6.0</lucene.version>
+    <lucene.version>10.6.1</lucene.version>
     <opentelemetry.version>1.69.1</opentelemetry.version>
     <sketches.version>0.8.3</sketches.version>
     <jose.version>10.11.2</jose.version>
@@ -100,7 +100,7 @@
     <assertj.version>3.27.7</assertj.version>
     <guava-testlib.version>33.8.0-jre</guava-testlib.version>
     <archunit.version>1.5.1</archunit.version>
-    <jetcd.version>0.8.7</jetcd.version>
+    <jetcd.version>0.8.8</jetcd.version>
     <!-- The BOM of Spring Boot would be loaded by each build of any module. `make test-spring` runs with its versions. -->
     <boot.version>4.2.1</boot.version>
     <spring.version>7.1.1</spring.version>
@@ -181,6 +181,8 @@
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-nop</artifactId><version>${slf4j.version}</version></dependency>
       <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>${logback.version}</version></dependency>
       <dependency><groupId>at.favre.lib</groupId><artifactId>bcrypt</artifactId><version>${bcrypt.version}</version></dependency>
+      <!-- The release that bcrypt names declares a repository that is closed. -->
+      <dependency><groupId>at.favre.lib</groupId><artifactId>bytes</artifactId><version>1.6.1</version></dependency>
       <dependency><groupId>com.unboundid</groupId><artifactId>unboundid-ldapsdk</artifactId><version>7.0.7</version></dependency>
       <dependency><groupId>org.apache.lucene</groupId><artifactId>lucene-core</artifactId><version>${lucene.version}</version></dependency>
       <dependency><groupId>org.apache.lucene</groupId><artifactId>lucene-analysis-common</artifactId><version>${lucene.version}</version></dependency>

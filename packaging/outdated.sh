@@ -28,7 +28,10 @@ outdated_go() {
   cd clients/go || return
   [ "$(go env GOPROXY)" != off ] || { echo "GOPROXY is off" >&2 && return 1; }
   go list -deps -f '{{with .Module}}{{if not .Main}}{{.Path}}{{end}}{{end}}' ./... >"$work/modules" || return
-  sort -u "$work/modules" | xargs go list -m -u -f '{{if .Update}}{{.Path}} {{.Version}} -> {{.Update.Version}}{{end}}'
+  sort -u "$work/modules" | xargs go list -m -u -f '{{if .Update}}{{.Path}} {{.Version}} -> {{.Update.Version}}{{end}}' || return
+  for used in etcd:go.etcd.io/etcd/server/v3 conformance:go.etcd.io/etcd/server/v3 conformance:k8s.io/apiserver; do
+    go -C "../../testing/${used%:*}" list -m -u -f "{{if .Update}}$used {{.Version}} -> {{.Update.Version}}{{end}}" "${used#*:}" || return
+  done
 }
 
 # The client accepts ranges of versions, so this compares the versions of its tests.
