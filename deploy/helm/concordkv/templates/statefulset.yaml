@@ -89,6 +89,10 @@ spec:
           command: [concord, server]
           terminationMessagePolicy: FallbackToLogsOnError
           resources: {{ toJson .Values.resources }}
+          {{- if semverCompare ">=1.33.0-0" .Capabilities.KubeVersion.Version }}
+          # The heap gets its size from the memory limit at the start.
+          resizePolicy: [{resourceName: memory, restartPolicy: RestartContainer}]
+          {{- end }}
           env:
             - name: CONCORD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}

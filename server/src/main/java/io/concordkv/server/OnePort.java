@@ -64,7 +64,8 @@ final class OnePort {
             // Scripts end their lines with a line feed alone, which a server in Go accepts.
             .setStrictLineParsing(false)
             .setMaxInitialLineLength(NetworkLimits.HTTP_HEADER_BYTES)
-            .setMaxHeaderSize(NetworkLimits.HTTP_HEADER_BYTES));
+            .setMaxHeaderSize(NetworkLimits.HTTP_HEADER_BYTES),
+        NetworkLimits.HTTP_PIPELINE);
   }
 
   /// Detects the protocol, installs its handlers, and removes itself. With TLS, a second one

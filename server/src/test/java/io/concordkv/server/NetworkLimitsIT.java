@@ -85,6 +85,14 @@ final class NetworkLimitsIT {
   }
 
   @Test
+  void all_pipelined_requests_get_a_response() throws IOException {
+    var request = "GET /version HTTP/1.1\r\nHost: a\r\n";
+    var responses =
+        exchange((request + "\r\n").repeat(299) + request + "Connection: close\r\n\r\n");
+    assertThat(responses.split("HTTP/1.1 200 OK", -1)).hasSize(301);
+  }
+
+  @Test
   void responses_to_http_1_0_have_a_length_or_end_the_connection() throws IOException {
     var stay = " HTTP/1.0\r\nConnection: keep-alive\r\n";
     var renewal = "POST /v3/lease/keepalive" + stay + "Content-Length: 8\r\n\r\n{\"ID\":1}";

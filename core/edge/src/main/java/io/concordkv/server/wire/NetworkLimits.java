@@ -7,6 +7,7 @@ package io.concordkv.server.wire;
 /// |---|---|---|---|
 /// | headers of an HTTP request | 1 MiB and 4 KiB | the same | 8 KiB |
 /// | path and query of an HTTP request | as the headers | 4 KiB | 4 KiB |
+/// | pipelined HTTP/1.1 requests | none; a connection reads 64 KiB ahead | none | 128 |
 /// | parameters of a query | 10,000 | 10,000 | 1,024 |
 /// | body of an HTTP request outside the gateway, which is ignored | 16 MiB | 256 KiB | - |
 /// | body for the gateway | 16 MiB, or twice the gRPC message | none | - |
@@ -27,6 +28,10 @@ package io.concordkv.server.wire;
 /// The limits of the Java client stand beside its channels.
 public final class NetworkLimits {
   public static final int HTTP_HEADER_BYTES = (1 << 20) + (4 << 10);
+
+  /// More requests than fit into one read, after which a connection waits for their responses.
+  public static final int HTTP_PIPELINE = 16_384;
+
   public static final int HTTP_PARAMETERS = 10_000;
   public static final int HTTP_BODY_BYTES = 16 << 20;
 

@@ -225,6 +225,8 @@ final class LauncherIT {
     "0::/a.slice/b.service, a.slice/b.service/memory.max, 536870912, limited",
     "0::/a.slice/b.service, a.slice/memory.max, 536870912, limited",
     "4:memory:/docker/a, memory/memory.limit_in_bytes, 536870912, limited",
+    "0::/a.slice/b.service, a.slice/memory.high, 536870912, 536870912",
+    "0::/, memory.high, 9999999999999, 16",
     "0::/, memory.max, max, 16",
     "0::/, cpu.max, 150000 100000, 2"
   })
