@@ -165,7 +165,6 @@ public record ClusterPrinter(ResultOutput out, OutputFormat format, boolean hex)
     fields.raw("IsLearner", status.getIsLearner());
     witness(fields, status.getIsWitness());
     fields.unsigned("RaftIndex", status.getRaftIndex());
-    fields.unsigned("RaftTerm", status.getRaftTerm());
     fields.unsigned("RaftAppliedIndex", status.getRaftAppliedIndex());
     fields.raw("Errors", "[" + String.join(" ", status.getErrorsList()) + "]");
     fields.quoted("Endpoint", endpoint.text());
