@@ -117,7 +117,9 @@ final class IndexAggregateCommand extends OfIndexQuery {
     var parts = QuerySyntax.suffixed(text);
     var step = parts.suffix().toLowerCase(Locale.ROOT);
     var grouping = FieldGrouping.newBuilder().setField(parts.field()).setTimeZone(zone);
-    if (UNITS.contains(step)) {
+    if (!step.isEmpty() && isDeclared(text.strip())) {
+      grouping.setField(text.strip());
+    } else if (UNITS.contains(step)) {
       grouping.setUnit(FieldGrouping.Unit.valueOf(step.toUpperCase(Locale.ROOT)));
     } else if (step.matches("[\\d.]+")) {
       grouping.setInterval(QuerySyntax.number(step));
@@ -125,6 +127,10 @@ final class IndexAggregateCommand extends OfIndexQuery {
       throw QuerySyntax.bad(step, "a positive number, or one of " + String.join(", ", UNITS));
     }
     return grouping.build();
+  }
+
+  private boolean isDeclared(String path) {
+    return declaredFields().stream().anyMatch(each -> each.getPath().equals(path));
   }
 
   private static List<GroupMeasure> measures(GroupMeasure.Function function, String text) {

@@ -1,7 +1,12 @@
 package io.concordkv.cli.index;
 
 import io.concordkv.cli.command.ClientCommand;
+import io.concordkv.cli.outcome.CommandFailure;
+import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.cli.rows.RowFields;
 import io.concordkv.cli.text.ByteText;
+import io.concordkv.client.ClientException;
+import io.concordkv.client.kv.PrefixRange;
 import io.concordkv.proto.v1.CreateIndexResponse;
 import io.concordkv.proto.v1.DropIndexResponse;
 import io.concordkv.proto.v1.IndexField;
@@ -10,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import tools.jackson.core.JacksonException;
 
 /// Declares and queries indexes.
 @Command(
@@ -31,6 +37,9 @@ public final class IndexCommand {
       footer =
           "%nA PATH leads into a JSON value, as address.city; $ is the whole value. Commas separate several.")
   static final class Create extends OfIndex {
+    /// The number of keys that show whether a colon belongs to the name of a field.
+    private static final int SAMPLE_KEYS = 1000;
+
     @Option(names = "--prefix", description = "index only the keys with this prefix")
     String prefix = "";
 
@@ -73,7 +82,7 @@ public final class IndexCommand {
         throw badArguments("an index needs a field, such as --text=about or --number=price");
       }
       var printer = queryPrinter();
-      index().declare(ByteText.encode(prefix), fields);
+      declare(fields);
       if (noWait) {
         printer.done(CreateIndexResponse.getDefaultInstance(), "Index " + name + " is declared");
       } else {
@@ -81,9 +90,38 @@ public final class IndexCommand {
       }
     }
 
-    private static IndexField field(IndexField.Type type, String path) {
+    private void declare(List<IndexField> fields) {
+      try {
+        index().declare(ByteText.encode(prefix), fields);
+      } catch (ClientException.Rejected e) {
+        if (!String.valueOf(e.getMessage()).contains("cannot have the language")) {
+          throw e;
+        }
+        throw new CommandFailure(
+            ExitCode.ERROR,
+            e.getMessage()
+                + ". If the colon belongs to the field, add another one, as in --text=name:en:");
+      }
+    }
+
+    /// Whether one of the first keys has a field with this name, such as `name:en`.
+    private boolean isStoredField(String path) {
+      var range = PrefixRange.of(ByteText.encode(prefix));
+      return client().kv().scan(range.key(), range.end()).stream()
+          .limit(SAMPLE_KEYS)
+          .anyMatch(pair -> {
+            try {
+              return RowFields.find(RowFields.JSON.readTree(pair.getValue().toStringUtf8()), path)
+                  != null;
+            } catch (JacksonException _) {
+              return false;
+            }
+          });
+    }
+
+    private IndexField field(IndexField.Type type, String path) {
       var parts =
-          type == IndexField.Type.TEXT
+          type == IndexField.Type.TEXT && path.contains(":") && !isStoredField(path)
               ? QuerySyntax.suffixed(path)
               : new QuerySyntax.Suffixed(path, "");
       return IndexField.newBuilder()

@@ -7,6 +7,7 @@ import io.concordkv.client.index.FieldConditions;
 import io.concordkv.proto.v1.FieldCondition;
 import io.concordkv.proto.v1.GeoPoint;
 import io.concordkv.proto.v1.HitOrder;
+import java.io.File;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.math.BigDecimal;
@@ -17,6 +18,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /// Parses the values of the options of queries.
 final class QuerySyntax {
@@ -130,7 +132,14 @@ final class QuerySyntax {
   }
 
   static FieldCondition polygon(String text) {
-    var parts = splitAt(text, text.indexOf(':'));
+    // Both the field and the polygon can have colons.
+    var parts =
+        IntStream.range(0, text.length())
+            .filter(i -> text.charAt(i) == ':')
+            .mapToObj(colon -> splitAt(text, colon))
+            .filter(each -> each.suffix.startsWith("{") || new File(each.suffix).exists())
+            .findFirst()
+            .orElseGet(() -> splitAt(text, text.indexOf(':')));
     if (parts.suffix.isEmpty()) {
       throw bad(text, "FIELD:FILE, or FIELD: and GeoJSON");
     }
