@@ -38,6 +38,10 @@ export function readPairs(text: string): Pair[] {
     };
     const pair = { key: decode("key"), value: decode("value") };
     if (pair.key.length === 0) throw new Error(`Entry ${at + 1} has no key.`);
+    if (String(entry.lease ?? 0) !== "0")
+      throw new Error(
+        `The key ${escapeBytes(pair.key)} had a lease, and would never expire. Use concord import with --leased.`,
+      );
     return pair;
   });
   pairs.sort((a, b) => compareBytes(a.key, b.key));
