@@ -85,6 +85,7 @@ public final class CommandExamples {
       concord standby detach
       concord import shops.csv 'shop/{id}'  # stores each row as a JSON object
       concord import saved.jsonl  # stores the pairs of concord export
+      concord import saved.jsonl --if-absent  # keeps existing keys
       concord export shop/ > saved.jsonl
       concord export shop/ --fields=name,place.lat > shops.csv
       concord shadow start --etcd=http://etcd1:2379,http://etcd2:2379,http://etcd3:2379

@@ -10,14 +10,16 @@ final class CellReadings {
 
   /// A cell with several readings, and the options that choose one.
   record Doubt(Example example, String options) {
-    String hint() {
-      return "warning: %s is ambiguous, add %s".formatted(example.cell, options);
-    }
-
-    CommandFailure failure(String column) {
-      return RowFile.invalid(
-          "line %d: %s in the column %s is ambiguous. Add %s"
-              .formatted(example.line, example.cell, column, options));
+    /// @param mayBeText whether the import can keep the column as text
+    CommandFailure failure(String column, boolean mayBeText) {
+      return RowFile.doubt(
+          example.line,
+          "%s in the column %s is ambiguous. Add %s%s"
+              .formatted(
+                  example.cell,
+                  column,
+                  options,
+                  mayBeText ? ". To keep the cells as they are, add --text=" + column : ""));
     }
   }
 

@@ -17,13 +17,18 @@ final class ColumnDates {
   private final RowOptions options;
   private long doubtful;
   private boolean timeOfDay;
-  private boolean shortYears;
   private boolean yearsFirst = true;
 
   /// Whether all dates with the year at the end have dots.
   private boolean dots = true;
 
+  /// The first cell such as `26/03/25`, whose year could be at either end.
   private CellReadings.@Nullable Example unclearYear;
+
+  /// Whether a cell such as `1/31/26` shows that the years are at the end.
+  private boolean yearsLast;
+
+  private CellReadings.@Nullable Example unclearCentury;
   private CellReadings.@Nullable Example period;
 
   /// A cell such as `10:00:00-11:00`. It may be a period if other times have no offset.
@@ -38,7 +43,7 @@ final class ColumnDates {
 
   /// Returns false if the cell is no date.
   boolean observe(long line, String cell) {
-    var date = DateCells.of(cell);
+    var date = DateCells.of(cell, options.firstYear);
     if (date == null || !readings.add(date.local(true), date.local(false), line, cell)) {
       return false;
     }
@@ -48,11 +53,14 @@ final class ColumnDates {
             .add(date.local(true), date.local(false), line, cell);
     boolean declared = options.dateOrder == DateOrder.YMD && date.beginsWithYear();
     doubtful += date.isDoubtful() && !declared ? 1 : 0;
-    shortYears |= date.hasShortYear();
+    yearsLast |= date.hasShortYear() && !date.hasUnclearYearPosition();
     yearsFirst &= date.beginsWithYear();
     timeOfDay |= date.hasTime();
     dots &= date.hasDots() || date.beginsWithYear();
-    if (unclearYear == null && date.hasUnclearYear()) {
+    if (unclearCentury == null && date.hasUnclearCentury()) {
+      unclearCentury = new CellReadings.Example(line, cell);
+    }
+    if (unclearYear == null && date.hasUnclearYearPosition()) {
       unclearYear = new CellReadings.Example(line, cell);
     }
     if (period == null && !options.utcOffsets && date.mayBePeriod()) {
@@ -79,16 +87,9 @@ final class ColumnDates {
     return timeOfDay;
   }
 
-  /// The doubts about the dates, for the list of columns.
-  String remark(String column) {
-    if (!areDates()) {
-      return yearsFirst ? "; --date-order=ymd gives dates" : "; not certainly dates";
-    }
-    return shortYears
-        ? "; warning: years of two digits are read as 1969 to 2068, --text="
-            + column
-            + " keeps them"
-        : "";
+  /// Explains why the cells stay text, for the list of columns.
+  String remark() {
+    return yearsFirst ? "; --date-order=ymd gives dates" : "; not certainly dates";
   }
 
   /// Chooses the order of day and month. Returns null if that succeeds.
@@ -96,10 +97,13 @@ final class ColumnDates {
     var ambiguous = readings.ambiguous;
     if (period != null) {
       return new CellReadings.Doubt(period, "--utc-offsets if it is not a time range");
+    } else if (unclearCentury != null) {
+      return new CellReadings.Doubt(
+          unclearCentury, "--first-year=1930 or --first-year=2000 for the century");
     } else if (options.dateOrder == DateOrder.DMY || options.dateOrder == DateOrder.MDY) {
       dayFirst = options.dateOrder == DateOrder.DMY;
-    } else if (unclearYear != null) {
-      return new CellReadings.Doubt(unclearYear, OPTIONS + " for the years 1969 to 2068");
+    } else if (unclearYear != null && !yearsLast) {
+      return new CellReadings.Doubt(unclearYear, OPTIONS);
     } else if (ambiguous != null && (dots ? readings.onlySecond > 0 : readings.proof() == 0)) {
       return new CellReadings.Doubt(ambiguous, OPTIONS);
     } else {
@@ -119,7 +123,7 @@ final class ColumnDates {
   ///
   /// @throws RefusedRow if the clocks of `--time-zone` skip or repeat its time
   @Nullable String value(String cell) {
-    var date = DateCells.of(cell);
+    var date = DateCells.of(cell, options.firstYear);
     var local = date == null ? null : date.local(dayFirst);
     var zone = options.zone;
     if (date == null || local == null) {

@@ -48,7 +48,7 @@ final class ColumnNumbers {
 
   private boolean point;
 
-  /// Whether the cells count as fractions, although no cell and no option excludes lists.
+  /// Whether the cells count as fractions, although they could be sorted lists.
   private boolean presumed;
 
   ColumnNumbers(RowOptions options, char separator) {
@@ -98,7 +98,8 @@ final class ColumnNumbers {
             || readings.onlySecond > dotted
             || (separator == ';' && readings.onlyFirst == 0 && readings.cells > dotted);
     boolean mayBeCodes = doubtful || (hasSpaces && !groups.bySpaces());
-    return !codes && (!mayBeCodes || measured) && (dotted == 0 || mayBeGroups);
+    boolean ofLists = options.decimal == null && lists.areLists() && !hasPoints;
+    return !codes && !ofLists && (!mayBeCodes || measured) && (dotted == 0 || mayBeGroups);
   }
 
   /// Chooses the decimal mark by the cells and the separator. Returns null if that succeeds.
@@ -126,7 +127,7 @@ final class ColumnNumbers {
     } else if (dotted == readings.onlySecond) {
       return separator == ';' && groups.byPoints();
     } else if (pairs + dotted == readings.onlySecond) {
-      presumed = !declared && dotted == 0;
+      presumed = !declared && dotted == 0 && lists.mayBeSortedLists();
       return separator != ','
           && (declared ? named || !lists.areLists() : !lists.mayBeLists(separator == ';'));
     }
@@ -145,12 +146,20 @@ final class ColumnNumbers {
     };
   }
 
+  /// Whether [#decide] has found fractions with a decimal comma, which are no lists.
+  boolean showsDecimalComma() {
+    return !point && hasCommas && !presumed;
+  }
+
+  /// The doubt that remains after [#decide] unless another column [#showsDecimalComma].
+  CellReadings.@Nullable Doubt presumption() {
+    return presumed && marked != null
+        ? new CellReadings.Doubt(marked, "--decimal=comma if it is not a list")
+        : null;
+  }
+
   /// Shows a reading that depends on the separator, for the list of columns.
-  String remark(String column) {
-    if (presumed && marked != null) {
-      return "; warning: %s is read as a fraction, --text=%s keeps it as a list"
-          .formatted(marked.cell(), column);
-    }
+  String remark() {
     var example = readings.ambiguous;
     if (example == null
         || options.decimal != null

@@ -22,6 +22,9 @@ final class CommaPairs {
   /// Whether all cells ascend slightly, as the sizes `38,40` do.
   private boolean onlyNeighbours = true;
 
+  /// Whether all cells could be sorted lists of positive IDs, as `3,7` could.
+  private boolean onlyAscending = true;
+
   /// Whether a cell has two long items of one length, as years and ports do.
   private boolean similarItems;
 
@@ -57,6 +60,7 @@ final class CommaPairs {
               && Long.parseLong(second) > 2 * Long.parseLong(first);
       long step = Long.parseLong(second) - Long.parseLong(first);
       onlyNeighbours &= step > 0 && step <= Long.parseLong(first) / 10;
+      onlyAscending &= step > 0 && !first.equals("0") && !second.endsWith("0");
       remember(items, first);
       remember(items, second);
     } else if (INTEGER.matcher(cell).matches()) {
@@ -76,6 +80,11 @@ final class CommaPairs {
   /// Whether a cell is evidently a list.
   boolean areLists() {
     return longerLists || similarItems;
+  }
+
+  /// Whether nothing speaks against sorted lists, although fractions are as likely.
+  boolean mayBeSortedLists() {
+    return onlyAscending && !onlyHalves && !cents;
   }
 
   /// Whether lists are plausible. Many lists have one item, but few measurements are integers.

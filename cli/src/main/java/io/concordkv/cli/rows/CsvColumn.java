@@ -37,6 +37,10 @@ final class CsvColumn {
   private final boolean measurement;
 
   private final boolean declaredNumber;
+
+  /// The cells that `--missing` names. They have no value in a text column either.
+  private final List<String> declaredMissing;
+
   private final ColumnNumbers numbers;
   private final ColumnDates dates;
   private final Set<String> missingWords = new TreeSet<>();
@@ -46,7 +50,6 @@ final class CsvColumn {
   private boolean unquoted;
   private boolean commas;
   private Type type = Type.TEXT;
-  private CellReadings.@Nullable Doubt doubt;
 
   /// The example for [#change]. Removed spaces are one only if nothing else has changed.
   private @Nullable String example;
@@ -64,6 +67,7 @@ final class CsvColumn {
     measurement = includes(measurements, name);
     declaredNumber = includes(options.numbers, name);
     this.exact = includes(exact, name) || (includes(options.text, name) && !declaredNumber);
+    declaredMissing = this.exact ? List.of() : options.missing;
     numbers = new ColumnNumbers(options, separator);
     dates = new ColumnDates(options);
   }
@@ -79,7 +83,7 @@ final class CsvColumn {
   void observe(long line, String raw, boolean quoted) {
     var cell = RowFields.trimmed(raw);
     var lower = cell.toLowerCase(Locale.ROOT);
-    if (MISSING.contains(lower)) {
+    if (MISSING.contains(lower) || declaredMissing.contains(cell)) {
       missingWords.add(cell);
     } else if (!cell.isEmpty()) {
       cells++;
@@ -92,24 +96,35 @@ final class CsvColumn {
     }
   }
 
+  /// Whether most cells are numbers, whatever type the column gets.
+  boolean hasNumbers() {
+    return isMost(numbers.cells());
+  }
+
   /// Chooses the types and readings of all columns, or stops the import.
   static void decide(List<CsvColumn> all) {
     boolean quotesMarkText = all.stream().anyMatch(each -> each.unquoted);
     all.forEach(each -> each.decideAs(each.chooseType(quotesMarkText)));
+    var numeric = all.stream().filter(each -> each.type == Type.NUMBER).toList();
+    if (numeric.stream().noneMatch(each -> each.numbers.showsDecimalComma())) {
+      numeric.forEach(each -> each.stopAt(each.numbers.presumption()));
+    }
   }
 
   private void decideAs(Type likely) {
-    boolean declared = declaredNumber || measurement;
-    doubt =
+    stopAt(
         switch (likely) {
-          case NUMBER -> numbers.decide(declared, declaredNumber);
+          case NUMBER -> numbers.decide(declaredNumber || measurement, declaredNumber);
           case DATE, TIME -> dates.decide();
           case TEXT, BOOLEAN -> null;
-        };
-    if (doubt != null && declared) {
-      throw doubt.failure(name);
+        });
+    type = likely;
+  }
+
+  private void stopAt(CellReadings.@Nullable Doubt doubt) {
+    if (doubt != null) {
+      throw doubt.failure(name, !declaredNumber && !measurement);
     }
-    type = doubt == null ? likely : Type.TEXT;
   }
 
   /// @param quotesMarkText false if the file has all cells in quotes
@@ -136,7 +151,7 @@ final class CsvColumn {
 
   /// Whether a trimmed cell is a word for a missing value, such as `-` among numbers.
   boolean isMissingWord(String cell) {
-    return type != Type.TEXT && missingWords.contains(cell);
+    return declaredMissing.contains(cell) || (type != Type.TEXT && missingWords.contains(cell));
   }
 
   /// Converts a result of [#text]. Returns null for a missing value.
@@ -178,8 +193,8 @@ final class CsvColumn {
   private <T> T require(@Nullable T value, String cell) {
     if (value == null) {
       throw new RefusedRow(
-          "\"%.60s\" does not fit the column %s (%s); --text=%s keeps all its cells as text"
-              .formatted(cell, name, typeName(), name));
+          "\"%.60s\" does not fit the column %s (%s); --missing='%1$.60s' reads it as a missing value, and --text=%2$s keeps all cells as text"
+              .formatted(cell, name, typeName()));
     }
     return value;
   }
@@ -188,26 +203,20 @@ final class CsvColumn {
     return type.name().toLowerCase(Locale.ROOT);
   }
 
-  /// The name and the type, with the doubts about it.
+  /// The name and the type, with the options that change it.
   String describe() {
     return name + " (" + typeName() + remark() + ")";
   }
 
   private String remark() {
-    if (doubt != null) {
-      return "; " + doubt.hint();
-    } else if (type != Type.TEXT) {
-      var reading =
-          type == Type.NUMBER
-              ? numbers.remark(name)
-              : type == Type.BOOLEAN ? "" : dates.remark(name);
-      return reading
+    if (type != Type.TEXT) {
+      return (type == Type.NUMBER ? numbers.remark() : "")
           + (missingWords.isEmpty() ? "" : "; no field for " + String.join(" and ", missingWords));
     } else if (isMost(numbers.cells())) {
       return "; --number=" + name + " gives numbers";
     } else if (isMost(dates.cells())) {
-      return dates.remark(name);
+      return dates.remark();
     }
-    return isMost(amounts) ? "; warning: remove its units to get numbers" : "";
+    return isMost(amounts) ? "; remove its units to get numbers" : "";
   }
 }

@@ -30,7 +30,7 @@ record CsvHeader(char separator, long line, List<String> names) {
   private static final Pattern TITLE = Pattern.compile("\\S +\\S+ +\\S| (19|20)\\d\\d\\b");
 
   /// Words that are frequent in headers, and rare as data.
-  private static final Pattern USUAL_NAME =
+  static final Pattern USUAL_NAME =
       Pattern.compile(
           "(?i)(\\w+[ _])?(id|name)|title|date|e-?mail|city|country|region|product|category|description|status");
 

@@ -7,6 +7,8 @@ import de.siegmar.fastcsv.reader.FieldModifier;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// One record of a CSV file.
@@ -72,14 +74,33 @@ record CsvLine(long number, List<String> cells, BitSet quoted) {
     return new CsvLine(number, Stream.concat(cells.stream(), empty).toList(), quoted);
   }
 
-  /// Whether a cell has a line end and the separators of a row. Its quotes may then be text of
-  /// different rows.
+  /// Whether the quotes around a cell with several lines may be text of different rows, as inch
+  /// marks are.
   boolean mayContainRows(char separator, int columns) {
     return columns > 1
-        && cells.stream()
-            .anyMatch(cell ->
-                (cell.contains("\n") || cell.contains("\r"))
-                    && cell.chars().filter(sign -> sign == separator).count() >= columns - 1);
+        && IntStream.range(0, cells.size()).anyMatch(i -> mayContainRows(i, separator, columns));
+  }
+
+  private boolean mayContainRows(int position, char separator, int columns) {
+    var lines = cells.get(position).split("\r\n?|\n", -1);
+    if (lines.length == 1) {
+      return false;
+    } else if (separator == '\t' || separator == '|' || !fits(columns)) {
+      // Programs often write no quotes with tabs or bars, and cells hardly ever contain them.
+      return cells.get(position).chars().filter(sign -> sign == separator).count() >= columns - 1;
+    }
+    // The first line must complete this row, and the last one must start a similar row.
+    var splitter = Pattern.quote(String.valueOf(separator));
+    var next = lines[lines.length - 1].split(splitter, -1);
+    return lines[0].split(splitter, -1).length >= columns - position
+        && next.length > position
+        && IntStream.range(0, position)
+            .allMatch(i -> !isValue(cells.get(i).strip()) || isValue(next[i].strip()));
+  }
+
+  /// Whether a trimmed cell is a number or a date.
+  static boolean isValue(String cell) {
+    return NumberCells.isNumber(cell) || DateCells.of(cell, null) != null;
   }
 
   /// Whether a cell is a number or a date, which is rare in a header.
@@ -93,7 +114,6 @@ record CsvLine(long number, List<String> cells, BitSet quoted) {
   }
 
   private Stream<String> values() {
-    return names().stream()
-        .filter(each -> NumberCells.isNumber(each) || DateCells.of(each) != null);
+    return names().stream().filter(CsvLine::isValue);
   }
 }

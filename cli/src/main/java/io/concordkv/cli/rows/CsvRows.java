@@ -17,13 +17,11 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// Reads a CSV file twice: for the types of its columns, and then for its rows. So a file with
-/// broken quotes stops before the first write.
+/// Reads the rows of a CSV file. The constructor reads the whole file for the types of its columns,
+/// and stops at each doubt about its quotes, header or cells.
 final class CsvRows {
   /// A name such as `place.lat`, which makes an inner object.
   private static final Pattern PATH = Pattern.compile("[^. ]+(\\.\\p{L}[^. ]*){1,8}");
-
-  private static final int NAMED_JOINED_ROWS = 20;
 
   private final RowFile file;
   private final RowOptions options;
@@ -35,10 +33,8 @@ final class CsvRows {
   /// Whether the file has the apostrophes of [CsvOutput]. In other files they belong to the text.
   private final boolean ofExport;
 
-  private final boolean headerGuessed;
   private final List<CsvColumn> columns = new ArrayList<>();
   private final List<List<String>> paths = new ArrayList<>();
-  private long joinedRows;
 
   /// @param exact columns that are text in any case
   CsvRows(
@@ -56,8 +52,7 @@ final class CsvRows {
             .filter(each -> !each.equals("*"))
             .toList();
     header = CsvHeader.find(file, options, named);
-    headerGuessed = named.isEmpty() && options.headerLine == null;
-    ofPairs = header.names().equals(exact);
+    ofPairs = exact.containsAll(header.names());
     ofExport = header.names().getFirst().equals("key");
     var names = new ArrayList<String>();
     header
@@ -77,31 +72,29 @@ final class CsvRows {
               && names.stream().noneMatch(other -> name.startsWith(other + "."));
       paths.add(nested ? List.of(name.split("\\.", -1)) : List.of(name));
     }
+    var missingHeader = new MissingHeader(header);
     visit(row -> {
       if (isData(row) && options.quotes == null && !(ofExport && header.separator() == ',')) {
         checkQuotes(row);
       }
       if (isData(row) && row.fits(columns.size())) {
+        missingHeader.observe(row);
         for (int i = 0; i < columns.size(); i++) {
           columns.get(i).observe(row.number(), row.cells().get(i), row.quoted().get(i));
         }
       }
     });
+    if (named.isEmpty() && options.headerLine == null && options.columns.isEmpty()) {
+      missingHeader.check(columns);
+    }
     CsvColumn.decide(columns);
   }
 
-  /// Programs that separate cells with tabs or bars often write no quotes, and their cells hardly
-  /// ever contain the separator.
   private void checkQuotes(CsvLine row) {
-    if (!row.mayContainRows(header.separator(), columns.size())) {
-      return;
-    }
-    var doubt =
-        "a cell in quotes has several lines that look like rows. Add --quotes=false if its quotes are text, or else --quotes=true";
-    if (header.separator() == '\t' || header.separator() == '|') {
-      throw RowFile.invalid("line " + row.number() + ": " + doubt);
-    } else if (++joinedRows <= NAMED_JOINED_ROWS) {
-      file.note(row.number(), "warning: " + doubt);
+    if (row.mayContainRows(header.separator(), columns.size())) {
+      throw RowFile.doubt(
+          row.number(),
+          "a cell in quotes has several lines that look like rows. Add --quotes=false if its quotes are text, or else --quotes=true");
     }
   }
 
@@ -131,10 +124,6 @@ final class CsvRows {
                 .formatted(
                     row.number() < header.line() ? "is above" : "repeats",
                     String.join(String.valueOf(header.separator()), row.names())));
-      } else if (headerGuessed && row.hasValues()) {
-        file.note(
-            row.number(),
-            "warning: this header has numbers or dates. If it is data, add --columns");
       }
     });
   }
@@ -189,7 +178,7 @@ final class CsvRows {
       var column = columns.get(i);
       var cell = unescaped(column.text(row.cells().get(i), row.quoted().get(i)));
       source.put(column.name(), cell);
-      var field = column.value(cell);
+      var field = value(column, cell, row);
       fields.add(field);
       if (field != null) {
         set(value, paths.get(i), field);
@@ -199,6 +188,15 @@ final class CsvRows {
       columns.get(i).noteStored(row.cells().get(i), fields.get(i));
     }
     return new FileRow(value, source);
+  }
+
+  private @Nullable JsonNode value(CsvColumn column, String cell, CsvLine row) {
+    try {
+      return column.value(cell);
+    } catch (RefusedRow e) {
+      file.markUntyped(row);
+      throw e;
+    }
   }
 
   private static void set(ObjectNode object, List<String> path, JsonNode field) {

@@ -53,7 +53,11 @@ final class DateCells {
   private final String second;
   private final String third;
 
-  private DateCells(Matcher parts) {
+  /// The earliest year that two digits can mean, or null if the user has not chosen one.
+  private final @Nullable Integer firstYear;
+
+  private DateCells(Matcher parts, @Nullable Integer firstYear) {
+    this.firstYear = firstYear;
     this.parts = parts;
     first = parts.group("a");
     second = parts.group("b");
@@ -61,7 +65,7 @@ final class DateCells {
   }
 
   /// Returns null if the cell has another form.
-  static @Nullable DateCells of(String cell) {
+  static @Nullable DateCells of(String cell, @Nullable Integer firstYear) {
     var parts = FORM.matcher(cell);
     if (!parts.matches()) {
       var asian = EAST_ASIAN.matcher(cell);
@@ -69,7 +73,7 @@ final class DateCells {
         return null;
       }
     }
-    var date = new DateCells(parts);
+    var date = new DateCells(parts, firstYear);
     return date.isWellFormed() ? date : null;
   }
 
@@ -144,9 +148,19 @@ final class DateCells {
         && -offset.getTotalSeconds() > local.toLocalTime().toSecondOfDay();
   }
 
-  /// Whether a year of two digits leaves its place or its century open.
-  boolean hasUnclearYear() {
-    return hasShortYear() && (!hasName() || year() >= FIRST_DISPUTED_YEAR);
+  /// Whether POSIX and Excel put a year of two digits into different centuries.
+  boolean hasUnclearCentury() {
+    return hasShortYear() && firstYear == null && year() >= FIRST_DISPUTED_YEAR;
+  }
+
+  /// Whether a cell with a year of two digits could also start with its year, or be a version.
+  boolean hasUnclearYearPosition() {
+    if (!hasShortYear() || hasName()) {
+      return false;
+    } else if (hasDots()) {
+      return !hasTime();
+    }
+    return first.length() == 2 && Integer.parseInt(second) <= 12 && Integer.parseInt(third) <= 31;
   }
 
   boolean hasShortYear() {
@@ -194,9 +208,8 @@ final class DateCells {
   private int year() {
     var digits = beginsWithYear() ? first : third;
     int year = Integer.parseInt(digits);
-    return digits.length() == 4
-        ? year
-        : FIRST_SHORT_YEAR + Math.floorMod(year - FIRST_SHORT_YEAR, 100);
+    int earliest = Objects.requireNonNullElse(firstYear, FIRST_SHORT_YEAR);
+    return digits.length() == 4 ? year : earliest + Math.floorMod(year - earliest, 100);
   }
 
   private boolean hasName() {

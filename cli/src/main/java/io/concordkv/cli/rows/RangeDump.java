@@ -73,7 +73,7 @@ final class RangeDump {
     if (!FIELDS.containsAll(others.propertyNames()) || others.hasNonNull(KVS)) {
       receiver.accept(line, others);
     } else if (others.path("more").booleanValue(false)) {
-      file.warn("the export is incomplete, since it has \"more\":true. Repeat it without --limit");
+      file.markPartial();
     }
   }
 }

@@ -62,6 +62,26 @@ public final class RowFields {
         : require(row, path);
   }
 
+  /// Stops the import if a field for a key or a label is an object or an array.
+  public static void requireScalar(long line, String path, @Nullable JsonNode field) {
+    if (field == null || !field.isContainer()) {
+      return;
+    }
+    var inner = new StringBuilder(path);
+    for (var each = field; each.isObject() && !each.isEmpty(); each = each.iterator().next()) {
+      inner.append('.').append(each.propertyNames().iterator().next());
+    }
+    throw RowFile.doubt(
+        line,
+        "the field %s is %.100s instead of a single value. Name %s"
+            .formatted(
+                path,
+                field,
+                inner.length() == path.length()
+                    ? "another field"
+                    : "a field inside it, such as " + inner));
+  }
+
   /// A string without its quotes, and other values as JSON.
   public static String text(JsonNode value) {
     return value.isString() ? value.stringValue() : value.toString();

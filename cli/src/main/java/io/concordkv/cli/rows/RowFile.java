@@ -8,22 +8,26 @@ import io.concordkv.cli.print.ShownText;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
-import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.Charset;
 import java.nio.charset.CodingErrorAction;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.StringJoiner;
 import java.util.function.BiConsumer;
-import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
-import tools.jackson.databind.JsonNode;
+import org.jspecify.annotations.Nullable;
 
 /// A file with rows, and the report about them: progress and refused rows go to standard error.
+///
+/// An import has three steps, so that each doubt stops it before the first write:
+///
+/// 1. [#analyze] finds the format, the header and the types of the columns.
+/// 2. [#check] shows the rows to the checks of the command, as often as they need.
+/// 3. [#read] passes them on for writing, and reports skipped and refused lines.
 public final class RowFile implements AutoCloseable {
   private static final int MAX_LINE_CHARACTERS = 16 << 20;
   private static final int START_CHARACTERS = 4096;
@@ -43,23 +47,39 @@ public final class RowFile implements AutoCloseable {
   private final boolean copied;
   private final StringJoiner firstEmptyLines = new StringJoiner(", ");
   private Charset charset;
+  private JsonRows.Layout layout = JsonRows.Layout.ROWS;
+
+  /// Whether the file is JSON that cannot be read line by line.
+  private boolean document;
+
+  /// The reader of a CSV file, or null for JSON.
+  private @Nullable CsvRows table;
+
+  private long lines;
+
+  /// Whether a [#check] is running, which reports nothing.
+  private boolean checking;
+
   private long refused;
   private long rows;
   private long emptyLines;
   private boolean inDump;
 
-  /// Ends a preview early.
-  private static final class EndOfPreview extends RuntimeException {
-    private static final long serialVersionUID = 1;
-  }
+  /// Whether a range response had `"more":true`.
+  private boolean partial;
 
-  /// A second reader of the same file, which reports nothing.
-  private RowFile(RowFile original) {
-    options = original.options;
-    err = new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
-    charset = options.encoding;
-    path = original.path;
-    copied = false;
+  /// The number of the row that all passes leave out, or 0.
+  private long totalsRow;
+
+  /// The latest row whose cells lack the types of their columns.
+  private @Nullable UntypedRow untyped;
+
+  /// A row of a CSV file that is refused because of the type of a cell.
+  public record UntypedRow(long line, long number, List<String> cells) {}
+
+  /// Ends a check early.
+  private static final class EndOfCheck extends RuntimeException {
+    private static final long serialVersionUID = 1;
   }
 
   /// @param name `-`: standard input. It and other pipes are copied to a temporary file
@@ -89,94 +109,63 @@ public final class RowFile implements AutoCloseable {
     }
   }
 
-  /// Passes each row with the number of its first line to `receiver`, which may throw [RefusedRow].
+  /// Finds the format of the file, and prints the columns of a CSV file. Call it first, and once.
   ///
   /// @param needed the columns that a CSV file must have
   /// @param exact the columns that are text in any case
-  public void read(List<String> needed, List<String> exact, BiConsumer<Long, JsonNode> receiver)
+  /// @param measurements the columns that must have numbers or times
+  public void analyze(List<String> needed, List<String> exact, List<String> measurements)
       throws IOException {
-    readRows(needed, exact, (line, row) -> receiver.accept(line, row.value()));
+    charset = FileEncodings.detect(path, options.encoding);
+    var start = start();
+    layout = detectsFormat() ? JsonRows.layout(this, start) : JsonRows.Layout.ROWS;
+    document =
+        layout != JsonRows.Layout.ROWS
+            || (options.format != RowOptions.Format.CSV && DOCUMENT.matcher(start).lookingAt());
+    lines = checkText(document ? Long.MAX_VALUE : MAX_LINE_CHARACTERS);
+    boolean other = !document && !start.isEmpty() && !OBJECTS.matcher(start).lookingAt();
+    if (detectsFormat() && other) {
+      ForeignFormats.refuse(start);
+    }
+    if (options.format == RowOptions.Format.CSV || (detectsFormat() && other)) {
+      table = new CsvRows(this, options, needed, exact, measurements);
+      err.println("Columns: " + ShownText.of(table.describe()));
+    } else if (!options.missing.isEmpty() && !start.isEmpty()) {
+      throw invalid("--missing applies only to CSV, but the file is JSON");
+    }
   }
 
-  /// As [#read], with both forms of each row.
-  public void readRows(List<String> needed, List<String> exact, BiConsumer<Long, FileRow> receiver)
-      throws IOException {
-    scan(needed, exact, List.of(), receiver);
+  /// Shows each row with the number of its first line to `receiver`, and reports nothing. A
+  /// [RefusedRow] skips the row.
+  public void check(BiConsumer<Long, FileRow> receiver) throws IOException {
+    checking = true;
+    try {
+      scan(receiver);
+    } finally {
+      checking = false;
+    }
   }
 
-  /// Shows rows to `receiver` until it returns false, without reporting or counting them. Its
-  /// second argument is [#inDump].
-  public void preview(
-      List<String> needed, List<String> exact, BiPredicate<FileRow, Boolean> receiver)
-      throws IOException {
-    try (var quiet = new RowFile(this)) {
-      quiet.readRows(
-          needed,
-          exact,
-          (_, row) -> {
-            if (!receiver.test(row, quiet.inDump)) {
-              throw new EndOfPreview();
-            }
-          });
-    } catch (EndOfPreview _) {
+  /// As [#check], until `receiver` returns false.
+  public void checkWhile(Predicate<FileRow> receiver) throws IOException {
+    try {
+      check((_, row) -> {
+        if (!receiver.test(row)) {
+          throw new EndOfCheck();
+        }
+      });
+    } catch (EndOfCheck _) {
       // The receiver has seen enough.
     }
   }
 
-  /// As [#read], for a receiver that needs numbers or times in the needed columns. If one of them
-  /// has two readings, the import stops.
-  public void readMeasurements(
-      List<String> needed, List<String> exact, BiConsumer<Long, JsonNode> receiver)
-      throws IOException {
-    scan(needed, exact, needed, (line, row) -> receiver.accept(line, row.value()));
-  }
-
-  private void scan(
-      List<String> needed,
-      List<String> exact,
-      List<String> measurements,
-      BiConsumer<Long, FileRow> receiver)
-      throws IOException {
-    charset = FileEncodings.detect(path, options.encoding);
-    var start = start();
-    var layout = detectsFormat() ? JsonRows.layout(this, start) : JsonRows.Layout.ROWS;
-    boolean document =
-        layout != JsonRows.Layout.ROWS
-            || (options.format != RowOptions.Format.CSV && DOCUMENT.matcher(start).lookingAt());
-    long lines = checkText(document ? Long.MAX_VALUE : MAX_LINE_CHARACTERS);
-    var progress = new ProgressBar(err, "lines");
-    BiConsumer<Long, Supplier<FileRow>> reporting =
-        (line, row) -> {
-          rows++;
-          progress.show(Math.min(line, lines), lines);
-          try {
-            receiver.accept(line, row.get());
-          } catch (RefusedRow e) {
-            // A document may have all its rows in one line.
-            refuse(line, e.getMessage() + (document ? " (row " + rows + ")" : ""));
-          }
-        };
-
-    List<String> changes = List.of();
-    try {
-      if (options.format == RowOptions.Format.CSV
-          || (options.format == null
-              && !document
-              && !start.isEmpty()
-              && !OBJECTS.matcher(start).lookingAt())) {
-        var rows = new CsvRows(this, options, needed, exact, measurements);
-        err.println("Columns: " + ShownText.of(rows.describe()));
-        rows.read(reporting);
-        changes = rows.changes();
-      } else if (document) {
-        JsonRows.readDocument(this, layout, reporting);
-      } else {
-        JsonRows.readLines(this, reporting);
-      }
-    } finally {
-      progress.end();
+  /// Passes each row with the number of its first line to `receiver`, which may throw [RefusedRow].
+  /// Call it once.
+  public void read(BiConsumer<Long, FileRow> receiver) throws IOException {
+    scan(receiver);
+    if (table != null) {
+      table.changes().forEach(each -> err.println(ShownText.of(each)));
     }
-    changes.forEach(each -> err.println(ShownText.of(each)));
     if (emptyLines > 0) {
       err.println(
           "Skipped as empty: line "
@@ -184,6 +173,37 @@ public final class RowFile implements AutoCloseable {
               + (emptyLines > NAMED_EMPTY_LINES
                   ? " and " + (emptyLines - NAMED_EMPTY_LINES) + " more"
                   : ""));
+    }
+  }
+
+  private void scan(BiConsumer<Long, FileRow> receiver) throws IOException {
+    rows = 0;
+    inDump = false;
+    var progress = new ProgressBar(err, checking ? "lines checked" : "lines");
+    BiConsumer<Long, Supplier<FileRow>> reporting =
+        (line, row) -> {
+          if (++rows == totalsRow) {
+            note(line, "skipped, since it is the totals row");
+            return;
+          }
+          try {
+            receiver.accept(line, row.get());
+          } catch (RefusedRow e) {
+            // A document may have all its rows in one line.
+            refuse(line, e.getMessage() + (document ? " (row " + rows + ")" : ""));
+          }
+          progress.show(Math.min(line, lines), lines);
+        };
+    try {
+      if (table != null) {
+        table.read(reporting);
+      } else if (document) {
+        JsonRows.readDocument(this, layout, reporting);
+      } else {
+        JsonRows.readLines(this, reporting);
+      }
+    } finally {
+      progress.end();
     }
   }
 
@@ -227,6 +247,20 @@ public final class RowFile implements AutoCloseable {
     return Math.max(1, length > 1 ? line : line - 1);
   }
 
+  /// Leaves out the row with this number from now on.
+  public void skipTotalsRow(long number) {
+    totalsRow = number;
+  }
+
+  /// The last such row of a [#check], or null.
+  public @Nullable UntypedRow lastUntypedRow() {
+    return untyped;
+  }
+
+  void markUntyped(CsvLine row) {
+    untyped = new UntypedRow(row.number(), rows, row.names());
+  }
+
   boolean detectsFormat() {
     return options.format == null;
   }
@@ -240,9 +274,13 @@ public final class RowFile implements AutoCloseable {
     inDump = reading;
   }
 
-  /// Reports a doubt about the whole file.
-  void warn(String text) {
-    err.println("warning: " + text);
+  /// Whether a [#check] has found a range response that `--limit` has cut.
+  public boolean isPartial() {
+    return partial;
+  }
+
+  void markPartial() {
+    partial = true;
   }
 
   boolean hasQuotes() {
@@ -272,17 +310,19 @@ public final class RowFile implements AutoCloseable {
 
   /// Reports a row that is left out.
   public void refuse(long line, String reason) {
-    refused++;
+    refused += checking ? 0 : 1;
     note(line, reason);
   }
 
   /// Reports a fact about a line that is no error.
   public void note(long line, String text) {
-    err.println("line " + line + ": " + ShownText.of(text));
+    if (!checking) {
+      err.println("line " + line + ": " + ShownText.of(text));
+    }
   }
 
   void skipEmpty(long line) {
-    if (++emptyLines <= NAMED_EMPTY_LINES) {
+    if (!checking && ++emptyLines <= NAMED_EMPTY_LINES) {
       firstEmptyLines.add(Long.toString(line));
     }
   }
@@ -294,7 +334,12 @@ public final class RowFile implements AutoCloseable {
     }
   }
 
-  static CommandFailure invalid(String message) {
+  /// The error for a line with several readings. `text` names the option that decides.
+  public static CommandFailure doubt(long line, String text) {
+    return invalid("line " + line + ": " + text);
+  }
+
+  public static CommandFailure invalid(String message) {
     return new CommandFailure(ExitCode.INVALID_INPUT, ShownText.of(message));
   }
 

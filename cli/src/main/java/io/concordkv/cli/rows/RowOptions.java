@@ -95,6 +95,13 @@ public final class RowOptions {
   List<String> numbers = List.of();
 
   @Option(
+      names = "--missing",
+      split = ",",
+      paramLabel = "TEXT",
+      description = "further cells that mean a missing value, such as ? or -999")
+  List<String> missing = List.of();
+
+  @Option(
       names = "--decimal",
       paramLabel = "point|comma",
       description = "the decimal mark; default: detected")
@@ -105,6 +112,13 @@ public final class RowOptions {
       paramLabel = "dmy|mdy|ymd",
       description = "field order in dates such as 01/02/2026; default: detected")
   @Nullable DateOrder dateOrder;
+
+  @Option(
+      names = "--first-year",
+      paramLabel = "YEAR",
+      description =
+          "the earliest year that two digits can mean, such as 1930; default: 69 to 99 and 00 to 29 mean 1969 to 2029")
+  @Nullable Integer firstYear;
 
   @Option(
       names = "--time-zone",
@@ -120,8 +134,8 @@ public final class RowOptions {
 
   /// Reads a date or a time. Returns null if it is none, or if it has two readings.
   public @Nullable Instant time(String cell) {
-    var date = DateCells.of(cell);
-    if (date == null) {
+    var date = DateCells.of(cell, firstYear);
+    if (date == null || date.hasUnclearCentury()) {
       return null;
     }
     var first = date.local(dateOrder != DateOrder.MDY);

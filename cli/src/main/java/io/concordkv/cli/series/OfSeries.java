@@ -99,14 +99,4 @@ abstract class OfSeries extends ClientCommand {
     return LONG_NUMBER.matcher(number).matches()
         && new BigDecimal(number).compareTo(new BigDecimal(Double.parseDouble(number))) != 0;
   }
-
-  void warnIfRounded(long values, String example) {
-    if (values > 0) {
-      session()
-          .err()
-          .printf(
-              "warning: rounded values: %d, such as %s. A series keeps integers exactly up to 2^53%n",
-              values, example);
-    }
-  }
 }

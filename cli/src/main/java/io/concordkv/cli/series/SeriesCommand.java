@@ -137,11 +137,17 @@ public final class SeriesCommand {
       } else if (isOutOfRange(value)) {
         throw badArguments(value + " is out of the range of a double");
       }
-      warnIfRounded(isRounded(value) ? 1 : 0, value);
+      if (isRounded(value)) {
+        session()
+            .err()
+            .printf("warning: %s is rounded. A series keeps integers exactly up to 2^53%n", value);
+      }
       long millis = SeriesTimes.time("--time", time, ZoneOffset.UTC);
-      var truncated = new TruncatedTimes();
-      truncated.observe(time, millis);
-      truncated.warning().ifPresent(session().err()::println);
+      if (SeriesTimes.isTruncated(time, millis)) {
+        session()
+            .err()
+            .printf("warning: %s is truncated. A series keeps one point per millisecond%n", time);
+      }
       var point =
           SelectorText.series(words.get(1))
               .message()

@@ -2,6 +2,7 @@ package io.concordkv.cli.series;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.cli.rows.RefusedRow;
+import io.concordkv.cli.rows.RepeatedItems;
 import io.concordkv.cli.rows.RowFields;
 import io.concordkv.cli.rows.RowFile;
 import io.concordkv.cli.rows.RowOptions;
@@ -10,6 +11,8 @@ import io.concordkv.proto.v1.SeriesPoints;
 import io.concordkv.server.points.SelectorText;
 import io.concordkv.server.points.SeriesName;
 import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,6 +36,13 @@ final class SeriesImportCommand extends OfSeries {
   private static final int BATCH_BYTES = 512 << 10;
   private static final int POINT_BYTES = 18;
   private static final int SERIES_BYTES = 64;
+  private static final int SEEN_POINT_BYTES = 112;
+  private static final int MAX_SHARED_NAMES = 100_000;
+
+  /// The place of a point, which holds one value.
+  private record Slot(SeriesName series, long millis) {}
+
+  private record Point(Slot slot, double value) {}
 
   @Option(
       names = "--time",
@@ -60,6 +70,17 @@ final class SeriesImportCommand extends OfSeries {
       description = "each becomes a label")
   private List<String> labels = List.of();
 
+  @Option(
+      names = "--last-wins",
+      description =
+          "of several points with the same series and time, store the last one; default: stop")
+  private boolean lastWins;
+
+  @Option(
+      names = "--round",
+      description = "truncate times to milliseconds, and round integers above 2^53; default: stop")
+  private boolean round;
+
   @Mixin private final RowOptions rows = new RowOptions();
 
   @Override
@@ -74,47 +95,64 @@ final class SeriesImportCommand extends OfSeries {
             .toList();
     var batch = new Batch();
     try (var file = new RowFile(name, rows, session())) {
+      file.analyze(needed, labels, needed);
+      var repeated = check(file);
       try {
-        file.readMeasurements(needed, labels, (_, row) -> add(row, batch));
+        file.read((line, row) -> {
+          for (var point : points(line, row.value())) {
+            if (repeated.nextIsSuperseded()) {
+              batch.superseded++;
+            } else {
+              batch.add(point);
+            }
+          }
+        });
         batch.flush();
       } finally {
-        report(batch);
+        out().line("Points imported: " + (batch.sent - batch.expired)).flush();
       }
-      warnIfRounded(batch.rounded, batch.lastRounded);
+      if (batch.superseded > 0) {
+        session().err().println("Points skipped in favor of later ones: " + batch.superseded);
+      }
       failIfExpired(batch.expired);
       file.failIfRefused();
     }
   }
 
-  private void report(Batch batch) {
-    long replaced = batch.times.replaced(batch.expired);
-    out().line("Points imported: " + (batch.sent - batch.expired - replaced)).flush();
-    var err = session().err();
-    batch.truncated.warning().ifPresent(err::println);
-    if (replaced > 0) {
-      err.println(
-          "warning: "
-              + replaced
-              + " further points were replaced by others in the same series and millisecond."
-              + (batch.truncated.warning().isEmpty() ? " Does --labels lack a column?" : ""));
-    }
-    if (!batch.times.isComplete()) {
-      err.println(
-          "warning: only the first "
-              + batch.times.points()
-              + " points were checked for repeated times, so fewer may be stored");
-    }
+  /// Reads the whole file, and stops the import at the first doubt.
+  private RepeatedItems<Slot> check(RowFile file) throws IOException {
+    // The points of a series share its name, up to the limit.
+    var names = new HashMap<SeriesName, SeriesName>();
+    var repeated =
+        new RepeatedItems<Slot>(
+            RepeatedItems.MAX_BYTES,
+            slot -> SEEN_POINT_BYTES + (names.containsKey(slot.series) ? 0 : 16 * SERIES_BYTES),
+            lastWins,
+            slot ->
+                "series and time (%s). Add the column that tells them apart to --labels, or add --last-wins"
+                    .formatted(Instant.ofEpochMilli(slot.millis)));
+    repeated.find(() ->
+        file.check((line, row) -> {
+          for (var point : points(line, row.value())) {
+            var series = point.slot.series;
+            if (names.size() < MAX_SHARED_NAMES) {
+              names.putIfAbsent(series, series);
+            }
+            repeated.add(line, new Slot(names.getOrDefault(series, series), point.slot.millis));
+          }
+        }));
+    return repeated;
   }
 
-  private void add(JsonNode row, Batch batch) {
+  private List<Point> points(long line, JsonNode row) {
     var text = RowFields.requirePlain(row, time);
     var millis = SeriesTimes.absolute(text, rows, timeFormat);
     if (millis == null) {
       throw new RefusedRow(
-          "\"%.60s\" is not a time, or needs --date-order, --utc-offsets or --time-format=seconds|milliseconds|digits. Convert Unix microseconds or nanoseconds to milliseconds first"
+          "\"%.60s\" is not a time, or needs --date-order, --first-year, --utc-offsets or --time-format=seconds|milliseconds|digits. Convert Unix microseconds or nanoseconds to milliseconds first"
               .formatted(text));
     }
-    var points = new LinkedHashMap<SeriesName, String>();
+    var points = new ArrayList<Point>();
     for (var column : values.isEmpty() ? List.of("value") : values) {
       var value = RowFields.find(row, column);
       if (value != null && !isNumber(RowFields.text(value))) {
@@ -123,19 +161,29 @@ final class SeriesImportCommand extends OfSeries {
         throw new RefusedRow(
             "%.60s in %s is out of the range of a double".formatted(value, column));
       } else if (value != null) {
-        points.put(name(row, column), RowFields.text(value));
+        var number = RowFields.text(value);
+        if (!round && isRounded(number)) {
+          throw RowFile.doubt(
+              line,
+              "a series keeps integers exactly only up to 2^53. Add --round to round %.60s in %s"
+                  .formatted(number, column));
+        }
+        points.add(
+            new Point(new Slot(name(line, row, column), millis), Double.parseDouble(number)));
       }
     }
-    if (!points.isEmpty()) {
-      batch.truncated.observe(text, millis);
+    if (!round && !points.isEmpty() && SeriesTimes.isTruncated(text, millis)) {
+      throw RowFile.doubt(
+          line, "a series keeps only milliseconds. Add --round to truncate %.60s".formatted(text));
     }
-    points.forEach((series, value) -> batch.add(series, millis, value));
+    return points;
   }
 
-  private SeriesName name(JsonNode row, String column) {
+  private SeriesName name(long line, JsonNode row, String column) {
     var found = new HashMap<String, String>();
     for (var label : labels) {
       var value = RowFields.find(row, label);
+      RowFields.requireScalar(line, label, value);
       found.put(label, value == null ? "" : RowFields.text(value).strip());
     }
     try {
@@ -149,26 +197,21 @@ final class SeriesImportCommand extends OfSeries {
 
   private final class Batch {
     private final Map<SeriesName, SeriesPoints.Builder> all = new LinkedHashMap<>();
-    private final ImportedTimes times = new ImportedTimes(Runtime.getRuntime().maxMemory() / 2);
-    private final TruncatedTimes truncated = new TruncatedTimes();
     private long bytes;
     private long sent;
     private long expired;
-    private long rounded;
-    private String lastRounded = "";
+    private long superseded;
 
-    void add(SeriesName series, long millis, String number) {
-      double value = Double.parseDouble(number);
-      if (isRounded(number)) {
-        rounded++;
-        lastRounded = number;
-      }
+    void add(Point point) {
+      var series = point.slot.series;
       bytes +=
           POINT_BYTES
               + (all.containsKey(series)
                   ? 0
                   : SERIES_BYTES + series.message().build().getSerializedSize());
-      all.computeIfAbsent(series, SeriesName::message).addTimes(millis).addValues(value);
+      all.computeIfAbsent(series, SeriesName::message)
+          .addTimes(point.slot.millis)
+          .addValues(point.value);
       if (bytes >= BATCH_BYTES) {
         flush();
       }
@@ -178,7 +221,6 @@ final class SeriesImportCommand extends OfSeries {
       var points = all.values().stream().map(SeriesPoints.Builder::build).toList();
       expired += RepeatedWrites.run(() -> series().append(points)).getExpired();
       sent += points.stream().mapToLong(SeriesPoints::getTimesCount).sum();
-      all.forEach((series, each) -> times.add(series, each.getTimesList()));
       all.clear();
       bytes = 0;
     }

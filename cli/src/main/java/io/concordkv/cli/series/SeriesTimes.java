@@ -35,7 +35,19 @@ final class SeriesTimes {
       Pattern.compile(
           "(0\\d+|(2[5-9]|[3-9]\\d)\\d{8}|\\d{11}|([12]\\d\\d|30\\d|31[0-4])\\d{9})(\\.\\d+)?");
 
+  private static final Pattern FINE_SECONDS = Pattern.compile(":\\d\\d[.,]\\d{3}0*[1-9]");
+  private static final Pattern FRACTION = Pattern.compile("\\s*@?(-?\\d+\\.0*[1-9]\\d*)\\s*");
+
   private SeriesTimes() {}
+
+  /// Whether a time has lost digits in `millis`, which this class has read from `text`.
+  static boolean isTruncated(String text, long millis) {
+    // A number with a fraction is exact only if it counts seconds.
+    var number = FRACTION.matcher(text);
+    return number.matches()
+        ? new BigDecimal(number.group(1)).compareTo(BigDecimal.valueOf(millis, 3)) != 0
+        : FINE_SECONDS.matcher(text).find();
+  }
 
   /// Reads one of the [Periods], as milliseconds.
   static long duration(String option, String text) {

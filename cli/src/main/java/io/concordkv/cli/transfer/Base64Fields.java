@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.util.Base64;
 import java.util.EnumMap;
-import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +22,8 @@ import tools.jackson.databind.node.ObjectNode;
 /// The fields of a row name its [ExportOrigin], but users also decode exports themselves, and
 /// ordinary words such as `true` are valid base64. So a first pass counts the encoded cells of each
 /// origin. An export is decoded if they confirm it, and stops the import if they have two readings.
-/// Other rows stay unchanged, with a warning if they look encoded.
+/// Rows of an unknown origin stay unchanged unless their keys look encoded: applications store
+/// base64 values, and `concord export` writes them as they are.
 final class Base64Fields {
   /// The fields in base64.
   enum Choice {
@@ -72,35 +72,25 @@ final class Base64Fields {
   private final Map<ExportOrigin, Choice> choices = new EnumMap<>(ExportOrigin.class);
 
   /// Reads the file once, unless `given` decides.
-  ///
-  /// @param needed the columns of [RowFile#readRows], like `exact`
-  Base64Fields(
-      RowFile file,
-      List<String> needed,
-      List<String> exact,
-      @Nullable Choice given,
-      PrintStream err)
-      throws IOException {
+  Base64Fields(RowFile file, @Nullable Choice given, PrintStream err) throws IOException {
     if (given != null) {
       Stream.of(ExportOrigin.values()).forEach(origin -> choices.put(origin, given));
       return;
     }
     var surveys = new EnumMap<ExportOrigin, Survey>(ExportOrigin.class);
-    file.preview(
-        needed,
-        exact,
-        (row, inDump) -> {
-          var source = row.source();
-          if (RowFields.find(source, PairRow.KEY) == null) {
-            return !surveys.isEmpty() || inDump || PairRow.hasKey(source);
-          }
-          var survey =
-              surveys.computeIfAbsent(
-                  ExportOrigin.of(source, inDump), _ -> new Survey(new Cells(), new Cells()));
-          survey.keys.add(RowFields.find(source, PairRow.KEY));
-          survey.values.add(RowFields.find(source, PairRow.VALUE));
-          return true;
-        });
+    file.checkWhile(row -> {
+      boolean inDump = file.inDump();
+      var source = row.source();
+      if (RowFields.find(source, PairRow.KEY) == null) {
+        return !surveys.isEmpty() || inDump || PairRow.hasKey(source);
+      }
+      var survey =
+          surveys.computeIfAbsent(
+              ExportOrigin.of(source, inDump), _ -> new Survey(new Cells(), new Cells()));
+      survey.keys.add(RowFields.find(source, PairRow.KEY));
+      survey.values.add(RowFields.find(source, PairRow.VALUE));
+      return true;
+    });
     surveys.forEach((origin, survey) -> choices.put(origin, choose(origin, survey, err)));
   }
 
@@ -110,13 +100,17 @@ final class Base64Fields {
     boolean encodesKeys = origin != ExportOrigin.CONSUL;
     boolean possible = values.mayBeEncoded() && (!encodesKeys || keys.mayBeEncoded());
     if (origin == ExportOrigin.UNKNOWN || !possible) {
-      boolean both = keys.mayBeEncoded() && values.mayBeEncoded() && values.total > 0;
-      if (both || keys.looksEncoded() || values.looksEncoded()) {
-        err.printf(
-            "warning: the %s look like base64, as in an export of %s, but are stored unchanged. %s%n",
-            both ? "keys and values" : keys.looksEncoded() ? "keys" : "values",
-            origin.program,
-            advice(both || keys.looksEncoded()));
+      boolean doubtful =
+          origin == ExportOrigin.UNKNOWN
+              ? 2 * keys.evident > keys.total && values.mayBeEncoded()
+              : values.looksEncoded() || (encodesKeys && keys.looksEncoded());
+      if (doubtful) {
+        throw RowFile.invalid(
+            "the %s look like base64, as in an export of %s. %s"
+                .formatted(
+                    keys.looksEncoded() ? "keys" : "values",
+                    origin.program,
+                    advice(keys.looksEncoded())));
       }
       return Choice.NONE;
     }

@@ -11,11 +11,12 @@ import io.concordkv.cli.print.ShownText;
 import io.concordkv.cli.rows.RowFields;
 import io.concordkv.cli.rows.RowOptions;
 import io.concordkv.cli.text.ByteText;
+import io.concordkv.client.kv.KeyScan;
 import io.concordkv.client.kv.PrefixRange;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -26,6 +27,9 @@ import picocli.CommandLine.Parameters;
     name = "export",
     description = "Print all keys, or those with a prefix, as JSON Lines or CSV: [PREFIX]")
 public final class ExportCommand extends ClientCommand {
+  /// The number of keys whose leases are looked up together.
+  private static final int LOOKUP_KEYS = 32;
+
   @Parameters(arity = "0..1", paramLabel = "PREFIX")
   private String prefix = "";
 
@@ -60,12 +64,15 @@ public final class ExportCommand extends ClientCommand {
         wantsCsv() || chosen == RowOptions.Format.CSV || !fields.isEmpty()
             ? new CsvOutput(out())
             : null;
+    var leases = new ExportedLeases(client().lease());
+    requireFields(pairs);
+    boolean leaseColumns =
+        csv != null && fields.isEmpty() && pairs.stream().anyMatch(pair -> pair.getLease() != 0);
     if (csv != null) {
-      csv.row(
-          Stream.concat(
-                  Stream.of(PairRow.KEY),
-                  fields.isEmpty() ? Stream.of(PairRow.VALUE) : fields.stream())
-              .toList());
+      var header = new ArrayList<>(List.of(PairRow.KEY));
+      header.addAll(fields.isEmpty() ? List.of(PairRow.VALUE) : fields);
+      header.addAll(leaseColumns ? List.of(PairRow.TTL, PairRow.LEASE) : List.of());
+      csv.row(header);
     }
     var progress = new ProgressBar(session().err(), "keys");
     long all =
@@ -79,19 +86,27 @@ public final class ExportCommand extends ClientCommand {
                     .build())
             .getCount();
     long done = 0;
-    long leased = 0;
-    var firstLeased = ByteString.EMPTY;
-    for (var pair : pairs) {
-      if (pair.getLease() != 0 && leased++ == 0) {
-        firstLeased = pair.getKey();
+    long ended = 0;
+    var windows = pairs.stream().gather(Gatherers.windowFixed(LOOKUP_KEYS)).iterator();
+    while (windows.hasNext()) {
+      var window = windows.next();
+      if (fields.isEmpty()) {
+        leases.load(window);
       }
-      if (csv == null) {
-        out().foreignLine(PairRow.exported(pair.getKey(), pair.getValue(), pair.getLease() != 0));
-      } else {
-        csv.row(cells(pair.getKey(), pair.getValue()));
+      for (var pair : window) {
+        if (leases.hasEnded(pair)) {
+          ended++;
+        } else if (csv == null) {
+          out().foreignLine(PairRow.exported(pair.getKey(), pair.getValue(), leases.of(pair)));
+        } else {
+          var cells = cells(pair.getKey(), pair.getValue());
+          cells.addAll(leaseColumns ? leaseCells(leases.of(pair)) : List.of());
+          csv.row(cells);
+        }
       }
+      done += window.size();
       if (!out().isTerminal()) {
-        progress.show(Math.min(++done, all), all);
+        progress.show(Math.min(done, all), all);
       }
     }
     progress.end();
@@ -101,13 +116,36 @@ public final class ExportCommand extends ClientCommand {
           .println(
               "warning: each shard was read at a different time, so the export can contain part of a transaction: use --snapshot for a consistent one");
     }
-    if (leased > 0) {
+    if (ended > 0) {
+      session().err().println("Keys omitted because their lease has ended: " + ended);
+    }
+    if (leases.wasDenied()) {
       session()
           .err()
           .println(
-              "warning: keys with a lease: %d, such as %s. After an import they never expire: remove locks and sessions from the file"
-                  .formatted(leased, ShownText.of(ByteText.decode(firstLeased.toByteArray()))));
+              "warning: this user may not read TTLs, so an import of the file needs --leased. To keep them, export as a user with a write permission");
     }
+  }
+
+  /// Fails before the first row if no key has one of the fields.
+  private void requireFields(KeyScan pairs) {
+    var unseen = new ArrayList<>(fields);
+    boolean empty = true;
+    for (var each = pairs.iterator(); !unseen.isEmpty() && each.hasNext(); empty = false) {
+      var object = PairRow.object(each.next().getValue());
+      unseen.removeIf(path -> object != null && RowFields.find(object, path) != null);
+    }
+    if (!empty && !unseen.isEmpty()) {
+      throw badArguments(
+          "no key has a value in the field %s. Correct it, or remove it from --fields"
+              .formatted(ShownText.of(String.join(", ", unseen))));
+    }
+  }
+
+  private static List<String> leaseCells(@Nullable RowLease lease) {
+    return lease == null
+        ? List.of("", "")
+        : List.of(lease.ttlSeconds() == 0 ? "" : Long.toString(lease.ttlSeconds()), lease.id());
   }
 
   private List<@Nullable Object> cells(ByteString key, ByteString value) {

@@ -4,6 +4,7 @@ import io.concordkv.cli.rows.RowFields;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /// The program that has exported a row, as far as its fields tell.
@@ -22,7 +23,7 @@ enum ExportOrigin {
   private static final String FLAGS = "flags";
   private static final List<String> REVISIONS =
       List.of("create_revision", "mod_revision", "createRevision", "modRevision");
-  private static final List<String> OTHERS_OF_ETCD = List.of("version", "lease");
+  private static final List<String> OTHERS_OF_ETCD = List.of("version");
   private static final List<String> OF_CONSUL =
       List.of("CreateIndex", "ModifyIndex", "LockIndex", "Session");
 
@@ -75,11 +76,13 @@ enum ExportOrigin {
     };
   }
 
-  boolean hadLease(JsonNode row) {
-    return switch (this) {
-      case RESPONSE, ETCD -> !isZero(row, "lease");
-      case CONSUL -> !text(row, "Session").isEmpty();
-      case UNKNOWN -> row.path(PairRow.LEASED).booleanValue(false);
-    };
+  /// The ID of the row's lease or session. It is an empty text for a leased key without an ID, and
+  /// null for a permanent key.
+  @Nullable String lease(JsonNode row) {
+    var name = this == CONSUL ? "Session" : PairRow.LEASE;
+    if (!isZero(row, name)) {
+      return text(row, name);
+    }
+    return text(row, PairRow.LEASED).equalsIgnoreCase("true") ? "" : null;
   }
 }

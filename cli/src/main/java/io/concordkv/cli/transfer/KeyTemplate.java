@@ -4,10 +4,11 @@ import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.rows.RefusedRow;
 import io.concordkv.cli.rows.RowFields;
+import io.concordkv.cli.rows.RowFile;
 import io.concordkv.cli.text.ByteText;
 import java.util.List;
-import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /// Makes the key of a row: `{name}` is a field, `{#}` the number of the row. Other braces stay, so
@@ -15,6 +16,9 @@ import tools.jackson.databind.JsonNode;
 record KeyTemplate(String text) {
   private static final Pattern FIELD = Pattern.compile("\\{([^{}]+)}");
   private static final String NUMBER = "#";
+
+  /// Selects a field of a GeoJSON feature itself, instead of its property.
+  private static final String OF_FEATURE = "feature.";
 
   KeyTemplate {
     if (!FIELD.matcher(text).find()) {
@@ -33,13 +37,13 @@ record KeyTemplate(String text) {
         .toList();
   }
 
-  /// @param warn gets a text for each name with two meanings
-  String key(JsonNode row, long number, Consumer<String> warn) {
+  /// Stops the import if a name has two meanings, or if its field is not a single value.
+  String key(JsonNode row, long number, long line) {
     return FIELD
         .matcher(text)
         .replaceAll(each -> {
           var name = each.group(1);
-          var value = name.equals(NUMBER) ? Long.toString(number) : text(row, name, warn);
+          var value = name.equals(NUMBER) ? Long.toString(number) : text(row, name, line);
           if (value.isEmpty()) {
             throw new RefusedRow("the row has no " + name);
           }
@@ -47,30 +51,30 @@ record KeyTemplate(String text) {
         });
   }
 
-  private static String text(JsonNode row, String name, Consumer<String> warn) {
+  private static String text(JsonNode row, String name, long line) {
     if (PairRow.isBinary(row, name)) {
       return ByteText.decode(PairRow.bytes(row, name).toByteArray());
     }
-    boolean property = row.has("geometry") && isProperty(row, name, warn);
-    return PairRow.unicode(RowFields.require(property ? row.path("properties") : row, name));
+    var field = row.has("geometry") ? ofFeature(row, name, line) : RowFields.find(row, name);
+    RowFields.requireScalar(line, name, field);
+    return field == null ? "" : PairRow.unicode(RowFields.text(field));
   }
 
   /// A feature of GeoJSON has its own fields in `properties`. Its `type` is always `Feature`.
-  private static boolean isProperty(JsonNode row, String name, Consumer<String> warn) {
+  private static @Nullable JsonNode ofFeature(JsonNode row, String name, long line) {
     var own = RowFields.find(row, name);
     var property = RowFields.find(row.path("properties"), name);
-    if (own == null) {
-      return true;
-    } else if (RowFields.same(name, "type") && RowFields.text(own).equals("Feature")) {
-      if (property == null) {
-        warn.accept("{%s} is Feature for each feature without this property".formatted(name));
-      }
-      return property != null;
+    if (own == null && property == null && name.startsWith(OF_FEATURE)) {
+      return RowFields.find(row, name.substring(OF_FEATURE.length()));
+    } else if (own == null
+        || (RowFields.same(name, "type") && RowFields.text(own).equals("Feature"))) {
+      return property;
     } else if (property != null && !RowFields.text(property).equals(RowFields.text(own))) {
-      warn.accept(
-          "{%1$s} is the field of the feature; write {properties.%1$s} for its property"
+      throw RowFile.doubt(
+          line,
+          "{%1$s} names both a field of the feature and a property. Write {feature.%1$s} or {properties.%1$s}"
               .formatted(name));
     }
-    return false;
+    return own;
   }
 }

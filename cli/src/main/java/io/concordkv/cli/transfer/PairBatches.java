@@ -4,112 +4,153 @@ import com.google.protobuf.ByteString;
 import io.concordkv.cli.outcome.ServerErrors;
 import io.concordkv.cli.rows.RowFile;
 import io.concordkv.client.ClientException;
-import io.concordkv.client.KvClient;
-import io.concordkv.client.kv.KvBatch;
+import io.concordkv.client.shard.ShardTable;
 import io.concordkv.proto.etcdserverpb.PutRequest;
-import java.util.HashSet;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.Map;
-import java.util.Set;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.Gatherers;
+import org.jspecify.annotations.Nullable;
 
-/// Writes the pairs of an import in transactions. If the cluster refuses one, its pairs go as
-/// single puts at the same time: that finds the wrong rows, and serves sharded keyspaces.
+/// Groups the pairs of an import into transactions, each within one shard. No key may occur twice.
+///
+/// If the cluster refuses a transaction, its pairs are written one by one. That finds the wrong
+/// rows, and also works while the shards are unknown or have just been split.
 final class PairBatches {
-  /// The default of `--max-txn-ops`.
-  private static final int MAX_PAIRS = 128;
-
   private static final int MAX_BYTES = 512 << 10;
-  private static final int MAX_REFUSED_KEYS = 10_000;
 
-  private record Row(long line, PutRequest put, boolean replaces) {}
+  /// The limit of a batch for several shards.
+  private static final int MAX_SHARDED_PAIRS = 4096;
 
-  private final KvClient kv;
+  private static final String SHARDED = "KEYSPACE_IS_SHARDED";
+
+  private record Row(ImportedPair pair, PutRequest put) {}
+
+  /// The outcome of one transaction: its `effects`, or a `rejection` that may concern only one row.
+  private record Result(
+      List<Row> rows,
+      List<PairWriter.Effect> effects,
+      ClientException.@Nullable Rejected rejection) {}
+
+  private final PairWriter writer;
+  private final ImportedLeases leases;
+  private final Supplier<@Nullable ShardTable> shardLookup;
   private final RowFile report;
-  private final Map<ByteString, Row> batch = new LinkedHashMap<>();
-
-  /// The keys that have only refused rows.
-  private final Set<ByteString> refusedKeys = new HashSet<>();
-
+  private final List<ImportedPair> batch = new ArrayList<>();
   private long bytes;
-  private long written;
+
+  /// Whether the cluster has refused a transaction that spanned shards.
   private boolean sharded;
 
-  PairBatches(KvClient kv, RowFile report) {
-    this.kv = kv;
+  /// The shards of a sharded keyspace, or null if they are unknown.
+  private @Nullable ShardTable shards;
+
+  PairBatches(
+      PairWriter writer,
+      ImportedLeases leases,
+      Supplier<@Nullable ShardTable> shardLookup,
+      RowFile report) {
+    this.writer = writer;
+    this.leases = leases;
+    this.shardLookup = shardLookup;
     this.report = report;
   }
 
-  /// @param repeated whether an earlier row had this key
-  void add(long line, ByteString key, ByteString value, boolean repeated) {
-    if (batch.size() == MAX_PAIRS
-        || bytes + key.size() + value.size() > MAX_BYTES
-        || batch.containsKey(key)) {
+  void add(ImportedPair pair) {
+    // A transaction has each key twice.
+    long sizeBytes = 2L * pair.key().size() + pair.value().size();
+    if (batch.size() >= (sharded ? MAX_SHARDED_PAIRS : PairWriter.MAX_PUTS)
+        || bytes + sizeBytes > MAX_BYTES) {
       flush();
     }
-    var put = PutRequest.newBuilder().setKey(key).setValue(value).build();
-    boolean neverStored = refusedKeys.remove(key);
-    batch.put(key, new Row(line, put, repeated && !neverStored));
-    bytes += key.size() + value.size();
-  }
-
-  /// The number of stored keys.
-  long written() {
-    return written;
+    batch.add(pair);
+    bytes += sizeBytes;
   }
 
   void flush() {
-    if (sharded || (!batch.isEmpty() && !commit())) {
-      var sent =
-          batch.values().stream()
-              .map(row -> kv.putAsync(row.put).handle((_, failure) -> failure == null))
-              .toList()
-              .iterator();
-      for (var row : batch.values()) {
-        if (sent.next().join() || put(row)) {
-          written += row.replaces ? 0 : 1;
-        } else if (!row.replaces && refusedKeys.size() < MAX_REFUSED_KEYS) {
-          refusedKeys.add(row.put.getKey());
-        }
-      }
+    leases.grant(batch);
+    var refused = write(groups(batch.stream().map(this::row).toList()));
+    if (refused.stream().anyMatch(each -> hasError(each, SHARDED))) {
+      sharded = true;
+      shards = shardLookup.get();
+      refused = write(groups(rowsOf(refused)));
     }
+    write(rowsOf(refused).stream().map(List::of).toList()).forEach(this::leaveOut);
     batch.clear();
     bytes = 0;
   }
 
-  private boolean commit() {
-    var all = new KvBatch();
-    batch.forEach((key, row) -> all.put(key, row.put.getValue()));
+  private Row row(ImportedPair pair) {
+    var put = PutRequest.newBuilder().setKey(pair.key()).setValue(pair.value());
+    return new Row(pair, put.setLease(leases.of(pair)).build());
+  }
+
+  private static List<Row> rowsOf(List<Result> results) {
+    return results.stream().flatMap(each -> each.rows.stream()).toList();
+  }
+
+  private List<List<Row>> groups(List<Row> rows) {
+    var groups = new LinkedHashMap<Object, List<Row>>();
+    rows.forEach(
+        row -> groups.computeIfAbsent(group(row.pair.key()), _ -> new ArrayList<>()).add(row));
+    return groups.values().stream()
+        .flatMap(group -> group.stream().gather(Gatherers.windowFixed(PairWriter.MAX_PUTS)))
+        .toList();
+  }
+
+  /// Keys with equal results can share a transaction.
+  private Object group(ByteString key) {
+    if (shards != null) {
+      return shards.shard(key).getId();
+    }
+    return sharded ? key : ByteString.EMPTY;
+  }
+
+  /// Returns the refused transactions.
+  private List<Result> write(List<List<Row>> groups) {
+    var results = ConcurrentCalls.map(groups.stream(), this::commit).toList();
+    for (var result : results) {
+      for (int i = 0; i < result.effects.size(); i++) {
+        if (result.effects.get(i) != PairWriter.Effect.SKIPPED) {
+          leases.markUsed(result.rows.get(i).put.getLease());
+        }
+      }
+    }
+    return results.stream().filter(each -> each.rejection != null).toList();
+  }
+
+  private Result commit(List<Row> rows) {
     try {
-      var _ = RepeatedWrites.run(() -> kv.txn(all));
-      written += batch.values().stream().filter(row -> !row.replaces).count();
-      return true;
+      return new Result(rows, writer.write(rows.stream().map(Row::put).toList()), null);
     } catch (ClientException.Rejected e) {
-      sharded = e.errorName().equals("KEYSPACE_IS_SHARDED");
-      if (!sharded && !isOfRow(e)) {
+      if (!isOfRow(e) && !(rows.size() > 1 && e.errorName().equals(SHARDED))) {
         throw e;
       }
-      return false;
+      return new Result(rows, List.of(), e);
     }
   }
 
-  private boolean put(Row row) {
-    try {
-      var _ = RepeatedWrites.run(() -> kv.put(row.put));
-      return true;
-    } catch (ClientException.Rejected e) {
-      if (!isOfRow(e)) {
-        throw e;
-      }
-      report.refuse(
-          row.line, "%s (key %.100s)".formatted(e.getMessage(), row.put.getKey().toStringUtf8()));
-      return false;
+  private void leaveOut(Result single) {
+    var pair = single.rows.getFirst().pair;
+    var key = " (key %.100s)".formatted(pair.key().toStringUtf8());
+    if (hasError(single, "LEASE_NOT_FOUND")) {
+      writer.skip();
+      report.note(pair.line(), "skipped, since its lease has expired during the import" + key);
+    } else if (single.rejection != null) {
+      report.refuse(pair.line(), single.rejection.getMessage() + key);
     }
   }
 
-  /// Whether the size or the content of a pair is the cause, so that other rows can pass.
+  private static boolean hasError(Result result, String name) {
+    return result.rejection != null && result.rejection.errorName().equals(name);
+  }
+
+  /// Whether the size, the content or the lease of a pair is the cause, so that other rows can
+  /// pass.
   private static boolean isOfRow(ClientException.Rejected refused) {
     return refused.isInvalidArgument()
         ? !refused.errorName().equals("USER_EMPTY") && !refused.errorName().equals("LOGIN_FAILED")
-        : ServerErrors.isTooLarge(refused);
+        : ServerErrors.isTooLarge(refused) || refused.errorName().equals("LEASE_NOT_FOUND");
   }
 }

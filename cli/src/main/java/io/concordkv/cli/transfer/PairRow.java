@@ -17,9 +17,11 @@ final class PairRow {
   static final String KEY = "key";
   static final String VALUE = "value";
   static final String LEASED = "leased";
+  static final String TTL = "ttl";
+  static final String LEASE = "lease";
   private static final String BASE64 = "_base64";
   private static final List<String> FIELDS =
-      List.of(KEY, VALUE, LEASED, KEY + BASE64, VALUE + BASE64);
+      List.of(KEY, VALUE, LEASED, LEASE, KEY + BASE64, VALUE + BASE64);
 
   /// A row is one level deeper than its value, and parsers limit the depth.
   private static final int MAX_BRACKETS = 400;
@@ -27,16 +29,27 @@ final class PairRow {
   private PairRow() {}
 
   /// The line of an export.
-  ///
-  /// @param leased whether the key has a lease, which an import cannot restore
-  static String exported(ByteString key, ByteString value, boolean leased) {
+  static String exported(ByteString key, ByteString value, @Nullable RowLease lease) {
     var row = row(key, value);
     var text = value.toStringUtf8();
     // Older imports read with the plain mapper, which respells some numbers.
     if (row.path(VALUE).isObject() && !RowFields.JSON.readTree(text).toString().equals(text)) {
       row.put(VALUE, text);
     }
-    return (leased ? row.put(LEASED, true) : row).toString();
+    return withLease(row, lease).toString();
+  }
+
+  static ObjectNode withLease(ObjectNode row, @Nullable RowLease lease) {
+    if (lease != null) {
+      row.put(LEASED, true);
+      if (lease.ttlSeconds() > 0) {
+        row.put(TTL, lease.ttlSeconds());
+      }
+      if (!lease.id().isEmpty()) {
+        row.put(LEASE, lease.id());
+      }
+    }
+    return row;
   }
 
   static ObjectNode row(ByteString key, ByteString value) {

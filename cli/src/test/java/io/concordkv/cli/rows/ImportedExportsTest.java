@@ -70,24 +70,6 @@ final class ImportedExportsTest {
         .containsExactly("{'key_base64':'/wD+','value_base64':'/wD+'}");
   }
 
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "{'key':'aW1wL2E=','value':'aGVsbG8='}",
-        "{'key':'/wD+','value':'AP8A'}",
-        "{'key':'imp/a','value':'aGVsbG8='}",
-        "{'key':'imp/a','mod_revision':2,'value':'aGVsbG8='}",
-        "{'key':'aW1wL2E=','mod_revision':2,'value':'hello'}",
-        "key,value\naW1wL2E=,aGVsbG8="
-      })
-  void a_file_that_may_be_an_export_is_stored_unchanged_with_a_warning(String file) {
-    var warned = run(file);
-    var confirmed = run(file, "--base64=none");
-    assertThat(warned.err()).contains("warning", "--base64=");
-    assertThat(pairs(warned)).isEqualTo(pairs(confirmed));
-    assertThat(confirmed.err()).doesNotContain("--base64");
-  }
-
   @Test
   void the_option_decides_what_is_decoded() {
     var row = "{'key':'aW1wL2E=','value':'aGVsbG8='}";
@@ -142,17 +124,6 @@ final class ImportedExportsTest {
   }
 
   @Test
-  void lost_parts_of_an_export_are_reported() {
-    assertThat(run(DUMP.replace("'count'", "'more':true,'count'")).err()).contains("incomplete");
-    for (var lease : List.of("7587", "'7587'")) {
-      assertThat(run(TEXT.replace("}", ",'lease':" + lease + "}")).err())
-          .contains("imp/a had a lease");
-    }
-    assertThat(run("{'Key':'a','Flags':42,'Value':'eA==','Session':'adf4'}").err())
-        .contains("a had a lease", "Flags is not stored");
-  }
-
-  @Test
   void a_damaged_export_fails() {
     var cut = run(DUMP.substring(0, DUMP.length() - 30));
     assertThat(cut.exit()).isEqualTo(3);
@@ -172,13 +143,14 @@ final class ImportedExportsTest {
         "name,n\na,0.33\nb,0.33\nc,0.33\nd,1.00",
         "name,n\na,'$1,200.50'\nb,$99.50\nc,'$1,300.00'",
         "name,n\na,10\nb,20\nSubtotal,30\nc,5\nd,7\nSubtotal,12\nAll,42",
-        "name,n\na,10\nb,20\nc,30\nSource: shop,",
-        "{'n':{'a':0.1}}\n{'n':{'a':0.2}}\n{'n':{'a':0.30000000000000004}}"
+        "name,n\na,120\nb,45\nc,165\nSource: shop,",
+        "{'n':{'a':1.15}}\n{'n':{'a':0.2}}\n{'n':{'a':1.35}}"
       })
-  void a_last_row_with_sums_is_stored_with_a_warning(String file) {
+  void a_last_row_with_sums_stops_the_import(String file) {
     var ran = run(file, "{#}");
     assertThat(ran.err()).containsOnlyOnce("the sums of the other rows");
-    assertThat(pairs(ran).size()).isGreaterThanOrEqualTo(3);
+    assertThat(ran.out()).isEmpty();
+    assertThat(pairs(run(file, "{#}", "--totals=keep")).size()).isGreaterThanOrEqualTo(3);
   }
 
   @ParameterizedTest
@@ -190,7 +162,7 @@ final class ImportedExportsTest {
         "name,n\na,120\nb,45\nc,166",
         "name,n\na,120\nb,45\nc,165\nd,7"
       })
-  void other_last_rows_get_no_warning(String file) {
-    assertThat(run(file, "{#}").err()).doesNotContain("warning");
+  void other_last_rows_are_data(String file) {
+    assertThat(pairs(run(file, "{#}"))).hasSize((int) file.lines().count() - 1);
   }
 }

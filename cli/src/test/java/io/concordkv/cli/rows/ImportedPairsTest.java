@@ -35,6 +35,15 @@ final class ImportedPairsTest {
     assertThat(ran.err()).as(file).contains(option);
   }
 
+  /// @param expected the first cell as it is stored, or `?` if the import stops
+  private static void readsFirstCell(String file, String expected) {
+    if (expected.equals("?")) {
+      stops(file, "--text=a");
+    } else {
+      assertThat(pairs(file, "{#}").getFirst()).as(file).startsWith("1 {'a':" + expected + ",'b'");
+    }
+  }
+
   @Test
   void keys_have_the_typed_cell_and_numbers_their_digits() {
     assertThat(
@@ -58,55 +67,53 @@ final class ImportedPairsTest {
   }
 
   @Test
-  void no_column_decides_about_another() {
+  void no_column_decides_the_decimal_mark_of_another() {
     for (var other : List.of("x", "0.5", "'0,05'", "25/02/2026", "02/25/2026")) {
       for (var each :
           List.of(
-              ", '80,443'&'22,443' -> '80,443'",
-              ", '80,443'&443 -> '80,443'",
-              ", '80,443,993'&'22,443' -> '80,443,993'",
-              ", '1,2' -> '1,2'",
+              ", '80,443'&'22,443' -> ?",
+              ", '80,443'&443 -> ?",
+              ", '80,443,993'&'22,443' -> ?",
+              ", '1,2' -> ?",
               ", '1,250'&900 -> 1250",
               ", '52,000' -> 52000",
               ", '1,250.50' -> 1250.50",
               ", 1.250 -> 1.250",
-              ", 2/3/2026 -> '2/3/2026'",
+              ", 2/3/2026 -> ?",
               ", 1 250&12 000&900 -> 1250",
               ", 612 345 678&112 -> '612 345 678'",
-              ", 1.250&12.000&900 -> '1.250'",
+              ", 1.250&12.000&900 -> ?",
               "; 1.250&900 -> 1250",
-              "; 1.125&900 -> '1.125'",
-              "; 1.250&2 -> '1.250'",
-              "; 1,250 -> '1,250'",
+              "; 1.125&900 -> ?",
+              "; 1.250&2 -> ?",
+              "; 1,250 -> ?",
               "; 1.234.567&2.345&12 -> 1234567",
-              "\t 1.250 -> '1.250'")) {
+              "\t 1.250 -> ?")) {
         var parts = each.substring(2).split(" -> ", -1);
         var end = each.charAt(0) + other + "\n";
         var file = "a" + each.charAt(0) + "b\n" + parts[0].replace("&", end) + end;
-        assertThat(pairs(file, "{#}").getFirst())
-            .as(file)
-            .startsWith("1 {'a':" + parts[1] + ",'b'");
+        readsFirstCell(file, parts[1]);
       }
     }
   }
 
   @Test
-  void cells_that_may_be_lists_keep_their_commas() {
+  void cells_that_may_be_lists_are_not_read_as_fractions() {
     for (var each :
         List.of(
-            "\t 2,2&2&0 -> '2,2'",
-            "; 2,2&2&0 -> '2,2'",
-            "| 1,2&3&4,7 -> '1,2'",
+            "\t 2,2&2&0 -> ?",
+            "; 2,2&2&0 -> ?",
+            "| 1,2&3&4,7 -> ?",
             "; 80,443&22&8080,8443 -> '80,443'",
-            "; 1,1024&22 -> '1,1024'",
+            "; 1,1024&22 -> ?",
             "; 2019,2020&2021,2022 -> '2019,2020'",
             "; 1,2&3,4&1,2,3 -> '1,2'",
             "; 1,2&3,4&1, 2 -> '1,2'",
             "; 4,5 -> 4.5",
-            "; 38,40&42&44,46 -> '38,40'",
+            "; 38,40&42&44,46 -> ?",
             "\t 12,99&5&10&20 -> 12.99",
-            "\t 22,80&21 -> '22,80'",
-            "; 02/03/2026&31.01.2026 -> '02/03/2026'",
+            "\t 22,80&21 -> ?",
+            "; 02/03/2026&31.01.2026 -> ?",
             "; 4,5&3&4,2&5&4 -> 4.5",
             "; 7,5&8&4&8 -> 7.5",
             "; 4,99&12&15&20 -> 4.99",
@@ -119,10 +126,10 @@ final class ImportedPairsTest {
       var parts = each.substring(2).split(" -> ", -1);
       var end = each.charAt(0) + "x\n";
       var file = "a" + each.charAt(0) + "b\n" + parts[0].replace("&", end) + end;
-      assertThat(pairs(file, "{#}").getFirst()).as(file).startsWith("1 {'a':" + parts[1] + ",'b'");
+      readsFirstCell(file, parts[1]);
     }
-    var ports = "a;b\n80,443;x\n22;y\n8080,8443;z";
-    hints(ports, "--decimal=comma");
+    var ports = "a;b\n80,443;x\n22;y\n8080,443;z";
+    stops(ports, "--decimal=comma");
     assertThat(pairs(ports, "{#}", "--decimal=comma")).startsWith("1 {'a':80.443,'b':'x'}");
     assertThat(pairs(ports, "{#}", "--number=a")).startsWith("1 {'a':80.443,'b':'x'}");
   }
@@ -130,15 +137,15 @@ final class ImportedPairsTest {
   @Test
   void a_fraction_that_could_be_a_list_names_the_option_for_lists() {
     var file = "a;b\n1,2;x\n3;y";
-    hints(file, "warning: 1,2 is read as a fraction, --text=a keeps it as a list");
+    stops(file, "--text=a");
     assertThat(pairs(file, "{#}", "--text=a")).startsWith("1 {'a':'1,2','b':'x'}");
-    assertThat(run(file, "{#}", "--decimal=comma").err()).doesNotContain("warning");
-    assertThat(run(file, "{#}", "--number=a").err()).doesNotContain("warning");
-    assertThat(run(file + "\n1,05;z", "{#}").err()).doesNotContain("warning");
+    assertThat(pairs(file, "{#}", "--decimal=comma")).startsWith("1 {'a':1.2,'b':'x'}");
+    assertThat(pairs(file, "{#}", "--number=a")).startsWith("1 {'a':1.2,'b':'x'}");
+    assertThat(pairs(file + "\n1,05;z", "{#}")).startsWith("1 {'a':1.2,'b':'x'}");
   }
 
   @Test
-  void one_cell_that_may_be_a_period_keeps_its_column_text() {
+  void one_cell_that_may_be_a_period_stops_the_import() {
     for (var last :
         List.of(
             " 14:00-16:00",
@@ -149,9 +156,8 @@ final class ImportedPairsTest {
             " 10:00:00-11:00",
             "T10:00-11:00")) {
       var file = "t\n2026-03-02 09:00\n2026-03-03 09:00\n2026-03-04" + last;
-      assertThat(pairs(file, "{#}", "--date-order=ymd"))
-          .endsWith("3 {'t':'2026-03-04" + last + "'}");
-      hints(file, "--utc-offsets");
+      assertThat(pairs(file, "{#}", "--text=t")).endsWith("3 {'t':'2026-03-04" + last + "'}");
+      stops(file, "--utc-offsets");
     }
     assertThat(pairs("t\n2026-03-04 10:00-05:00", "{#}", "--utc-offsets"))
         .containsExactly("1 {'t':'2026-03-04T10:00:00-05:00'}");
@@ -165,7 +171,7 @@ final class ImportedPairsTest {
     var file = "n\ttitle\n1\t'Weird Al\n2\tUp\n3\tVinyl 12'\n";
     stops(file, "line 2: a cell in quotes has several lines");
     stops(file.replace("\t", "|"), "--quotes=false");
-    hints(file.replace("\t", ","), "line 2: warning: a cell in quotes");
+    stops(file.replace("\t", ","), "line 2: a cell in quotes");
     assertThat(pairs(file, "{n}", "--quotes=false", "--value=title"))
         .containsExactly("1 'Weird Al", "2 Up", "3 Vinyl 12'");
     assertThat(pairs(file, "{n}", "--quotes=true")).hasSize(1);
@@ -195,9 +201,10 @@ final class ImportedPairsTest {
   @Test
   void a_name_of_both_a_feature_and_its_properties_is_not_chosen_silently() {
     var cafe = "{'type':'Feature','id':0,'properties':{'type':'cafe','id':7},'geometry':null}";
-    assertThat(pairs(cafe, "poi/{type}/{id}")).containsExactly("poi/cafe/0 " + cafe);
-    assertThat(run(cafe + "\n" + cafe, "{#}/{id}").err()).containsOnlyOnce("{properties.id}");
-    assertThat(run(cafe.replace("'type':'cafe',", ""), "{type}").err()).contains("is Feature");
+    assertThat(pairs(cafe, "poi/{type}/{feature.id}")).containsExactly("poi/cafe/0 " + cafe);
+    assertThat(run(cafe + "\n" + cafe, "{#}/{id}").err())
+        .contains("{feature.id} or {properties.id}");
+    assertThat(run(cafe.replace("'type':'cafe',", ""), "{type}").err()).contains("has no type");
   }
 
   private static void hints(String file, String hint) {
@@ -207,10 +214,8 @@ final class ImportedPairsTest {
   }
 
   @Test
-  void doubts_name_their_option() {
-    hints("a\n5-Jan-28\n1-Mar-85", "1969 to 2068, --text=a");
+  void the_list_of_columns_names_the_options_for_other_types() {
     hints("a\n2026.03.01", "--date-order=ymd");
-    hints("a\n2/3/2026", "--date-order=dmy");
     hints("a;b\n1.250;x\n900;y", "--decimal=comma as 1250");
   }
 
@@ -230,7 +235,7 @@ final class ImportedPairsTest {
 
   @Test
   void doubtful_cells_stay_text_until_an_option_decides() {
-    hints("a;b\n1.250;x\n1.100.200;y", "--decimal=comma");
+    stops("a;b\n1.250;x\n1.100.200;y", "--decimal=comma");
     var file = "a;b;c;d\n1 234;007;2026.03.01;192.168.100.101";
     assertThat(run(file, "{#}").err()).contains("--number=a");
     assertThat(pairs(file, "{#}", "--decimal=comma"))
@@ -262,7 +267,8 @@ final class ImportedPairsTest {
             assertThat(pairs("t\n" + cell, "{#}")).containsExactly("1 {'t':'" + stored + "'}"));
     assertThat(pairs("t\n01.02.2026", "{#}", "--date-order=mdy"))
         .containsExactly("1 {'t':'2026-01-02'}");
-    hints("born\n15-Mar-55", "1969 to 2068");
+    stops("born\n15-Mar-55", "--first-year");
+    assertThat(new RowOptions().time("15-Mar-55")).isNull();
     assertThat(
             run("t\n2026-03-29 02:30\n2026-10-25 02:30", "{#}", "--time-zone=Europe/Paris").err())
         .contains("rejected rows: 2");
@@ -300,7 +306,7 @@ final class ImportedPairsTest {
 
   @Test
   void all_content_that_is_not_stored_is_named() {
-    var ran = run("Sales,\n\nid,n\n1,5\nid,n\n2,NA\n2,6\nTotal,11", "{id}", "--last-wins");
+    var ran = run("Sales,\n\nid,n\n1,5\nid,n\n2,NA\n2,6\nOther,11", "{id}", "--last-wins");
     assertThat(ran.exit()).isEqualTo(3);
     assertThat(ran.err())
         .contains(
@@ -308,10 +314,8 @@ final class ImportedPairsTest {
             "empty: line 2",
             "line 5: skipped",
             "no field for NA",
-            "line 6: replaced by line 7",
-            "line 8: \"Total\"");
-    assertThat(run("1,Heat\n2,Up", "{#}").err()).contains("line 1: warning", "--columns");
-    assertThat(run("key,value,note\na,b,c").err()).contains("note is not stored");
+            "line 6: skipped, since a later row",
+            "line 8: \"Other\"");
   }
 
   @Test
@@ -345,8 +349,7 @@ final class ImportedPairsTest {
             "25-12-2026 03/04/2026",
             "25.12.2026 03-04-2026")) {
       var file = "t\n" + cells.replace(' ', '\n');
-      assertThat(pairs(file, "{#}")).endsWith("2 {'t':'" + cells.substring(11) + "'}");
-      hints(file, "--date-order=dmy");
+      stops(file, "--date-order=dmy");
     }
     assertThat(pairs("t\n25/12/2026\n03.04.2026", "{#}")).endsWith("2 {'t':'2026-04-03'}");
     assertThat(pairs("t\n12/25/2026\n12-26-2026\n03-04-2026", "{#}"))

@@ -42,11 +42,8 @@ final class RowFileTest {
             options,
             new CommandSession(
                 new ByteArrayInputStream(content), new ResultOutput(out), print, Map.of()))) {
-      if (measurements.isEmpty()) {
-        file.read(List.of("id"), List.of(), (_, row) -> print.println(row));
-      } else {
-        file.readMeasurements(measurements, List.of(), (_, row) -> print.println(row));
-      }
+      file.analyze(measurements.isEmpty() ? List.of("id") : measurements, List.of(), measurements);
+      file.read((_, row) -> print.println(row.value()));
     } catch (CommandFailure e) {
       print.println(e.getMessage());
     }
@@ -98,7 +95,9 @@ final class RowFileTest {
         .contains("--decimal");
     assertThat(read("id;a\n1;1.234", "--decimal=comma")).contains(":1234}");
     assertThat(read("id;a\n1;1.234\n2;0,5")).contains(":1234}");
-    assertThat(read("id,a\n1,01/02/2026")).contains("\"01/02/2026\"");
+    assertThat(read("id,a\n1,01/02/2026"))
+        .startsWith("line 2: 01/02/2026")
+        .contains("--date-order");
     assertThat(read("id,a\n1,01/02/2026 10:00", "--date-order=dmy", "--time-zone=Europe/Paris"))
         .contains("2026-02-01T09:00:00Z");
     assertThat(read(CLEAN.getBytes(StandardCharsets.ISO_8859_1))).startsWith("line 2 is not UTF-8");

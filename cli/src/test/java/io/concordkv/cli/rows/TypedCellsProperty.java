@@ -132,7 +132,7 @@ final class TypedCellsProperty {
     var context = file + "\n" + ran;
     if (ran.out().isEmpty()) {
       assertThat(ran.exit()).as(context).isEqualTo(3);
-      assertThat(ran.err()).as(context).containsPattern("line \\d.*--header-line=");
+      assertThat(ran.err()).as(context).containsPattern("line \\d.*--(header-line|text|totals)=");
       return false;
     }
     var pairs = ran.out().lines().map(LiteralJson::parse).iterator();
@@ -150,12 +150,7 @@ final class TypedCellsProperty {
           .as(context)
           .isEqualTo(
               IntStream.range(0, names.size())
-                  .mapToObj(each ->
-                      names.get(each)
-                          + ":"
-                          + (ran.err().contains(names.get(each) + " (text; warning")
-                              ? row.get(each).typed
-                              : row.get(each).meaning))
+                  .mapToObj(each -> names.get(each) + ":" + row.get(each).meaning)
                   .collect(Collectors.joining(",", "{", "}")));
     }
     return ran.exit() == 0;

@@ -398,7 +398,8 @@ final class FeatureContractIT {
         Files.writeString(
             directory.resolve("keys.jsonl"), calls.asAnn("export export/").succeeded());
     assertThat(ann.kv().deletePrefix("export/").getDeleted()).isEqualTo(LETTERS.size());
-    assertThat(calls.asAnn("import", file).succeeded()).isEqualTo("Rows imported: 6\n");
+    assertThat(calls.asAnn("import", file).succeeded())
+        .isEqualTo("Rows imported: 6\nKeys created: 6, replaced: 0, skipped: 0\n");
     assertThat(scan("export/")).isEqualTo(LETTERS);
   }
 

@@ -169,6 +169,7 @@ final class RunbookIT {
     try (var cluster = cluster("east", 1).withUsers().found();
         var runbook = new Runbook("Wrong deletion", cluster)) {
       fill(cluster);
+      cluster.ok("--keyspace=shop put order/2 queued");
       schedule(cluster);
       runbook.set("REPOSITORY", repository());
       runbook.set("FILE", directory.resolve("orders.jsonl"));
@@ -176,16 +177,35 @@ final class RunbookIT {
       cluster.ok("backup status --wait=1m");
       cluster.ok("--keyspace=shop del order/ --prefix");
       cluster.ok("--keyspace=shop put later 1");
+      cluster.ok("--keyspace=shop put order/2 shipped");
 
       runbook.step();
       runbook.step();
       runbook.step();
       assertThat(cluster.ok(READ)).isEqualTo("paid");
       assertThat(cluster.ok("--keyspace=shop get later")).isNotEmpty();
+      assertThat(cluster.ok("--keyspace=shop get order/2")).contains("shipped");
       runbook.step();
       assertThat(cluster.ok(READ)).isEqualTo("paid");
       assertThat(cluster.ok("--keyspace=shop get later")).isEmpty();
       runbook.step();
+    }
+  }
+
+  @Test
+  void a_wrong_deletion_is_undone_from_the_history() throws IOException {
+    try (var cluster = cluster("east", 1).withUsers().found();
+        var runbook = new Runbook("Wrong deletion without a backup", cluster)) {
+      fill(cluster);
+      var put = cluster.ok("--keyspace=shop put order/2 queued -w json");
+      runbook.set("REVISION", find("\"revision\":(\\d+)", put));
+      runbook.set("FILE", directory.resolve("orders.json"));
+      cluster.ok("--keyspace=shop del order/ --prefix");
+      cluster.ok("--keyspace=shop put order/2 shipped");
+
+      runbook.step();
+      assertThat(cluster.ok(READ)).isEqualTo("paid");
+      assertThat(cluster.ok("--keyspace=shop get order/2")).contains("shipped");
     }
   }
 

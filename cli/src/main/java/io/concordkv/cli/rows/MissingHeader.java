@@ -1,0 +1,73 @@
+package io.concordkv.cli.rows;
+
+import java.util.List;
+import java.util.regex.Pattern;
+
+/// Stops the import of a CSV file whose first row may be data instead of a header.
+final class MissingHeader {
+  private static final Pattern YEAR = Pattern.compile("(19|20)\\d\\d");
+  private static final Pattern NO_NAME =
+      Pattern.compile(
+          "(?i)true|false|[^@\\s]+@[^@\\s]+\\.\\w+|https?://\\S+|[0-9a-f]{8}-[-0-9a-f]{27}");
+
+  private final CsvHeader header;
+
+  /// Whether a row has a cell of the header in the same column.
+  private boolean repeatsName;
+
+  private long rows;
+
+  /// The number of rows in which each year of the header stands above a year.
+  private long rowsWithYears;
+
+  MissingHeader(CsvHeader header) {
+    this.header = header;
+  }
+
+  /// @param row a row with a cell for each column
+  void observe(CsvLine row) {
+    var names = header.names();
+    boolean years = true;
+    for (int i = 0; i < names.size(); i++) {
+      var name = names.get(i);
+      var cell = RowFields.trimmed(row.cells().get(i));
+      repeatsName |= names.size() > 1 && cell.equals(name) && isPlainWord(name);
+      years &= !isYear(name) || isYear(cell);
+    }
+    rows++;
+    rowsWithYears += years ? 1 : 0;
+  }
+
+  private static boolean isPlainWord(String name) {
+    return !name.isEmpty()
+        && !CsvLine.isValue(name)
+        && !CsvHeader.USUAL_NAME.matcher(name).matches();
+  }
+
+  private static boolean isYear(String cell) {
+    return cell.length() == 4 && YEAR.matcher(cell).matches();
+  }
+
+  /// @param columns the columns, after they have observed all rows
+  void check(List<CsvColumn> columns) {
+    var names = header.names();
+    boolean namesYears =
+        2 * rowsWithYears < rows
+            && (names.stream().filter(MissingHeader::isYear).count() > 1
+                || names.stream().anyMatch(CsvHeader.USUAL_NAME.asMatchPredicate()));
+    boolean data = repeatsName;
+    for (int i = 0; i < names.size(); i++) {
+      var name = names.get(i);
+      // Tables often have a column of numbers for each year or day.
+      boolean period =
+          isYear(name) ? namesYears : !NumberCells.isNumber(name) && columns.get(i).hasNumbers();
+      data |= (CsvLine.isValue(name) && !period) || NO_NAME.matcher(name).matches();
+    }
+    if (data) {
+      throw RowFile.doubt(
+          header.line(),
+          "%.300s may be data. If it is, name the columns with --columns. If it is the header, add --header-line=%d"
+              .formatted(names, header.line()));
+    }
+  }
+}
