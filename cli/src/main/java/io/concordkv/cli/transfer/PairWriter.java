@@ -11,7 +11,8 @@ import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.proto.etcdserverpb.TxnResponse;
 import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
 /// Writes puts in one transaction, and counts their effects. Any thread may use it.
 ///
@@ -31,7 +32,7 @@ final class PairWriter {
 
   private final KvClient kv;
   private final boolean ifAbsent;
-  private final AtomicLongArray counts = new AtomicLongArray(Effect.values().length);
+  private final Map<Effect, Long> counts = new ConcurrentHashMap<>();
 
   PairWriter(KvClient kv, boolean ifAbsent) {
     this.kv = kv;
@@ -43,7 +44,7 @@ final class PairWriter {
   /// @throws ClientException.Rejected if the cluster has applied none of them
   List<Effect> write(List<PutRequest> puts) {
     var effects = send(puts);
-    effects.forEach(effect -> counts.incrementAndGet(effect.ordinal()));
+    effects.forEach(effect -> counts.merge(effect, 1L, Long::sum));
     return effects;
   }
 
@@ -101,22 +102,22 @@ final class PairWriter {
 
   /// Counts a key that was left out without a write.
   void skip() {
-    counts.incrementAndGet(Effect.SKIPPED.ordinal());
+    counts.merge(Effect.SKIPPED, 1L, Long::sum);
   }
 
   /// The result of the import.
   ///
   /// @param skipped the number of further keys that the import has left out
   String report(long skipped) {
-    long created = counts.get(Effect.CREATED.ordinal());
-    long replaced = counts.get(Effect.REPLACED.ordinal());
-    long stored = counts.get(Effect.STORED.ordinal());
+    long created = counts.getOrDefault(Effect.CREATED, 0L);
+    long replaced = counts.getOrDefault(Effect.REPLACED, 0L);
+    long stored = counts.getOrDefault(Effect.STORED, 0L);
     return "Rows imported: %s\nKeys created: %s, replaced: %s, skipped: %s%s"
         .formatted(
             created + replaced + stored,
             created,
             replaced,
-            counts.get(Effect.SKIPPED.ordinal()) + skipped,
+            counts.getOrDefault(Effect.SKIPPED, 0L) + skipped,
             stored == 0 ? "" : ", created or replaced: " + stored);
   }
 }

@@ -135,7 +135,7 @@ final class ImportExportIT {
       source.kv().put(put.build());
     }
     source.kv().put("a", "permanent");
-    source.kv().put("f", "alone", Duration.ofSeconds(3000));
+    source.kv().put("f", "alone", Duration.ofMinutes(50));
 
     var exported =
         server.run("", "--keyspace=" + from, "export", "--snapshot", "--format=" + format);
