@@ -37,7 +37,7 @@ final class ExportedLeases {
             .filter(id -> id != 0 && !ttls.containsKey(id))
             .distinct()
             .toList();
-    ConcurrentCalls.map(missing.stream(), id -> Map.entry(id, ttlSeconds(id)))
+    TransferCalls.map(missing.stream(), id -> Map.entry(id, ttlSeconds(id)))
         .forEach(each -> {
           ttls.put(each.getKey(), each.getValue());
           denied |= each.getValue() == UNKNOWN;

@@ -33,7 +33,7 @@ final class ImportedLeases {
         missing.putIfAbsent(name(pair, lease), lease.ttlSeconds());
       }
     }
-    ConcurrentCalls.map(
+    TransferCalls.map(
             missing.entrySet().stream(),
             each ->
                 Map.entry(
@@ -60,7 +60,7 @@ final class ImportedLeases {
 
   /// Revokes the leases whose keys were all skipped or refused.
   void revokeUnused() {
-    var _ = ConcurrentCalls.map(unused.stream(), this::revokeIfEmpty).toList();
+    var _ = TransferCalls.map(unused.stream(), this::revokeIfEmpty).toList();
   }
 
   /// A write that was repeated after an unknown outcome reports its own key as skipped.

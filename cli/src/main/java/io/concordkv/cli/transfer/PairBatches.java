@@ -109,7 +109,7 @@ final class PairBatches {
 
   /// Returns the refused transactions.
   private List<Result> write(List<List<Row>> groups) {
-    var results = ConcurrentCalls.map(groups.stream(), this::commit).toList();
+    var results = TransferCalls.map(groups.stream(), this::commit).toList();
     for (var result : results) {
       for (int i = 0; i < result.effects.size(); i++) {
         if (result.effects.get(i) != PairWriter.Effect.SKIPPED) {

@@ -5,10 +5,10 @@ import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /// Runs the blocking calls of an import or export concurrently.
-final class ConcurrentCalls {
+final class TransferCalls {
   private static final int MAX_CALLS = 64;
 
-  private ConcurrentCalls() {}
+  private TransferCalls() {}
 
   /// Returns the results in the order of the items. The first exception ends the stream.
   static <T, R> Stream<R> map(Stream<T> items, Function<T, R> call) {
