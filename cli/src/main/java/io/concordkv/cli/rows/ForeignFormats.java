@@ -18,13 +18,16 @@ final class ForeignFormats {
           new Format("XML or HTML", "<[?!\\p{L}].*", "\\s*<.*|.*>\\s*"),
           new Format(
               "INI, TOML or properties", "(?!sep=.\\W*$)(" + SETTING + ")", SETTING + "|  .*"),
-          new Format("a JSON array without objects", "\\[\\s*([-\\[\"\\d].*)?", ".*"));
+          new Format(
+              "a JSON array below a comment, or without objects",
+              "\\[\\s*([-{\\[\"\\d].*)?",
+              ".*"));
 
   private ForeignFormats() {}
 
   /// @param start the start of a file that is no JSON with objects
   static void refuse(String start) {
-    var lines = start.lines().filter(line -> !line.isBlank() && !line.startsWith("#")).toList();
+    var lines = start.lines().filter(line -> !line.matches("\\s*|(#|//|```).*")).toList();
     for (var format : FORMATS) {
       long fitting = lines.stream().filter(Pattern.compile(format.most).asMatchPredicate()).count();
       if (2 * fitting > lines.size() && lines.getFirst().matches(format.first)) {

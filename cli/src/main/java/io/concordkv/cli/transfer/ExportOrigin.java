@@ -56,7 +56,7 @@ enum ExportOrigin {
   }
 
   private static boolean isZero(JsonNode row, String name) {
-    return List.of("", "0", "0.0").contains(text(row, name));
+    return List.of("", "0", "0.0").contains(text(row, name).strip());
   }
 
   /// Returns an empty text for a missing field.
@@ -81,7 +81,7 @@ enum ExportOrigin {
   @Nullable String lease(JsonNode row) {
     var name = this == CONSUL ? "Session" : PairRow.LEASE;
     if (!isZero(row, name)) {
-      return text(row, name);
+      return text(row, name).strip();
     }
     return text(row, PairRow.LEASED).equalsIgnoreCase("true") ? "" : null;
   }

@@ -202,7 +202,7 @@ final class PairReader {
       if (!PairRow.isField(name)
           && !origin.isMetadata(row, name)
           && !(leased && RowFields.same(name, PairRow.TTL))
-          && !ExportOrigin.text(row, name).isEmpty()) {
+          && !ExportOrigin.text(row, name).isBlank()) {
         throw RowFile.doubt(
             line,
             "the field %.100s would be lost. Add the template '{key}' to store whole rows, or --value=value to store only the values"

@@ -102,6 +102,9 @@ final class ImportDoubtsTest {
         "# shops&---&shops:&  - {id: 1, name: Ann}&  - {id: 2, name: Bob}",
         "name: Ann, Bob&city: Rome, Oslo",
         "- Ann&- Bob",
+        "```yaml&- id: 1&  name: Ann&```",
+        "// saved&[&  {'id':1}&]",
+        "```json&[{'id':1}]&```",
         "<?xml version='1.0'?>&<rows>&<row id='1'/>&</rows>",
         "[server]&port = 80&host = a",
         "DB_HOST=a&DB_PORT=80",
@@ -150,6 +153,11 @@ final class ImportDoubtsTest {
       })
   void an_export_needs_no_option(String file) {
     assertThat(pairs(file, "")).containsExactly(file.split("&", -1));
+  }
+
+  @Test
+  void a_blank_cell_is_no_lease() {
+    assertThat(pairs("key,value,ttl,lease&a,1, , ", "")).containsExactly("{'key':'a','value':'1'}");
   }
 
   @Test
