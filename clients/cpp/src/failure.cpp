@@ -12,7 +12,7 @@ namespace {
 
 struct Advice {
   std::string_view sign;
-  /// A shorter text for the cause.
+  /// A shorter text for the cause. If it is empty, the text stays.
   std::string_view cause;
   std::string_view next_step;
 };
@@ -38,6 +38,7 @@ constexpr std::array connection_failures{
     Advice{"Connection reset", "connection reset", "check that the server runs, and use https:// if it speaks TLS"},
     Advice{"no free stream", "the connection has no free stream",
            "send fewer calls at once, or raise Options::connections, --max-concurrent-streams or the proxy's limit"},
+    Advice{"has no keyspaces", "", "check Options::endpoints and Options::keyspace"},
     Advice{"Socket closed", "connection closed", "check that the server runs, and use https:// if it speaks TLS"},
 };
 
@@ -94,7 +95,7 @@ Error describe(ErrorKind kind, const std::string& call, const Member& member, co
   const auto* advice =
       std::ranges::find_if(connection_failures, [&](const Advice& each) { return status.text.contains(each.sign); });
   if (advice != connection_failures.end()) {
-    error.cause = advice->cause;
+    error.cause = advice->cause.empty() ? status.text : std::string(advice->cause);
     error.next_step = advice->next_step;
   } else if (status.code == Code::deadline_exceeded) {
     error.cause = "no response in time";

@@ -142,7 +142,10 @@ func traced(ctx context.Context, t *trace) context.Context {
 }
 
 // traceHandler fills the trace in the context of a request, and notes whether the keyspace of the client is sharded.
-type traceHandler struct{ client *Client }
+type traceHandler struct {
+	client *Client
+	member *member
+}
 
 func (traceHandler) TagRPC(ctx context.Context, _ *stats.RPCTagInfo) context.Context { return ctx }
 
@@ -193,7 +196,12 @@ func (h traceHandler) answered(ctx context.Context, t *trace, headers metadata.M
 
 func (traceHandler) TagConn(ctx context.Context, _ *stats.ConnTagInfo) context.Context { return ctx }
 
-func (traceHandler) HandleConn(context.Context, stats.ConnStats) {}
+// HandleConn has the member checked after the end of a connection, since the next one may reach an etcd.
+func (h traceHandler) HandleConn(_ context.Context, event stats.ConnStats) {
+	if _, ended := event.(*stats.ConnEnd); ended && h.client.cfg.needsKeyspaces() {
+		h.member.answered.Store(0)
+	}
+}
 
 // failFast ends a routed request at once if its member has no connection, so that it can move on. The
 // methods of clientv3 would wait for a connection until their time is over. It also recognizes the failures

@@ -53,7 +53,8 @@ type Config struct {
 	// forms of interceptors.
 	DialOptions []grpc.DialOption
 
-	// Keyspace selects the keyspace of all requests. Only ConcordKV has keyspaces.
+	// Keyspace selects the keyspace of all requests. If it is empty, the endpoints select it. Unless it is
+	// empty or "default", a server without keyspaces, such as etcd, gets no request.
 	Keyspace string
 
 	// KeyspaceUsers has the user for each other keyspace of [Client.TransactAcross].
@@ -80,6 +81,9 @@ type User struct {
 }
 
 var keyspaceName = regexp.MustCompile(`^[a-z0-9-]{1,63}$`)
+
+// needsKeyspaces tells whether requests select a keyspace that an etcd would ignore.
+func (cfg Config) needsKeyspaces() bool { return cmp.Or(cfg.Keyspace, "default") != "default" }
 
 // withDefaults returns the settings with all defaults, or an error that names the unusable one.
 func (cfg Config) withDefaults() (Config, error) {

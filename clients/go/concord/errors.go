@@ -271,6 +271,7 @@ var advice = []struct {
 	{errTTLInTxn, "grant a lease, and use WithLease"},
 	{rpctypes.ErrLeaseNotFound, "the lease has ended: grant a new one"},
 	{ErrClosed, "open a new one"},
+	{errNoKeyspaces, "check Config.Endpoints and Config.Keyspace"},
 	{ErrUnavailable, "check the endpoints and that a majority of the members runs"},
 	{ErrConflict, "allow more time, or make the transaction smaller"},
 	{context.DeadlineExceeded, "allow more time, or check the load of the cluster"},

@@ -10,10 +10,13 @@ import (
 	"google.golang.org/grpc/metadata"
 )
 
-var errOutdated = errors.New("another cluster has become the primary")
+var (
+	errOutdated    = errors.New("another cluster has become the primary")
+	errNoKeyspaces = errors.New("the server has no keyspaces (it is an etcd, or a proxy does not forward health checks)")
+)
 
 // checkGeneration asks for the ID of a member and the generation of its cluster. It fails if the member is
-// outdated or silent.
+// outdated or silent, or would ignore the keyspace of the client.
 func (c *Client) checkGeneration(ctx context.Context, m *member) error {
 	var headers metadata.MD
 	t := &trace{}
@@ -22,6 +25,11 @@ func (c *Client) checkGeneration(ctx context.Context, m *member) error {
 	_, err := service.Check(ctx, &grpc_health_v1.HealthCheckRequest{}, grpc.Header(&headers))
 	if err != nil && !t.answered.Load() {
 		return err
+	}
+	// etcd sends none of these headers. A cluster has no history in its first moments.
+	own := headers["concord-history"] != nil || headers["concord-member"] != nil || headers["concord-leader"] != nil
+	if c.cfg.needsKeyspaces() && !own && t.name.Load() == nil {
+		return errNoKeyspaces
 	}
 	var generation int64
 	if values := headers.Get("concord-generation"); len(values) > 0 {

@@ -131,7 +131,7 @@ func (c *Client) newMember(endpoint string) (*member, error) {
 			MaxCallSendMsgSize:   math.MaxInt32, // the server has a limit and a clear answer
 			MaxCallRecvMsgSize:   math.MaxInt32,
 			DialOptions: append(append([]grpc.DialOption{route, grpc.WithChainUnaryInterceptor(attachKey)}, cfg.DialOptions...),
-				grpc.WithStatsHandler(traceHandler{c}),
+				grpc.WithStatsHandler(traceHandler{c, m}),
 				grpc.WithChainUnaryInterceptor(failFast),
 				grpc.WithPerRPCCredentials(c.login),
 				grpc.WithConnectParams(grpc.ConnectParams{

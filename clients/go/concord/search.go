@@ -150,6 +150,9 @@ func (c *Client) find(ctx context.Context, r request, excluded *memberSet) (*mem
 			if err != nil {
 				failure.reasons[found.index] = err
 			}
+			if !slices.ContainsFunc(failure.reasons, func(reason error) bool { return reason != errNoKeyspaces }) {
+				return nil, failure // waiting cannot help
+			}
 			reported.add(m)
 			begin()
 			check(found.index, retryPause)

@@ -95,7 +95,9 @@ class Commands:
     def open(self, client: str, endpoints: str, *words: str) -> None:
         given = dict(word.split("=", 1) for word in words)
         options = Options(timeout=seconds(given.get("timeout", "30000")), proxy=given.get("proxy"))
-        options["keyspace"], options["user"] = given.get("keyspace", ""), given.get("user", "")
+        options["user"] = given.get("user", "")
+        if "keyspace" in given:
+            options["keyspace"] = given["keyspace"]
         options["follow_members"] = seconds(given["follow"]) if "follow" in given else None
         if "ca" in given:
             options["tls"] = kv.Tls(ca=given["ca"])

@@ -12,7 +12,10 @@ import { EXCLUDED, isHttpStatus, isOfMember, isTooLarge, lostConnection, NOT_SEN
 import { type Limits, onAbort, Scope, settles } from "./waiting.js";
 
 export const NEEDS_LEADER = { hasleader: "true" };
+export const NO_KEYSPACES = "the server has no keyspaces (it is an etcd, or a proxy does not forward health checks)";
 
+/** Headers that etcd never sends. A cluster has no history in its first moments. */
+const OWN_HEADERS = ["concord-history", "concord-member", "concord-leader"];
 /** The time after an answer in which a member gets requests without a check. */
 const FRESH_MILLIS = 250;
 const CHECK_MILLIS = 5000;
@@ -267,6 +270,8 @@ export class Member {
     const headers = { ...this.selection, ...NEEDS_LEADER };
     const request = { path: "/grpc.health.v1.Health/Check", body: Buffer.alloc(0), headers, decode: () => true };
     let outdated = false;
+    let hasKeyspaces = false;
+    let refusal: RejectedError | undefined;
     try {
       await this.unary(request, CHECK_MILLIS, this.closed, (answer) => {
         this.sharded = answer.get("concord-member").length > 0;
@@ -274,19 +279,26 @@ export class Member {
         this.id = idIn(answer, "concord-member") ?? 0n;
         this.generation = answer.get("concord-generation").join();
         outdated = this.outdated;
+        hasKeyspaces = OWN_HEADERS.some((name) => answer.get(name).length > 0);
         this.datacenter = answer.get("concord-datacenter-bin").join();
       });
     } catch (error) {
       if (!(error instanceof RejectedError)) throw error;
       if (connections > 1 && isNetworkFailure(error) && lostConnection(error.reason)) return this.#ask(connections - 1);
+      if (error.code === grpc.status.DEADLINE_EXCEEDED || isNetworkFailure(error)) return error;
+      hasKeyspaces = error.trailer !== "";
       // Any other refusal is an answer, such as that of a proxy without the health service.
-      if (isNamed(error, "NO_LEADER") || error.code === grpc.status.DEADLINE_EXCEEDED || isNetworkFailure(error)) {
-        return error;
-      }
+      if (isNamed(error, "NO_LEADER")) refusal = error;
     }
-    if (!outdated) return undefined;
+    // An etcd would ignore the selection.
+    const needsKeyspaces = (this.selection["concord-keyspace"] || "default") !== "default";
+    if (needsKeyspaces && !hasKeyspaces) return this.#unusable(NO_KEYSPACES);
+    return refusal ?? (outdated ? this.#unusable("another cluster has become the primary") : undefined);
+  }
+
+  #unusable(reason: string): RejectedError {
     this.#freshUntil = 0;
-    return new RejectedError("another cluster has become the primary", grpc.status.UNAVAILABLE, this.endpoint.text);
+    return new RejectedError(reason, grpc.status.UNAVAILABLE, this.endpoint.text);
   }
 }
 

@@ -68,8 +68,9 @@ export function checkOptions(options: ClientOptions): void {
   if (/[^!-~]/.test(options.token?.trim() ?? "")) {
     throw new TypeError("a token has only printable ASCII characters, without blanks");
   }
-  for (const name of [selectedKeyspace(options) || "default", ...Object.keys(options.keyspaceUsers ?? {})]) {
-    if (!/^[a-z0-9-]{1,63}$/.test(name)) {
+  const own = options.keyspace === undefined ? selectedKeyspace(options) || "default" : options.keyspace;
+  for (const name of [own, ...Object.keys(options.keyspaceUsers ?? {})]) {
+    if (!name || !/^[a-z0-9-]{1,63}$/.test(name)) {
       throw new TypeError(`"${name}" is no keyspace: a name has 1 to 63 lower-case letters, digits and hyphens`);
     }
   }

@@ -16,7 +16,7 @@ import {
   UnreachableError,
   WRONG_ROLE,
 } from "./errors.js";
-import type { Member } from "./member.js";
+import { type Member, NO_KEYSPACES } from "./member.js";
 import { isDefinite, type KeyedWrite } from "./resend.js";
 import { namesShard } from "./texts.js";
 import { type Limits, Scope, settles, sleep } from "./waiting.js";
@@ -190,8 +190,13 @@ export class Router {
     const reasons = candidates
       .map((member) => `${member.endpoint.text}: ${failures.get(member)?.reason ?? member.silence}`)
       .join("; ");
-    throw new UnreachableError(`cannot reach ${reasons}. Check the endpoints, and whether they need https://`);
+    throw new UnreachableError(`cannot reach ${reasons}. ${advice(reasons)}`);
   }
+}
+
+function advice(reasons: string): string {
+  if (reasons.includes(NO_KEYSPACES)) return "Check the endpoints and the keyspace";
+  return "Check the endpoints, and whether they need https://";
 }
 
 function note(route: Route<unknown>, error: RejectedError): void {

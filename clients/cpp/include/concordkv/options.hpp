@@ -43,7 +43,8 @@ struct Options {
   std::chrono::milliseconds dial_timeout{5000};
   /// Number of connections to each member, 1 to 64. Several carry more calls of many threads.
   int connections = 1;
-  /// The keyspace of all calls. Only ConcordKV has keyspaces.
+  /// The keyspace of all calls. If it is empty, the endpoints select it. Unless it is empty or `default`, a server
+  /// without keyspaces, such as etcd, gets no call.
   std::string keyspace = {};
   /// The user for each other keyspace of `transact_across`.
   std::map<std::string, User> keyspace_users = {};

@@ -20,7 +20,10 @@ type Spawn = Callable[[Coroutine[Any, Any, Any]], asyncio.Task[Any]]
 
 KEYSPACE = "concord-keyspace"
 NEEDS_LEADER = ("hasleader", "true")
+NO_KEYSPACES = "the server has no keyspaces (it is an etcd, or a proxy does not forward health checks)"
 
+# Headers that etcd never sends. A cluster has no history in its first moments.
+_OWN_HEADERS = ("concord-history", "concord-member", "concord-leader")
 # The time after an answer in which a member gets requests without a check.
 _FRESH_SECONDS = 0.25
 _CHECK_SECONDS = 5
@@ -63,6 +66,8 @@ class Member:
         self.generation = self.datacenter = ""
         self._dialer = dialer
         self._selection = selection
+        # An etcd would ignore the selection.
+        self._needs_keyspaces = dict(selection).get(KEYSPACE) not in (None, "", "default")
         self._generations = generations
         self._spawn = spawn
         self._connection: Connection | None = None
@@ -155,10 +160,14 @@ class Member:
         except RejectedError as error:
             if error.code == StatusCode.DEADLINE_EXCEEDED and self._connection and self._connection.unanswered:
                 self._connection.drain("the connection is silent")  # a firewall may have forgotten it
-            # Any other refusal is an answer, such as that of a proxy without the health service.
-            if error.name == "NO_LEADER" or error.code == StatusCode.DEADLINE_EXCEEDED or is_network_failure(error):
+            if error.code == StatusCode.DEADLINE_EXCEEDED or is_network_failure(error):
                 return error
-            return None
+            if self._needs_keyspaces and not error._has_trailer:
+                return self.failed(NotSentError(NO_KEYSPACES, self.endpoint.text))
+            # Any other refusal is an answer, such as that of a proxy without the health service.
+            return error if error.name == "NO_LEADER" else None
+        if self._needs_keyspaces and received.keys().isdisjoint(_OWN_HEADERS):
+            return self.failed(NotSentError(NO_KEYSPACES, self.endpoint.text))
         if self._generations.is_outdated(received.get("concord-generation", "")):
             return self.failed(RejectedError("another cluster has become the primary", StatusCode.UNAVAILABLE))
         self.sharded, self.has_store = "concord-member" in received, "concord-history" in received

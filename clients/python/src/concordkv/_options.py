@@ -77,8 +77,9 @@ def check_options(options: Options) -> None:
         raise ValueError("give either a user or a token")
     if not re.fullmatch(r"[!-~]*", (options.get("token") or "").strip()):
         raise ValueError("a token has only printable ASCII characters, without blanks")
-    for name in (selected_keyspace(options) or "default", *options.get("keyspace_users", {})):
-        if not re.fullmatch(r"[a-z0-9-]{1,63}", name):
+    own = options["keyspace"] if "keyspace" in options else selected_keyspace(options) or "default"
+    for name in (own, *options.get("keyspace_users", {})):
+        if not name or not re.fullmatch(r"[a-z0-9-]{1,63}", name):
             raise ValueError(f"{name!r} is no keyspace: a name has 1 to 63 lower-case letters, digits and hyphens")
 
 

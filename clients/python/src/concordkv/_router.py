@@ -40,7 +40,7 @@ from ._errors import (
     names_shard,
 )
 from ._http2 import Headers
-from ._member import Generations, Member
+from ._member import NO_KEYSPACES, Generations, Member
 from ._options import Endpoint, host_and_port
 from ._process import this_process
 from ._resend import KeyedWrite, is_definite
@@ -267,7 +267,7 @@ class Router:
             if failure.name == "NO_LEADER":
                 raise copy.copy(failure)  # other calls share the check
         reasons = "; ".join(f"{each.endpoint.text}: {failures.get(each) or self._silence(each)}" for each in candidates)
-        raise UnreachableError(f"cannot reach {reasons}. Check the endpoints, and whether they need https://")
+        raise UnreachableError(f"cannot reach {reasons}. {_advice(reasons)}")
 
     def _silence(self, member: Member) -> str:
         if reason := member.shortage:
@@ -333,6 +333,12 @@ def abandon(*tasks: asyncio.Task[Any]) -> None:
     for task in tasks:
         task.cancel()
         task.add_done_callback(lambda done: done.cancelled() or done.exception())
+
+
+def _advice(reasons: str) -> str:
+    if NO_KEYSPACES in reasons:
+        return "Check the endpoints and the keyspace"
+    return "Check the endpoints, and whether they need https://"
 
 
 def _has_wrong_role(error: RejectedError) -> bool:

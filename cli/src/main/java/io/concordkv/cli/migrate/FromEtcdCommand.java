@@ -138,10 +138,10 @@ final class FromEtcdCommand implements Callable<Integer> {
     var session = root.session();
     var log = new MigrationLog(session.err());
     var from = root.options().client(session).withCallTimeout(CALL_TIMEOUT);
-    var into =
+    var cluster =
         new ClientOptions(GlobalOptions.endpoints(to), from.dialTimeout(), from.callTimeout())
-            .withTls(targetTls(from))
-            .withKeyspace(toKeyspace);
+            .withTls(targetTls(from));
+    var into = toKeyspace.isEmpty() ? cluster : cluster.withKeyspace(toKeyspace);
     var user =
         GlobalOptions.credentials(
             toUser,

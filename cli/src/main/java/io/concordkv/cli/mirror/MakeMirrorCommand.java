@@ -120,8 +120,7 @@ public final class MakeMirrorCommand extends ClientCommand {
             password,
             name -> session().password("destination " + name, "Destination Password: "));
     var options =
-        given
-            .withKeyspace(newKeyspace)
+        (newKeyspace.isEmpty() ? given : given.withKeyspace(newKeyspace))
             .withEndpoints(GlobalOptions.endpoints(arguments.getFirst()))
             .withCredentials(credentials)
             .withTls(tls());

@@ -240,8 +240,12 @@ public record ClientOptions(
         memberRefresh);
   }
 
-  /// Selects the keyspace of all calls by name.
+  /// Selects the keyspace of all calls by name. Unless it is `default`, a server without keyspaces
+  /// counts as unreachable.
+  ///
+  /// @throws IllegalArgumentException if the name is empty or invalid
   public ClientOptions withKeyspace(String name) {
+    checkKeyspace(name);
     return withAccess(credentials, name, keyspaceCredentials);
   }
 

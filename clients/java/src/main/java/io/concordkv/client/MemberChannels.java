@@ -51,8 +51,15 @@ final class MemberChannels {
 
   MemberConnection connect(Endpoint endpoint) {
     var tls = secure(endpoint) ? tls(endpoint) : null;
+    boolean needsKeyspaces = !options.keyspace().isEmpty() && !options.keyspace().equals("default");
     return new MemberConnection(
-        endpoint, slots -> channel(endpoint, tls, slots), tls, proxy, dialTimeout(), generations);
+        endpoint,
+        slots -> channel(endpoint, tls, slots),
+        tls,
+        proxy,
+        dialTimeout(),
+        generations,
+        needsKeyspaces);
   }
 
   /// Returns the dial timeout. Zero means no separate limit, as in etcd.

@@ -4,6 +4,7 @@ import io.concordkv.client.connect.CallTrace;
 import io.concordkv.client.connect.ProxyRule;
 import io.concordkv.client.connect.StreamSlots;
 import io.concordkv.client.failure.CallFailure;
+import io.concordkv.client.failure.ErrorNames;
 import io.concordkv.client.failure.TransportRefusals;
 import io.concordkv.client.site.NearestSite;
 import io.concordkv.client.site.PrimaryGenerations;
@@ -25,6 +26,10 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -46,6 +51,11 @@ final class MemberConnection {
   private static final Status NO_LEADER =
       Status.UNAVAILABLE.withDescription("etcdserver: no leader");
 
+  private static final Health WITHOUT_KEYSPACES =
+      new Health.Unreachable(
+          Status.UNAVAILABLE.withDescription(
+              "the server has no keyspaces (it is an etcd, or a proxy does not forward health checks)"));
+
   private static final Metadata NEEDS_LEADER = new Metadata();
 
   /// For calls without further headers. It never changes.
@@ -61,6 +71,10 @@ final class MemberConnection {
   private static final Metadata.Key<String> HISTORY =
       Metadata.Key.of("concord-history", Metadata.ASCII_STRING_MARSHALLER);
 
+  /// Headers that etcd never sends. A cluster has no history in its first moments.
+  private static final Set<String> OWN_HEADERS =
+      Set.of("concord-history", "concord-member", "concord-leader");
+
   private static final long AVOID_STORE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private final Endpoint endpoint;
@@ -71,6 +85,9 @@ final class MemberConnection {
   private final @Nullable TlsContext tls;
   private final ProxyRule proxy;
   private final PrimaryGenerations generations;
+
+  /// Whether calls select a keyspace other than `default`. An etcd would ignore that selection.
+  private final boolean needsKeyspaces;
 
   /// The same connection, for calls that a member must refuse while it knows no leader.
   private final Channel needingLeader;
@@ -95,7 +112,7 @@ final class MemberConnection {
     /// The member is connected, but did not answer within the dial timeout.
     record Silent(Status status) implements Health {}
 
-    /// No connection could be opened.
+    /// No connection could be opened, or the server must not get the calls of this client.
     record Unreachable(Status status) implements Health {}
   }
 
@@ -106,7 +123,9 @@ final class MemberConnection {
       @Nullable TlsContext tls,
       ProxyRule proxy,
       Duration dialTimeout,
-      PrimaryGenerations generations) {
+      PrimaryGenerations generations,
+      boolean needsKeyspaces) {
+    this.needsKeyspaces = needsKeyspaces;
     this.generations = generations;
     this.endpoint = endpoint;
     this.tls = tls;
@@ -162,7 +181,9 @@ final class MemberConnection {
   MemberConnection forRenewals() {
     var second = renewals.get();
     if (second == null) {
-      second = new MemberConnection(endpoint, channels, tls, proxy, dialTimeout, generations);
+      second =
+          new MemberConnection(
+              endpoint, channels, tls, proxy, dialTimeout, generations, needsKeyspaces);
       renewals.set(second);
       if (channel.isShutdown()) {
         second.close();
@@ -246,6 +267,19 @@ final class MemberConnection {
     return current;
   }
 
+  /// Checks the member before a call that no [MemberSearch] precedes, if that call selects a
+  /// keyspace.
+  ///
+  /// @throws ClientException.Unreachable unless the server has shown that it has keyspaces
+  void requireKeyspaces() {
+    var health = needsKeyspaces ? CallRouter.await(check()) : null;
+    if (health instanceof Health.Silent silent) {
+      throw ClientException.Unreachable.of(Map.of(this, silent.status()));
+    } else if (health instanceof Health.Unreachable unreachable) {
+      throw ClientException.Unreachable.of(Map.of(this, unreachable.status()));
+    }
+  }
+
   private void start(CompletableFuture<Health> result, int refusals) {
     try {
       ask(result, refusals);
@@ -278,6 +312,11 @@ final class MemberConnection {
 
           @Override
           public void onCompleted() {
+            var received = Objects.requireNonNullElse(headers.get(), NO_HEADERS);
+            if (needsKeyspaces && Collections.disjoint(received.keys(), OWN_HEADERS)) {
+              result.complete(WITHOUT_KEYSPACES);
+              return;
+            }
             if (generations.isOutdated(headers.get())) {
               result.complete(
                   new Health.Unreachable(
@@ -295,6 +334,12 @@ final class MemberConnection {
           @Override
           public void onError(Throwable failure) {
             var found = health(failure, trace, connected);
+            if (needsKeyspaces
+                && (found instanceof Health.Serving || found instanceof Health.Leaderless)
+                && ErrorNames.sentWith(failure) == null) {
+              result.complete(WITHOUT_KEYSPACES);
+              return;
+            }
             var health =
                 queued && found instanceof Health.Silent
                     ? new Health.Silent(slots.refusal())

@@ -56,6 +56,7 @@ public final class SnapshotStream implements AutoCloseable {
   /// Starts a stream and waits for its first message.
   static SnapshotStream open(MemberConnection member, LoginToken login, Set<SnapshotOption> options)
       throws InterruptedException {
+    member.requireKeyspaces();
     for (int logins = 1; ; logins++) {
       var token = CallRouter.await(login.token());
       var stream = new SnapshotStream(member, token, options);

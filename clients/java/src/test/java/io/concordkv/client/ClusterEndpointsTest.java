@@ -39,7 +39,8 @@ class ClusterEndpointsTest {
                     : null,
                 ProxyRule.DEFAULT,
                 Duration.ofSeconds(1),
-                new PrimaryGenerations()));
+                new PrimaryGenerations(),
+                false));
   }
 
   private List<String> followed(String given, String... listed) {

@@ -41,8 +41,12 @@ public final class ClientConnector {
     tls = bundle.isEmpty() ? null : context(bundles.get().getBundle(bundle));
     options =
         new ClientOptions(
-                endpoints, properties.timeout(), properties.timeout(), credentials(properties))
-            .withKeyspace(properties.keyspace().strip())
+                endpoints,
+                properties.timeout(),
+                properties.timeout(),
+                credentials(properties),
+                null,
+                properties.keyspace().strip())
             .withProxy(properties.proxy().strip())
             .withMemberRefresh(properties.memberRefresh())
             .withTls(tls == null ? null : TlsSettings.DEFAULT);

@@ -287,9 +287,11 @@ public final class ContractDriver {
     var options =
         ClientOptions.of(words[2].split(","))
             .withCallTimeout(millis(given.getOrDefault("timeout", "30000")))
-            .withKeyspace(given.getOrDefault("keyspace", ""))
             .withProxy(given.getOrDefault("proxy", ""))
             .withMemberRefresh(millis(given.getOrDefault("follow", "0")));
+    if (given.containsKey("keyspace")) {
+      options = options.withKeyspace(given.get("keyspace"));
+    }
     if (given.containsKey("ca")) {
       options = options.withTls(TlsSettings.DEFAULT.withAuthorities(given.get("ca")));
     }

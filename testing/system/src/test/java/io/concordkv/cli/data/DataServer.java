@@ -55,13 +55,16 @@ final class DataServer implements AutoCloseable {
   }
 
   ConcordClient client(String keyspace) {
-    return clients.computeIfAbsent(options.withKeyspace(keyspace), member::client);
+    return clients.computeIfAbsent(selecting(keyspace), member::client);
   }
 
   /// The password of a user is its name.
   ConcordClient client(String keyspace, String user) {
-    return clients.computeIfAbsent(
-        options.withKeyspace(keyspace).withUser(user, user), member::client);
+    return clients.computeIfAbsent(selecting(keyspace).withUser(user, user), member::client);
+  }
+
+  private ClientOptions selecting(String keyspace) {
+    return keyspace.isEmpty() ? options : options.withKeyspace(keyspace);
   }
 
   Ran run(String input, String... words) {

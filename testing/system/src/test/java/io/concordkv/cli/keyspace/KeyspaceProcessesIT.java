@@ -44,10 +44,9 @@ final class KeyspaceProcessesIT {
   static final TestCluster NODES = TestCluster.of("keyspaces", 3, "--keyspace-domain=kv.example");
 
   private ConcordClient client(int member, String keyspace) {
-    return ConcordClient.open(
-        ClientOptions.of(NODES.endpoint(member).toString())
-            .withCallTimeout(Duration.ofSeconds(20))
-            .withKeyspace(keyspace));
+    var options =
+        ClientOptions.of(NODES.endpoint(member).toString()).withCallTimeout(Duration.ofSeconds(20));
+    return ConcordClient.open(keyspace.isEmpty() ? options : options.withKeyspace(keyspace));
   }
 
   private void create(String name, int replicas) {

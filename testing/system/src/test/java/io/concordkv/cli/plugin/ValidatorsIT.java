@@ -67,7 +67,8 @@ class ValidatorsIT {
   }
 
   private static ConcordClient client(int member, String keyspace) {
-    return members.client(members.options(member).withKeyspace(keyspace));
+    var options = members.options(member);
+    return members.client(keyspace.isEmpty() ? options : options.withKeyspace(keyspace));
   }
 
   private static void refused(String text, ThrowingCallable call) {
