@@ -11,6 +11,7 @@ option(CONCORDKV_TESTS "build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(CONCORDKV_INSTALL "install the library with its headers" ${PROJECT_IS_TOP_LEVEL})
 set(CONCORDKV_SANITIZE "" CACHE STRING "sanitizers of the compiler, for example address,undefined")
 
+find_package(OpenSSL REQUIRED COMPONENTS Crypto)
 find_package(Protobuf REQUIRED)
 find_package(gRPC CONFIG REQUIRED)
 
@@ -89,7 +90,7 @@ target_include_directories(concordkv
   PRIVATE src)
 # Warnings in generated code are nobody's business.
 target_include_directories(concordkv SYSTEM PRIVATE "${proto_out}")
-target_link_libraries(concordkv PRIVATE gRPC::grpc++ protobuf::libprotobuf)
+target_link_libraries(concordkv PRIVATE gRPC::grpc++ OpenSSL::Crypto protobuf::libprotobuf)
 
 
 if(CONCORDKV_INSTALL)

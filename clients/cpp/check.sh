@@ -30,6 +30,7 @@ need git git --version
 need python3-venv python3 -m ensurepip --version
 need libgrpc++-dev header grpcpp/channel.h
 need libprotobuf-dev header google/protobuf/message_lite.h
+need libssl-dev header openssl/pem.h
 need libgtest-dev header gtest/gtest.h
 if [ -n "$missing" ]; then
   echo "test-cpp: packages are missing; install them:  apt-get install$missing" >&2

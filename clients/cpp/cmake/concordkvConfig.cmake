@@ -1,4 +1,5 @@
 include(CMakeFindDependencyMacro)
+find_dependency(OpenSSL COMPONENTS Crypto)
 find_dependency(Protobuf)
 find_dependency(gRPC CONFIG)
 include("${CMAKE_CURRENT_LIST_DIR}/concordkvTargets.cmake")

@@ -3,10 +3,13 @@
 #include <grpcpp/create_channel.h>
 #include <grpcpp/security/credentials.h>
 
+#include <utility>
+
 namespace concordkv::detail {
 
-std::vector<std::shared_ptr<grpc::Channel>> open_channels(const Endpoint& endpoint, const Dialing& dialing,
-                                                          std::size_t count) {
+namespace {
+
+std::shared_ptr<grpc::Channel> open_channel(const Endpoint& endpoint, const Dialing& dialing, const TlsFiles& tls) {
   constexpr int first_pause_millis = 100;
   constexpr int max_pause_millis = 1000;
   constexpr int ping_millis = 10000;  // servers refuse pings in less than 5 s
@@ -24,7 +27,6 @@ std::vector<std::shared_ptr<grpc::Channel>> open_channels(const Endpoint& endpoi
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   // Otherwise, equal channels of a process share one connection.
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
-  const auto& tls = dialing.tls;
   const bool other_name = endpoint.secure && !tls.server_name.empty();
   if (other_name) {
     arguments.SetSslTargetNameOverride(tls.server_name);
@@ -44,12 +46,42 @@ std::vector<std::shared_ptr<grpc::Channel>> open_channels(const Endpoint& endpoi
           ? grpc::SslCredentials(
                 {.pem_root_certs = tls.authorities, .pem_private_key = tls.key, .pem_cert_chain = tls.certificate})
           : grpc::InsecureChannelCredentials();
-  std::vector<std::shared_ptr<grpc::Channel>> channels;
-  channels.reserve(count);
-  for (std::size_t i = 0; i < count; i++) {
-    channels.push_back(grpc::CreateCustomChannel("dns:///" + target, identity, arguments));
+  return grpc::CreateCustomChannel("dns:///" + target, identity, arguments);
+}
+
+}  // namespace
+
+Channels::Channels(Endpoint endpoint, Dialing dialing, std::size_t count)
+    : endpoint_(std::move(endpoint)), dialing_(std::move(dialing)) {
+  const auto files = endpoint_.secure ? dialing_.tls->current() : nullptr;
+  while (slots_.size() < count) {
+    slots_.push_back({open_channel(endpoint_, dialing_, files ? *files : TlsFiles()), files});
   }
-  return channels;
+}
+
+std::shared_ptr<grpc::Channel> Channels::at(std::size_t index) {
+  const std::scoped_lock lock(mutex_);
+  auto& slot = slots_[index];
+  if (slot.files && slot.channel->GetState(false) != GRPC_CHANNEL_READY) {
+    if (const auto files = dialing_.tls->current(); files != slot.files) {
+      slot = {open_channel(endpoint_, dialing_, *files), files};  // open calls keep the previous channel
+    }
+  }
+  return slot.channel;
+}
+
+bool Channels::connected() const {
+  const std::scoped_lock lock(mutex_);
+  return slots_.front().channel->GetState(false) == GRPC_CHANNEL_READY;
+}
+
+void Channels::retry_now() {
+  const std::scoped_lock lock(mutex_);
+  for (const auto& slot : slots_) {
+    if (slot.channel->GetState(false) == GRPC_CHANNEL_TRANSIENT_FAILURE) {
+      grpc::experimental::ChannelResetConnectionBackoff(slot.channel.get());
+    }
+  }
 }
 
 }  // namespace concordkv::detail

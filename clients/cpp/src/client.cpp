@@ -76,7 +76,8 @@ Result<Client> Client::open(Options options) {
     may_use_tls = may_use_tls || endpoint->secure;
     endpoints.push_back(*endpoint);
   }
-  auto files = may_use_tls ? detail::read_tls_files(options.tls.value_or(Tls{})) : Result<detail::TlsFiles>();
+  auto files =
+      may_use_tls ? detail::TlsSource::open(options.tls.value_or(Tls{})) : Result<std::shared_ptr<detail::TlsSource>>();
   if (!files) {
     return unexpected(std::move(files).error());
   }

@@ -31,6 +31,8 @@ constexpr std::array connection_failures{
     Advice{"wrong version number", "the server does not speak TLS", "use http:// for this endpoint"},
     Advice{"andshake failed", "the TLS handshake failed",
            "check that the server speaks TLS, and whether it needs Tls::cert_file and Tls::key_file"},
+    Advice{"TSI_PROTOCOL_FAILURE", "the server has ended the TLS connection",
+           "check that it accepts the certificate in Tls::cert_file"},
     Advice{"Connection refused", "connection refused", "check that the server runs and listens at this address"},
     Advice{"DNS resolution failed", "unknown host", "check the name of the host"},
     Advice{"No route to host", "no route to host", "check the network between the machines"},
@@ -102,6 +104,10 @@ Error describe(ErrorKind kind, const std::string& call, const Member& member, co
     error.next_step = "check that the server is not overloaded, or allow more time";
   } else {
     error.next_step = "check that the server runs";
+  }
+  // With TLS 1.3, a server rejects a client after the handshake. gRPC then drops the alert.
+  if (member.endpoint().secure && error.next_step.contains("use https://")) {
+    error.next_step = "check that the server runs, and accepts the certificate in Tls::cert_file";
   }
   if (!member.proxy().empty()) {
     error.cause += " (through the proxy " + member.proxy() + ")";

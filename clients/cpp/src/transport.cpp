@@ -449,9 +449,8 @@ std::shared_ptr<Call> cancelling(const std::shared_ptr<Call>& exchange) {
 
 class GrpcConnections final : public Connections {
  public:
-  /// @param channels one for each poller, then one for each `Lane`
-  GrpcConnections(std::shared_ptr<Pollers> pollers, std::vector<std::shared_ptr<grpc::Channel>> channels)
-      : pollers_(std::move(pollers)), channels_(std::move(channels)) {
+  GrpcConnections(const Endpoint& endpoint, const Dialing& dialing)
+      : pollers_(dialing.pollers), channels_(endpoint, dialing, pollers_->size() + lanes) {
     while (open_.size() < pollers_->size()) {
       open_.push_back(std::make_shared<std::atomic<int>>(0));
     }
@@ -460,7 +459,7 @@ class GrpcConnections final : public Connections {
   std::shared_ptr<UnaryCall> call(const char* method, const MessageLite& request, const MessageLite& answer,
                                   const Headers& headers, TimePoint deadline, std::shared_ptr<Signal> signal) override {
     const auto index = next();
-    Stub stub(channels_[index]);
+    Stub stub(channels_.at(index));
     auto exchange = std::make_shared<Exchange>((*pollers_)[index], open_[index], answer, std::move(signal));
     exchange->start(exchange, stub, method, request, headers, deadline);
     return cancelling(exchange);
@@ -469,28 +468,23 @@ class GrpcConnections final : public Connections {
   std::shared_ptr<RequestStream> stream(const char* method, const MessageLite& answer, Requests requests, Lane lane,
                                         const Headers& headers, std::shared_ptr<StreamListener> listener) override {
     const auto index = static_cast<std::size_t>(lane);
-    Stub stub(channels_[pollers_->size() + index]);
+    Stub stub(channels_.at(pollers_->size() + index));
     auto exchange =
         std::make_shared<StreamExchange>((*pollers_)[index % pollers_->size()], answer, requests, std::move(listener));
     exchange->start(exchange, stub, method, headers);
     return cancelling(exchange);
   }
 
-  [[nodiscard]] bool connected() const override { return channels_.front()->GetState(false) == GRPC_CHANNEL_READY; }
+  [[nodiscard]] bool connected() const override { return channels_.connected(); }
 
-  void retry_now() override {
-    for (const auto& channel : channels_) {
-      if (channel->GetState(false) == GRPC_CHANNEL_TRANSIENT_FAILURE) {
-        grpc::experimental::ChannelResetConnectionBackoff(channel.get());
-      }
-    }
-  }
+  void retry_now() override { channels_.retry_now(); }
 
  private:
   std::size_t next() { return next_.fetch_add(1, std::memory_order_relaxed) % pollers_->size(); }
 
   std::shared_ptr<Pollers> pollers_;
-  std::vector<std::shared_ptr<grpc::Channel>> channels_;
+  /// One for each poller, then one for each `Lane`.
+  Channels channels_;
   std::vector<std::shared_ptr<std::atomic<int>>> open_;
   std::atomic<std::size_t> next_ = 0;
 };
@@ -506,8 +500,7 @@ std::shared_ptr<Pollers> start_pollers(int connections) {
 }
 
 std::unique_ptr<Connections> Connections::open(const Endpoint& endpoint, const Dialing& dialing) {
-  return std::make_unique<GrpcConnections>(dialing.pollers,
-                                           open_channels(endpoint, dialing, dialing.pollers->size() + lanes));
+  return std::make_unique<GrpcConnections>(endpoint, dialing);
 }
 
 }  // namespace concordkv::detail

@@ -14,6 +14,7 @@
 #include "endpoint.hpp"
 #include "proxy.hpp"
 #include "signal.hpp"
+#include "tls_files.hpp"
 
 /// Hides gRPC from the rest of the client.
 namespace concordkv::detail {
@@ -136,13 +137,6 @@ class RequestStream {
   virtual void send(const MessageLite& request) = 0;
 };
 
-struct TlsFiles {
-  std::string authorities = {};
-  std::string certificate = {};
-  std::string key = {};
-  std::string server_name = {};
-};
-
 /// The threads that complete calls: one for each connection to a member.
 class Poller;
 using Pollers = std::vector<Poller>;
@@ -153,8 +147,8 @@ std::shared_ptr<Pollers> start_pollers(int connections);
 struct Dialing {
   std::shared_ptr<Pollers> pollers;
   std::chrono::milliseconds timeout;
-  /// For endpoints with TLS.
-  TlsFiles tls = {};
+  /// It is null if no endpoint can use TLS.
+  std::shared_ptr<TlsSource> tls = {};
   std::optional<Proxy> proxy = {};
 };
 

@@ -68,8 +68,7 @@ std::shared_ptr<detail::Core> connect(const std::vector<std::string>& endpoints,
   }
   return std::make_shared<detail::Core>(
       Options{.dial_timeout = dial_timeout}, parsed,
-      detail::Dialing{detail::start_pollers(1), dial_timeout,
-                      tls ? detail::read_tls_files(*tls).value() : detail::TlsFiles()});
+      detail::Dialing{detail::start_pollers(1), dial_timeout, detail::TlsSource::open(tls.value_or(Tls{})).value()});
 }
 
 }  // namespace

@@ -220,6 +220,10 @@ concordkv::Options options_of(const Words& words) {
       options.follow_members = millis(value);
     } else if (name == "ca") {
       options.tls = {.ca_file = value};
+    } else if (name == "cert") {
+      options.tls.value().cert_file = value;
+    } else if (name == "key") {
+      options.tls.value().key_file = value;
     } else if (name == "hang") {
       hang = value == "true";
     } else {

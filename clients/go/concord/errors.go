@@ -234,6 +234,9 @@ func nextStep(cause error) string {
 	if errors.Is(cause, ErrUnavailable) && strings.Contains(cause.Error(), "authentication handshake failed") {
 		return "check the certificates in Config.TLS and the host names of the endpoints"
 	}
+	if errors.Is(cause, ErrUnavailable) && strings.Contains(cause.Error(), "remote error: tls: ") {
+		return "check that the members accept the certificate in Config.TLS"
+	}
 	if namesShard(cause) {
 		return "check that a majority of the members of this shard runs"
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -130,7 +131,7 @@ func (c *Client) newMember(endpoint string) (*member, error) {
 			MaxUnaryRetries:      1,             // the routing of this package repeats requests
 			MaxCallSendMsgSize:   math.MaxInt32, // the server has a limit and a clear answer
 			MaxCallRecvMsgSize:   math.MaxInt32,
-			DialOptions: append(append([]grpc.DialOption{route, grpc.WithChainUnaryInterceptor(attachKey)}, cfg.DialOptions...),
+			DialOptions: append(slices.Concat(renewedAuthorities(cfg.TLS), []grpc.DialOption{route, grpc.WithChainUnaryInterceptor(attachKey)}, cfg.DialOptions),
 				grpc.WithStatsHandler(traceHandler{c, m}),
 				grpc.WithChainUnaryInterceptor(failFast),
 				grpc.WithPerRPCCredentials(c.login),

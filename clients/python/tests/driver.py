@@ -100,7 +100,7 @@ class Commands:
             options["keyspace"] = given["keyspace"]
         options["follow_members"] = seconds(given["follow"]) if "follow" in given else None
         if "ca" in given:
-            options["tls"] = kv.Tls(ca=given["ca"])
+            options["tls"] = kv.Tls(ca=given["ca"], cert=given.get("cert"), key=given.get("key"))
         calls = itertools.count()
 
         def hanging() -> str:

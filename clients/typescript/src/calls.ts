@@ -12,7 +12,7 @@ import { ignoreFailure, isNamed, OverdueError, type RejectedError } from "./erro
 import { followMembers } from "./following.js";
 import { toBuffer } from "./keys.js";
 import { Generations, type Headers, historyOf, idIn, Member, NEEDS_LEADER, pathOf, type Request } from "./member.js";
-import { type CallOptions, type ClientOptions, checkOptions, loadTls, selectedKeyspace, type User } from "./options.js";
+import { type CallOptions, type ClientOptions, checkOptions, selectedKeyspace, type User } from "./options.js";
 import { type Keyspace, Keyspaces } from "./proto/concord/keyspaces_pb.js";
 import { Store } from "./proto/concord/store_pb.js";
 import { Auth, Cluster, Lease, Watch } from "./proto/etcd/rpc_pb.js";
@@ -23,6 +23,7 @@ import { type CallKind, Router } from "./router.js";
 import { ShardRoutes, type Target } from "./shards.js";
 import { SharedWatches } from "./shared-watches.js";
 import { keyspaceOf } from "./texts.js";
+import { TlsContexts } from "./tls.js";
 import { HotKeys } from "./turns.js";
 import { type Limits, positive, Scope, settles, sleep } from "./waiting.js";
 import { isRange, type WatchCall, type WatchMessage, type WatchRequest } from "./watch-streams.js";
@@ -77,7 +78,7 @@ export class Calls {
     checkOptions(options);
     const { keyspace = selectedKeyspace(options), user, password, token = "", keyspaceUsers = {} } = options;
     const selection = { "concord-keyspace": keyspace };
-    const tls = loadTls(options.tls);
+    const tls = new TlsContexts(options.tls);
     this.keyspace = keyspace;
     this.timeoutMillis = positive("timeoutMillis", options.timeoutMillis ?? 5000);
     const generations = new Generations();

@@ -29,5 +29,6 @@ export * as query from "./query.js";
 export type { Aggregation, FieldType, Hit, Index, Query, Row, Search, SearchPage } from "./search.js";
 export type { Point, Series, SeriesRange, SeriesSelection } from "./series.js";
 export type { TransactOptions } from "./store.js";
+export type { TlsOptions } from "./tls.js";
 export type { InKeyspace, Transaction, TransactionOptions } from "./transaction.js";
 export type { Watch, WatchEvent, WatchOptions } from "./watch.js";

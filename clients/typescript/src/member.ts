@@ -1,14 +1,13 @@
-import type { SecureContext } from "node:tls";
 import type { DescMethod } from "@bufbuild/protobuf";
 import * as grpc from "@grpc/grpc-js";
 import { Duplex } from "./duplex.js";
 import type { Endpoint } from "./endpoints.js";
 import { isNamed, isNetworkFailure, OverdueError, RejectedError } from "./errors.js";
 import { isExcludedByGoaway } from "./goaway.js";
-import { security } from "./options.js";
 import { type HttpProxy, route } from "./proxy.js";
 import { StreamSlots } from "./slots.js";
 import { EXCLUDED, isHttpStatus, isOfMember, isTooLarge, lostConnection, NOT_SENT, REFUSED } from "./texts.js";
+import { security, type TlsContexts } from "./tls.js";
 import { type Limits, onAbort, Scope, settles } from "./waiting.js";
 
 export const NEEDS_LEADER = { hasleader: "true" };
@@ -85,7 +84,7 @@ export class Member {
 
   constructor(
     readonly endpoint: Endpoint,
-    private readonly tls: SecureContext,
+    private readonly tls: TlsContexts,
     private readonly proxy: HttpProxy | undefined,
     private readonly selection: Headers,
     private readonly closed: AbortSignal,

@@ -1,8 +1,4 @@
-import { X509Certificate } from "node:crypto";
-import { isIP } from "node:net";
-import { checkServerIdentity, createSecureContext, type SecureContext, type SecureContextOptions } from "node:tls";
-import { type ChannelCredentials, type ChannelOptions, credentials } from "@grpc/grpc-js";
-import type { Endpoint } from "./endpoints.js";
+import type { TlsOptions } from "./tls.js";
 
 export interface User {
   user: string;
@@ -19,8 +15,7 @@ export interface ClientOptions extends Partial<User> {
   token?: string;
   /** The user for each other keyspace of `transactAcross`. */
   keyspaceUsers?: Record<string, User>;
-  /** As in `node:tls`: `ca`, `cert` and `key` are the contents of PEM files. */
-  tls?: SecureContextOptions;
+  tls?: TlsOptions;
   /** The limit of a call with all its attempts; 5,000 by default. */
   timeoutMillis?: number;
   /** The period in which the endpoints follow the members of the cluster. By default, they never change. */
@@ -73,27 +68,6 @@ export function checkOptions(options: ClientOptions): void {
     if (!name || !/^[a-z0-9-]{1,63}$/.test(name)) {
       throw new TypeError(`"${name}" is no keyspace: a name has 1 to 63 lower-case letters, digits and hyphens`);
     }
-  }
-}
-
-export function security({ host, secure }: Endpoint, tls: SecureContext): [ChannelCredentials, ChannelOptions] {
-  if (!secure) return [credentials.createInsecure(), {}];
-  // gRPC would send an address as the server name, which TLS forbids. The certificate must still be for the address.
-  return [
-    credentials.createFromSecureContext(tls, {
-      checkServerIdentity: (_, cert) => checkServerIdentity(host || "localhost", cert),
-    }),
-    isIP(host) ? { "grpc.ssl_target_name_override": "address.invalid" } : {},
-  ];
-}
-
-export function loadTls(tls: SecureContextOptions = {}): SecureContext {
-  if (!tls.cert !== !tls.key) throw new TypeError("give tls both cert and key, or neither of them");
-  try {
-    for (const authority of [tls.ca ?? []].flat()) new X509Certificate(authority); // Node would ignore a bad one
-    return createSecureContext(tls);
-  } catch (cause) {
-    throw new TypeError(`tls needs the contents of PEM files, and a matching key: ${cause}`, { cause });
   }
 }
 

@@ -27,6 +27,8 @@ const HEDGE_MILLIS = 500;
 const HEDGE_COST = 10;
 const MAX_HEDGE_CREDIT = 10 * HEDGE_COST;
 const PAUSE_MILLIS = 50;
+/** The texts of OpenSSL for a failed verification, and for an alert from the server. */
+const TLS_FAILURE = / certificate\b| alert [a-z]/;
 
 /** Several members may execute a read. A local read needs no leader. */
 export type CallKind = "read" | "local read" | "write";
@@ -196,6 +198,9 @@ export class Router {
 
 function advice(reasons: string): string {
   if (reasons.includes(NO_KEYSPACES)) return "Check the endpoints and the keyspace";
+  if (TLS_FAILURE.test(reasons)) {
+    return "Check the certificates: tls must have the CA of the members, and they must accept that of the client";
+  }
   return "Check the endpoints, and whether they need https://";
 }
 

@@ -79,13 +79,13 @@ async function within(work: Promise<unknown> | undefined, limit: string): Promis
 
 const commands: Record<string, (...words: string[]) => unknown> = {
   open(name, endpoints, ...words) {
-    const { timeout, follow, hang, password, ca, ...rest } = Object.fromEntries(
+    const { timeout, follow, hang, password, ca, cert, key, ...rest } = Object.fromEntries(
       words.map((word) => word.split(/=(.*)/)),
     );
     let asked = 0;
     const supplier = () => (asked++ ? password : new Promise(() => {}));
     const times = { timeoutMillis: Number(timeout ?? 30_000), followMembersMillis: optional(follow) };
-    const tls = ca && { ca: readFileSync(ca) };
+    const tls = ca && { caFile: ca, certFile: cert, keyFile: key };
     handles.set(name, new Client({ endpoints, tls, ...rest, ...times, password: hang ? supplier : password }));
   },
   async keyed(key, command, ...words) {

@@ -9,7 +9,8 @@
 
 namespace concordkv {
 
-/// PEM files for connections with TLS. They are read when the client opens.
+/// PEM files for connections with TLS. New connections use renewed files, or the previous ones while these are
+/// unusable.
 struct Tls {
   /// Authorities that sign the certificates of the servers; empty: those of this machine.
   std::string ca_file = {};

@@ -5,8 +5,6 @@ import (
 	"bufio"
 	"cmp"
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"log"
@@ -194,12 +192,10 @@ func open(name, endpoints string, words []string) error {
 		RequestTimeout: millis(options["timeout"]), DialTimeout: millis(options["timeout"]),
 	}}
 	if options["ca"] != "" {
-		authority, err := os.ReadFile(options["ca"])
-		if err != nil {
+		var err error
+		if c.cfg.TLS, err = concord.LoadTLS(options["ca"], options["cert"], options["key"]); err != nil {
 			return err
 		}
-		c.cfg.TLS = &tls.Config{RootCAs: x509.NewCertPool()}
-		c.cfg.TLS.RootCAs.AppendCertsFromPEM(authority)
 	}
 	handles[name] = c
 	if options["hang"] == "" {

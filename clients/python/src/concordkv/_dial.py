@@ -2,12 +2,9 @@
 
 import asyncio
 import base64
-import functools
 import ipaddress
 import os
 import socket
-import ssl
-from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any
@@ -17,8 +14,9 @@ from grpc import StatusCode
 
 from ._errors import NotSentError, RejectedError
 from ._http2 import Connection
-from ._options import Endpoint, Options, host_and_port, load_tls
+from ._options import Endpoint, Options, host_and_port
 from ._process import in_thread, private_socket
+from ._tls import TlsContexts
 
 _CONNECT_SECONDS = 10
 # The time for an address of a name that has further ones.
@@ -35,9 +33,9 @@ class Proxy:
 
 class Dialer:
     def __init__(self, options: Options) -> None:
-        self._tls: Callable[[], ssl.SSLContext] = functools.cache(functools.partial(load_tls, options.get("tls")))
+        self._tls = TlsContexts(options.get("tls"))
         if options.get("tls"):
-            self._tls()  # reports an unusable file at once
+            self._tls.current()  # reports an unusable file at once
         chosen = (options.get("proxy") or "").strip() or os.environ.get("CONCORD_PROXY", "").strip()
         self._chosen = bool(chosen)
         self._proxy: Proxy | None = None
@@ -71,7 +69,7 @@ class Dialer:
             raise NotSentError(way + reason, endpoint.text) from None
 
     async def _connect(self, endpoint: Endpoint, proxy: Proxy | None) -> Connection:
-        tls = self._tls() if endpoint.secure else None
+        tls = self._tls.current() if endpoint.secure else None
         authority = "localhost" if endpoint.path else host_and_port(endpoint.host, endpoint.port)
         if endpoint.path:
             plain = await _open(socket.AF_UNIX, endpoint.path)

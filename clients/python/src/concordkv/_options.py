@@ -3,15 +3,11 @@
 import ipaddress
 import os
 import re
-import ssl
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
-from pathlib import Path
 from typing import TypedDict
 from urllib.parse import urlsplit
-
-import grpc
 
 type Password = str | Callable[[], str]
 """A password, or a function that supplies one for each login. The function may block."""
@@ -21,7 +17,10 @@ DEFAULT_PORT = 2379
 
 @dataclass(frozen=True, kw_only=True)
 class Tls:
-    """PEM files: the authorities of the servers, and the certificate and key of the client."""
+    """PEM files: the authorities of the servers, and the certificate and key of the client.
+
+    New connections use renewed files.
+    """
 
     ca: str | os.PathLike[str] | None = None
     cert: str | os.PathLike[str] | None = None
@@ -116,29 +115,3 @@ def parse_endpoint(text: str, tls: bool) -> Endpoint:
     if scheme not in ("", "http", "https") or not re.fullmatch(r"[\w.:%-]+", host) or port == 0:
         raise ValueError(f"endpoint {text!r} is not of the form host:port, https://host:port or unix://path")
     return Endpoint(text, scheme == "https" or (tls and not scheme), host, port or DEFAULT_PORT)
-
-
-def load_tls(tls: Tls | None) -> ssl.SSLContext:
-    tls = tls or Tls()
-    if (tls.cert is None) != (tls.key is None):
-        raise ValueError("give Tls both cert and key, or neither of them")
-    ca = tls.ca if tls.ca is not None else os.environ.get("GRPC_DEFAULT_SSL_ROOTS_FILE_PATH") or None
-    for file in (ca, tls.cert, tls.key):
-        if file is not None:
-            Path(file).open("rb").close()  # the errors of `ssl` name no file
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.set_alpn_protocols(["h2"])
-    try:
-        if ca is not None:
-            context.load_verify_locations(ca)
-        else:
-            roots = Path(grpc.__file__).parent / "_cython/_credentials/roots.pem"
-            if roots.exists():
-                context.load_verify_locations(roots)
-            else:  # the packages of some systems leave them out
-                context.load_default_certs()
-        if tls.cert is not None:
-            context.load_cert_chain(tls.cert, tls.key, password="")
-    except ssl.SSLError as error:
-        raise ValueError(f"{tls} needs PEM certificates and a matching key without a password: {error}") from None
-    return context

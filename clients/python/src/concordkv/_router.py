@@ -12,6 +12,7 @@ Invariant: a write without a key that a member may have executed is never sent a
 
 import asyncio
 import copy
+import re
 import time
 from collections import Counter
 from collections.abc import Awaitable, Callable, Coroutine
@@ -52,6 +53,8 @@ _HEDGE_COST = 10
 _MAX_HEDGE_CREDIT = 10 * _HEDGE_COST
 _PAUSE_SECONDS = 0.05
 _MAX_CLOSING_SECONDS = 5
+# The texts of OpenSSL for a failed verification, and for an alert from the server.
+_TLS_FAILURE = re.compile(r"certificate verify failed| alert [a-z]")
 
 
 @dataclass
@@ -338,6 +341,8 @@ def abandon(*tasks: asyncio.Task[Any]) -> None:
 def _advice(reasons: str) -> str:
     if NO_KEYSPACES in reasons:
         return "Check the endpoints and the keyspace"
+    if _TLS_FAILURE.search(reasons):
+        return "Check the certificates: Tls.ca must have the CA of the members, and they must accept Tls.cert"
     return "Check the endpoints, and whether they need https://"
 
 

@@ -293,7 +293,13 @@ public final class ContractDriver {
       options = options.withKeyspace(given.get("keyspace"));
     }
     if (given.containsKey("ca")) {
-      options = options.withTls(TlsSettings.DEFAULT.withAuthorities(given.get("ca")));
+      var tls = TlsSettings.DEFAULT.withAuthorities(given.get("ca"));
+      var certificate = given.get("cert");
+      options =
+          options.withTls(
+              certificate == null
+                  ? tls
+                  : tls.withCertificate(certificate, given.getOrDefault("key", "")));
     }
     var user = given.get("user");
     if (user != null) {
