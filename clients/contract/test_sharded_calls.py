@@ -49,11 +49,12 @@ def test_a_failed_put_stops_no_other_one(do, server, stop_later, name, shards):
     keyspace, member = server.create_keyspace(name, shards), stop_later(PutObserver(server.endpoint))
     others = [f"k/{number:03}=1" for number in range(150)]
     client = do.open(member.endpoint, keyspace=name)
+    failed = [] if do("calls")[0] == "cpp" else ["failed"]  # its results cannot be discarded
     results = do("put_many", client, "k/000=refused", others[0], "unknown=1", *others[1:])
-    assert [each if each.isalpha() else "" for each in results] == ["refused", "", "unknown", *[""] * 149]
+    assert [each if each.isalpha() else "" for each in results] == [*failed, "refused", "", "unknown", *[""] * 149]
     assert keyspace.contents("k/") == others
     assert 1 < member.peak <= 64
-    first, second = do("put_many", client, "twice=unknown", "twice=2")
+    *_, first, second = do("put_many", client, "twice=unknown", "twice=2")
     assert (first, keyspace.contents("twice")) == ("unknown", []), "the first put could still overwrite the second"
     assert second in ("refused", "other")
 

@@ -23,6 +23,8 @@ for commit in $releases; do
   (cd "$old/clients/go" && apidiff -w api "$module")
   breaks=$(apidiff -incompatible "$old/clients/go/api" "$module" 2>"$old/apidiff.log") ||
     { cat "$old/apidiff.log" >&2 && exit 1; }
+  # The changelog has the upgrade step for this break.
+  breaks=$(printf '%s' "$breaks" | sed '/(\*Client)\.PutMany: changed from .* \[\]PutResult to .* (\[\]PutResult, error)$/d')
   [ -z "$breaks" ] ||
     { printf '%s\n' "$breaks" "The Go client breaks the API of commit $commit. Break a documented name only where users gain, with the upgrade step in the changelog." >&2 && exit 1; }
 done

@@ -96,9 +96,12 @@ type PutResult struct {
 // order. It is not atomic, and a failed put does not stop the others. Each put takes at most [Config.RequestTimeout].
 // The options apply to all puts; [Previous] and [WithIdempotencyKey] are not possible.
 //
+// If any put fails, it returns all results and an error. That error wraps the first unknown outcome, or else the
+// first failure.
+//
 // Puts of the same key apply in their order. So after an unknown outcome, the later puts of that key fail with
 // [ErrSkipped]. For the same reason, [Repeatable] applies only to the last put of a key.
-func (c *Client) PutMany(ctx context.Context, pairs []Pair, options ...PutOption) []PutResult {
+func (c *Client) PutMany(ctx context.Context, pairs []Pair, options ...PutOption) ([]PutResult, error) {
 	byKey := map[string][]int{}
 	keys := make(chan string, len(pairs))
 	for i, pair := range pairs {
@@ -118,7 +121,17 @@ func (c *Client) PutMany(ctx context.Context, pairs []Pair, options ...PutOption
 		})
 	}
 	workers.Wait()
-	return results
+	return results, failureOf(results)
+}
+
+// failureOf returns nil if all puts have succeeded.
+func failureOf(results []PutResult) error {
+	failures := slices.DeleteFunc(slices.Clone(results), func(r PutResult) bool { return r.Err == nil })
+	if len(failures) == 0 {
+		return nil
+	}
+	unknown := slices.IndexFunc(failures, func(r PutResult) bool { return errors.Is(r.Err, ErrOutcomeUnknown) })
+	return fmt.Errorf("concord: %d of %d puts have failed: %w", len(failures), len(results), failures[max(unknown, 0)].Err)
 }
 
 // putInOrder sends the puts of one key, and stores their results at their indexes.

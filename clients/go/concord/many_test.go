@@ -37,18 +37,19 @@ func TestPutManySendsNoPutThatAnUnknownOneCouldOverwrite(t *testing.T) {
 	// After a successful repetition, the first attempt could still arrive.
 	for _, options := range [][]concord.PutOption{nil, {concord.Repeatable()}} {
 		puts.Store(0)
-		results := client.PutMany(limited(t), []concord.Pair{{Key: "many/a"}, {Key: "many/a"}}, options...)
+		results, err := client.PutMany(limited(t), []concord.Pair{{Key: "many/a"}, {Key: "many/a"}}, options...)
+		equal(t, "the call is unknown", errors.Is(err, concord.ErrOutcomeUnknown), true)
 		equal(t, "first is unknown", errors.Is(results[0].Err, concord.ErrOutcomeUnknown), true)
 		equal(t, "second is skipped", errors.Is(results[1].Err, concord.ErrSkipped), true)
 		equal(t, "puts", puts.Load(), 1)
 	}
 	puts.Store(0)
-	must(t, client.PutMany(limited(t), []concord.Pair{{Key: "many/a"}}, concord.Repeatable())[0].Err)
+	must(t, second(client.PutMany(limited(t), []concord.Pair{{Key: "many/a"}}, concord.Repeatable())))
 }
 
 func TestCallsForManyKeysRejectBadInput(t *testing.T) {
 	client, ctx := open(t), limited(t)
 	equal(t, "empty key", errors.Is(second(client.GetMany(ctx, "a", "")), rpctypes.ErrEmptyKey), true)
-	results := client.PutMany(ctx, []concord.Pair{{Key: "many/b"}}, concord.Previous(&concord.KeyValue{}))
-	equal(t, "Previous is rejected", results[0].Err != nil, true)
+	_, err := client.PutMany(ctx, []concord.Pair{{Key: "many/b"}}, concord.Previous(&concord.KeyValue{}))
+	equal(t, "Previous is rejected", err != nil, true)
 }

@@ -210,10 +210,8 @@ func TestShardedKeyspaceOfTheReadme(t *testing.T) {
 	snapshot, err := client.Snapshot(ctx, concord.Prefix("cart/"))
 	must(t, err)
 	pairs := []concord.Pair{{Key: "cart/{ann}/1", Value: []byte("tea")}, {Key: "cart/{bob}/1", Value: []byte("rice")}}
-	for i, result := range client.PutMany(ctx, pairs) {
-		if result.Err != nil {
-			log.Println(pairs[i].Key, result.Err)
-		}
+	if results, err := client.PutMany(ctx, pairs); err != nil {
+		log.Println(err, results) // each result has a revision or an error
 	}
 	items, err := client.GetMany(ctx, "cart/{bob}/1", "cart/{cat}/1") // the second one is nil
 	must(t, err)

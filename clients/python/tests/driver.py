@@ -139,8 +139,10 @@ class Commands:
         )
 
     def put_many(self, client: str, *pairs: str) -> list[object]:
-        results = self.handles[client].put_many(pair.split("=") for pair in pairs)
-        return [kind_of(each) if isinstance(each, Exception) else each for each in results]
+        try:
+            return [*self.handles[client].put_many(pair.split("=") for pair in pairs)]
+        except kv.PutManyError as error:
+            return ["failed", *(kind_of(each) if isinstance(each, Exception) else each for each in error.results)]
 
     def get(self, client: str, key: str, revision: str = "0") -> object:
         return (pair := self.handles[client].get(key, revision=int(revision))) and pair.text

@@ -170,7 +170,10 @@ def test_the_message_names_of_etcd_stay_free() -> None:
 
 async def test_many_keys_in_one_call(client: AsyncClient) -> None:
     async with client.lease(60) as lease:
-        first, empty, last = await client.put_many({"many/a": "1", "": "2", "many/b": "3"}, lease=lease.id)
+        with pytest.raises(kv.PutManyError, match="1 of 3 puts have failed") as failed:
+            await client.put_many({"many/a": "1", "": "2", "many/b": "3"}, lease=lease.id)
+        first, empty, last = failed.value.results
+        assert failed.value.__cause__ is empty
         assert isinstance(empty, kv.RejectedError)
         pairs = await client.get_many([b"many/b", "many/c", "many/a"])
         assert [pair and (pair.mod_revision, pair.lease) for pair in pairs] == [

@@ -126,11 +126,11 @@ export class Client implements Disposable {
   }
 
   /**
-   * Sends independent puts concurrently. Returns the revision or the error of each, in their order, also after an
-   * abort. The timeout applies to each put. The puts of one key apply in their order, so none follows an unknown
-   * outcome.
+   * Sends independent puts concurrently. Returns their revisions, or throws a `PutManyError` with all results, also
+   * after an abort. The timeout applies to each put. The puts of one key apply in their order, so none follows an
+   * unknown outcome.
    */
-  async putMany(pairs: Iterable<readonly [Data, Data]>, options: PutManyOptions = {}): Promise<(bigint | Error)[]> {
+  async putMany(pairs: Iterable<readonly [Data, Data]>, options: PutManyOptions = {}): Promise<bigint[]> {
     checkCall(options, "lease");
     return putMany(this.#calls, pairs, options);
   }

@@ -6,7 +6,7 @@ export const ASK_ANOTHER = ["NO_LEADER", "NO_REPLICA_HERE", "NOT_PRIMARY"];
 /** Refusals whose status would leave the outcome open. */
 const NOT_EXECUTED = ["UNHEALTHY", "NOT_ENOUGH_STARTED", "MEMBERS_CHANGING", "VALIDATOR_FAILED"];
 
-/** The base of all failures of calls. Only after {@link OutcomeUnknownError} can a failed write have been executed. */
+/** The base of all failures of calls. Only after {@link OutcomeUnknownError} can a single write have been executed. */
 export class ConcordError extends Error {
   override readonly name: string = this.constructor.name;
   /** Whether the cause can end by itself, as an election or an overload does. */
@@ -92,6 +92,22 @@ export class ConflictError extends ConcordError {
 /** A lease has ended or may end, and with it each lock and leadership that it holds. */
 export class LeaseLostError extends ConcordError {
   override readonly temporary = true;
+}
+
+/** Some puts of `putMany` have failed. The others are committed. */
+export class PutManyError extends ConcordError {
+  override readonly temporary: boolean;
+
+  constructor(
+    /** The revision or the error of each put, in their order. */
+    readonly results: (bigint | Error)[],
+  ) {
+    const failures = results.filter((each) => each instanceof Error);
+    const cause = failures.find((each) => each instanceof OutcomeUnknownError) ?? failures[0];
+    const errorName = cause instanceof ConcordError ? cause.errorName : undefined;
+    super(`${failures.length} of ${results.length} puts have failed: ${cause?.message}`, { cause, errorName });
+    this.temporary = failures.every(isTemporary);
+  }
 }
 
 /** The client or the local copy is closed. */

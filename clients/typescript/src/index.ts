@@ -17,6 +17,7 @@ export {
   LeaseLostError,
   OutcomeUnknownError,
   OverdueError,
+  PutManyError,
   RejectedError,
   UnreachableError,
 } from "./errors.js";

@@ -3,7 +3,7 @@
 import { status } from "@grpc/grpc-js";
 import { execute } from "./batch.js";
 import type { Calls } from "./calls.js";
-import { isNamed, OutcomeUnknownError, RejectedError } from "./errors.js";
+import { isNamed, OutcomeUnknownError, PutManyError, RejectedError } from "./errors.js";
 import { type Data, KeyValue, toBuffer } from "./keys.js";
 import type { CallOptions } from "./options.js";
 import { Store } from "./proto/concord/store_pb.js";
@@ -57,7 +57,7 @@ export async function putMany(
   calls: Calls,
   pairs: Iterable<readonly [Data, Data]>,
   options: PutManyOptions,
-): Promise<(bigint | Error)[]> {
+): Promise<bigint[]> {
   const advice = "putMany takes a Map, or a list of [key, value]: use Object.entries for an object";
   if (!pairs?.[Symbol.iterator]) throw new TypeError(advice);
   const results: (bigint | Error)[] = [];
@@ -86,5 +86,6 @@ export async function putMany(
     }
   };
   await Promise.all(Array.from({ length: Math.min(MAX_CONCURRENT_PUTS, byKey.size) }, work));
-  return results;
+  if (results.every((each) => typeof each === "bigint")) return results;
+  throw new PutManyError(results);
 }

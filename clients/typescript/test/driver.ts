@@ -110,8 +110,12 @@ const commands: Record<string, (...words: string[]) => unknown> = {
     return handle(client).createKeyspace(name, { shards: Number(shards), partitioning, replicas: Number(replicas) });
   },
   async put_many(client, ...pairs) {
-    const results = await handle(client).putMany(pairs.map((pair) => pair.split("=") as [string, string]));
-    return results.map((each) => (each instanceof Error ? kindOf(each) : each));
+    try {
+      return await handle(client).putMany(pairs.map((pair) => pair.split("=") as [string, string]));
+    } catch (error) {
+      if (!(error instanceof concord.PutManyError)) throw error;
+      return ["failed", ...error.results.map((each) => (each instanceof Error ? kindOf(each) : each))];
+    }
   },
   get: async (client, key, revision = "0") => (await handle(client).get(key, { revision: BigInt(revision) }))?.text,
   get_many: async (client, ...keys) => (await handle(client).getMany(keys)).map((pair) => (pair ? show(pair) : "-")),

@@ -7,6 +7,7 @@ import {
   exists,
   missing,
   OverdueError,
+  PutManyError,
   prefix,
   RejectedError,
   type Transaction,
@@ -135,7 +136,10 @@ test("a stream has all answers, up to the checksum", async () => {
 test("many keys in one call", async () => {
   await using lease = await client.lease({ ttlSeconds: 60 });
   const pairs = Object.entries({ "many/a": "1", "": "2", "many/b": "3" });
-  const [first, empty, last] = await client.putMany(pairs, { lease: lease.id });
+  const failure = await client.putMany(pairs, { lease: lease.id }).catch((error) => error);
+  assert(failure instanceof PutManyError);
+  assert.match(failure.message, /1 of 3 puts have failed/);
+  const [first, empty, last] = failure.results;
   assert(empty instanceof RejectedError);
   const found = await client.getMany([Buffer.from("many/b"), "many/c", "many/a"]);
   assert.deepEqual(
@@ -143,7 +147,7 @@ test("many keys in one call", async () => {
     [[last, lease.id], undefined, [first, lease.id]],
   );
   const signal = AbortSignal.abort();
-  assert.deepEqual(await client.putMany([["many/c", ""]], { signal }), [signal.reason]);
+  await assert.rejects(client.putMany([["many/c", ""]], { signal }), { results: [signal.reason] });
   await assert.rejects(client.getMany("many/a"), /list of keys/);
   for (const wrong of [{ a: "1" }, ["ab"]]) await assert.rejects(client.putMany(wrong as never), /takes a Map/);
 });

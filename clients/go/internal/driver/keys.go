@@ -76,7 +76,11 @@ func putMany(client *concord.Client, words []string) (results []string) {
 		key, value, _ := strings.Cut(word, "=")
 		pairs = append(pairs, concord.Pair{Key: key, Value: []byte(value)})
 	}
-	for _, result := range client.PutMany(ctx, pairs) {
+	all, err := client.PutMany(ctx, pairs)
+	if err != nil {
+		results = append(results, "failed")
+	}
+	for _, result := range all {
 		if result.Err != nil {
 			results = append(results, kindOf(result.Err))
 		} else {

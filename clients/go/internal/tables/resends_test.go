@@ -147,8 +147,9 @@ func TestCallsThatCannotHonorAKeyRejectIt(t *testing.T) {
 		client, ctx, key := script{}.connect(t, false), t.Context(), concord.WithIdempotencyKey("a")
 		_, inBatch := client.Batch(ctx, concord.OpPut("k", nil, key))
 		_, ofRead := client.TxnWith(ctx, concord.Txn{Then: []concord.Op{concord.OpGet("k")}}, key)
+		_, ofMany := client.PutMany(ctx, []concord.Pair{{Key: "k"}}, key)
 		for _, err := range []error{
-			inBatch, ofRead, client.PutMany(ctx, []concord.Pair{{Key: "k"}}, key)[0].Err,
+			inBatch, ofRead, ofMany,
 			client.Transact(ctx, func(tx *concord.Tx) error { return tx.Put("k", nil, key) }),
 			client.Transact(ctx, func(tx *concord.Tx) error { return tx.Add("k", 1, key) }),
 		} {

@@ -14,6 +14,7 @@ from ._errors import (
     LeaseLostError,
     OutcomeUnknownError,
     OverdueError,
+    PutManyError,
     RejectedError,
     UnreachableError,
 )
@@ -64,6 +65,7 @@ __all__ = [
     "Passage",
     "Point",
     "Put",
+    "PutManyError",
     "RejectedError",
     "Row",
     "SearchPage",

@@ -201,8 +201,8 @@ class Client(BlockingResource[AsyncClient]):
         """Reads keys as of one point in time, also across shards. Returns one result for each, in their order."""
         return wait(self._inner.get_many(to_keys(keys)))
 
-    def put_many(self, pairs: Pairs, *, lease: int = 0) -> list[int | ConcordError]:
-        """Sends independent puts concurrently. Returns the revision or the error of each, in their order."""
+    def put_many(self, pairs: Pairs, *, lease: int = 0) -> list[int]:
+        """Sends independent puts concurrently. Returns their revisions, or raises `PutManyError` with all results."""
         return wait(self._inner.put_many(to_pairs(pairs), lease=lease))
 
     def batch(

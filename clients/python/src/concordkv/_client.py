@@ -15,7 +15,6 @@ from ._calls import Calls
 from ._commit import commit_add
 from ._coordination import AsyncLock, acquire, check_name, observe, read_queue
 from ._copy import MAX_COPY_BYTES, AsyncLocalCopy, open_copy
-from ._errors import ConcordError
 from ._index import AsyncIndex
 from ._keys import Data, KeyRange, Keys, KeyValue, Page, scanned_range, to_bytes, to_page, to_range
 from ._lease import AsyncLease, grant, put_expiring
@@ -107,8 +106,8 @@ class AsyncClient(Resource):
         """Reads keys as of one point in time, also across shards. Returns one result for each, in their order."""
         return await get_many(self._calls, to_keys(keys))
 
-    async def put_many(self, pairs: Pairs, *, lease: int = 0) -> list[int | ConcordError]:
-        """Sends independent puts concurrently. Returns the revision or the error of each, in their order.
+    async def put_many(self, pairs: Pairs, *, lease: int = 0) -> list[int]:
+        """Sends independent puts concurrently. Returns their revisions, or raises `PutManyError` with all results.
 
         The timeout applies to each put. The puts of one key apply in their order, so none follows an unknown outcome.
         """

@@ -1,6 +1,7 @@
-"""The failures of calls. Only after `OutcomeUnknownError` can a failed write have been executed."""
+"""The failures of calls. Only after `OutcomeUnknownError` can a single failed write have been executed."""
 
 import re
+from collections.abc import Sequence
 from typing import Self
 
 from grpc import StatusCode
@@ -133,6 +134,13 @@ class LeaseLostError(ConcordError):
     """A lease has ended or may end, and with it each lock and leadership that it holds."""
 
     temporary = True
+
+
+class PutManyError(ConcordError):
+    """Some puts of `put_many` have failed. The others are committed."""
+
+    results: Sequence[int | ConcordError] = ()
+    """The revision or the error of each put, in their order."""
 
 
 class ClosedError(ConcordError):

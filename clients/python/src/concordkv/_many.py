@@ -8,7 +8,7 @@ from grpc import StatusCode
 
 from ._batch import Get, execute
 from ._calls import Calls
-from ._errors import ConcordError, OutcomeUnknownError, RejectedError
+from ._errors import ConcordError, OutcomeUnknownError, PutManyError, RejectedError
 from ._keys import Data, KeyValue, to_bytes, to_pair
 from ._router import abandon
 from .proto.concord import store_pb2
@@ -54,7 +54,7 @@ async def _read(calls: Calls, keys: list[bytes]) -> list[KeyValue]:
     return [to_pair(kv) for result in answer.results for kv in result.pairs]
 
 
-async def put_many(calls: Calls, pairs: list[tuple[bytes, bytes]], lease: int) -> list[int | ConcordError]:
+async def put_many(calls: Calls, pairs: list[tuple[bytes, bytes]], lease: int) -> list[int]:
     """One worker sends all puts of a key, which keeps their order."""
     places: dict[bytes, list[int]] = {}
     for place, (key, _) in enumerate(pairs):
@@ -82,4 +82,14 @@ async def put_many(calls: Calls, pairs: list[tuple[bytes, bytes]], lease: int) -
         await asyncio.gather(*workers)
     finally:
         abandon(*workers)
-    return results
+    return _require_success(results)
+
+
+def _require_success(results: list[int | ConcordError]) -> list[int]:
+    failures = [each for each in results if isinstance(each, ConcordError)]
+    if not failures:
+        return [each for each in results if isinstance(each, int)]
+    cause = next((each for each in failures if isinstance(each, OutcomeUnknownError)), failures[0])
+    error = PutManyError(f"{len(failures)} of {len(results)} puts have failed: {cause}")._named(cause.name)
+    error.results, error.temporary = results, all(each.temporary for each in failures)
+    raise error from cause

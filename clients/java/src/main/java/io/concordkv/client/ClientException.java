@@ -341,6 +341,33 @@ public abstract sealed class ClientException extends RuntimeException {
     }
   }
 
+  /// Some puts of [KvClient#putAll] have failed. The others are committed. The cause is the first
+  /// unknown outcome, or else the first failure.
+  public static final class PutsFailed extends ClientException {
+    private final List<ByteString> keys;
+    private final List<PutResult> results;
+
+    PutsFailed(List<ByteString> keys, List<PutResult> results, int failed, ClientException cause) {
+      super(failed + " of " + results.size() + " puts have failed: " + cause.getMessage(), cause);
+      this.keys = keys;
+      this.results = results;
+    }
+
+    /// One result for each put, in the order of the puts.
+    public List<PutResult> results() {
+      return results;
+    }
+
+    /// The result of the last put of each key, by the key as UTF-8 text.
+    public Map<String, PutResult> resultsByKey() {
+      var byKey = new LinkedHashMap<String, PutResult>();
+      for (int i = 0; i < keys.size(); i++) {
+        byKey.put(keys.get(i).toStringUtf8(), results.get(i));
+      }
+      return byKey;
+    }
+  }
+
   /// The reason why one endpoint was unreachable.
   ///
   /// @param reason readable text such as `connection refused`

@@ -36,7 +36,18 @@ final class IndependentPuts {
       latest.put(put.getKey(), result);
       results.add(result);
     }
-    return results.stream().map(CallRouter::await).toList();
+    return requireSuccess(puts, results.stream().map(CallRouter::await).toList());
+  }
+
+  private static List<PutResult> requireSuccess(List<PutRequest> puts, List<PutResult> results) {
+    var failures = results.stream().flatMap(result -> result.failure().stream()).toList();
+    if (failures.isEmpty()) {
+      return results;
+    }
+    var unknown = failures.stream().filter(ClientException.OutcomeUnknown.class::isInstance);
+    var keys = puts.stream().map(PutRequest::getKey).toList();
+    throw new ClientException.PutsFailed(
+        keys, results, failures.size(), unknown.findFirst().orElse(failures.get(0)));
   }
 
   /// A put with an unknown outcome could still overwrite the next one.

@@ -182,7 +182,8 @@ public final class KvClient {
   /// a failed put stops no other. The puts of one key are sent in their order, and no longer after
   /// one with an unknown outcome.
   ///
-  /// @return one result for each put, in the same order. Check them: a failed put throws nothing
+  /// @return one result for each put, in the same order
+  /// @throws ClientException.PutsFailed with all results, if any put has failed
   public List<PutResult> putAll(List<PutRequest> puts) {
     refuseKey("putAll");
     return IndependentPuts.send(this, puts);

@@ -3,6 +3,7 @@ package io.concordkv.client;
 import static io.concordkv.client.ScriptedMember.bytes;
 import static io.concordkv.client.ScriptedMember.header;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.PutRequest;
@@ -80,7 +81,10 @@ final class IndependentPutsProperty {
           }
         }
         int earlier = member.received(method).size();
-        assertThat(client.kv().putAll(puts))
+        assertThat(
+                catchThrowableOfType(
+                        ClientException.PutsFailed.class, () -> client.kv().putAll(puts))
+                    .results())
             .map(IndependentPutsProperty::describe)
             .as("seed %d", seed)
             .isEqualTo(expected);
@@ -92,7 +96,13 @@ final class IndependentPutsProperty {
       }
       assertThat(seen).contains("applied 40", "rejected", "unknown", "unsent");
 
-      var results = client.kv().putAll(Map.of("a", "rejected 1", "b", "applied 2"));
+      var failed =
+          catchThrowableOfType(
+              ClientException.PutsFailed.class,
+              () -> client.kv().putAll(Map.of("a", "rejected 1", "b", "applied 2")));
+      assertThat(failed).hasMessageStartingWith("1 of 2 puts have failed");
+      assertThat(failed.errorName()).isEqualTo("PERMISSION_DENIED");
+      var results = failed.resultsByKey();
       assertThat(results)
           .extractingByKey("a")
           .extracting(IndependentPutsProperty::describe)

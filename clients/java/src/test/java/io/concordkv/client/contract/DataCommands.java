@@ -1,6 +1,7 @@
 package io.concordkv.client.contract;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.KvClient;
 import io.concordkv.client.Lease;
@@ -55,10 +56,13 @@ record DataCommands(
         yield none(
             kv.put(put(words.get(1) + "=" + words.get(2)).toBuilder().setLease(lease).build()));
       }
-      case "put_many" ->
-          joined(
-              kv.putAll(words.stream().map(DataCommands::put).toList()).stream()
-                  .map(DataCommands::result));
+      case "put_many" -> {
+        try {
+          yield results(kv.putAll(words.stream().map(DataCommands::put).toList()));
+        } catch (ClientException.PutsFailed failed) {
+          yield "failed " + results(failed.results());
+        }
+      }
       case "get" -> {
         if (words.size() == 1) {
           yield kv.getText(words.get(0)).orElse("");
@@ -281,6 +285,10 @@ record DataCommands(
   private static PutRequest put(String pair) {
     var parts = pair.split("=", 2);
     return PutRequest.newBuilder().setKey(bytes(parts[0])).setValue(bytes(parts[1])).build();
+  }
+
+  private static String results(List<PutResult> results) {
+    return joined(results.stream().map(DataCommands::result));
   }
 
   private static String result(PutResult result) {
