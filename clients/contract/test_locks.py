@@ -1,11 +1,12 @@
 """Locks and elections."""
 
+import threading
 import time
 from contextlib import suppress
 
 import pytest
 
-from driver import LONG, ClientError, eventually
+from driver import LONG, PATIENCE, ClientError, eventually
 from members import LaggingMember, PassingMember, reject
 
 TTL = 120
@@ -71,6 +72,42 @@ def test_a_holder_learns_that_its_key_is_deleted(do, client, server, name, comma
     assert not do.holds("held", holder)
     assert do.holds("held", successor)
     eventually(lambda: server.call("lease/timetolive", ID=pair["lease"])["TTL"], "-1")
+
+
+@pytest.mark.parametrize("noticed", [False, True])
+@pytest.mark.parametrize("command", ["lock", "campaign"])
+def test_a_release_reports_a_loss(do, server, stop_later, name, command, noticed):
+    """Without a watch, the holder cannot notice the deletion before its release."""
+    member, released = stop_later(PassingMember(server.endpoint)), threading.Event()
+    member.on_request = lambda method, context: noticed or "Watch" not in method or released.wait(PATIENCE)
+    holder = do.new(command, do.open(member.endpoint), name, *(["ann"] if command == "campaign" else []), TTL, LONG)
+    (pair,) = server.pairs(f"{name}/")
+    server.delete(pair["key"])
+    assert not noticed or do.holds("lost", holder, LONG)
+    try:
+        with pytest.raises(ClientError, match="lost before its release") as failed:
+            do.close(holder)
+    finally:
+        released.set()
+    assert failed.value.kind == "lost"
+    eventually(lambda: server.call("lease/timetolive", ID=pair["lease"])["TTL"], "-1")
+
+
+def test_a_release_reports_an_expired_lease(do, relay, name):
+    lock = do.new("lock", do.open(relay.endpoint, timeout=2000), name, 4, 0)
+    relay.lead_to(None)
+    assert do.holds("lost", lock, LONG)
+    with pytest.raises(ClientError, match="lost before its release"):
+        do.close(lock)
+
+
+def test_a_failed_read_at_the_release_is_no_loss(do, server, stop_later, name):
+    member = stop_later(PassingMember(server.endpoint))
+    lock = do.new("lock", do.open(member.endpoint), name, TTL, 0)
+    failure = "PERMISSION_DENIED", "PERMISSION_DENIED"
+    member.on_request = lambda method, context: method.endswith("/Range") and reject(context, *failure)
+    do.close(lock)
+    assert server.pairs(f"{name}/") == []
 
 
 def test_a_holder_learns_that_its_lease_is_revoked(do, client, server, name):

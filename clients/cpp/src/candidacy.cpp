@@ -94,6 +94,27 @@ Result<void> check_lock_name(Core& core, std::string_view name, const Limit& lim
                           .name = "KEYSPACE_IS_SHARDED"});
 }
 
+Result<void> release_lock(LeaseState& lease, const std::string& key, std::int64_t create_revision) {
+  std::optional<Error> loss;
+  if (const bool first = lease.begin_release(); first && !lease.alive()) {
+    loss = lease.failure().value_or(candidate_lost("no renewal succeeded within the time to live"));
+  } else if (first) {
+    // The watch reports a deletion late, and a short hold has none. Without a response, the lease decides.
+    const auto confirmed = confirm_key(lease.core(), key, create_revision, Limit::of(lease.timeout()));
+    if (!confirmed && confirmed.error().kind == ErrorKind::lease_lost) {
+      loss = confirmed.error();
+    }
+  }
+  auto revoked = lease.revoke();
+  if (!loss) {
+    return revoked;
+  }
+  return unexpected(Error{.kind = ErrorKind::lease_lost,
+                          .call = "unlock",
+                          .cause = "the lock was lost before its release: " + loss->cause,
+                          .next_step = "check the work that needed the lock"});
+}
+
 Candidacy::Candidacy(std::shared_ptr<Core> core, std::chrono::milliseconds timeout, const LeaseState& lease,
                      std::string_view name, Limit limit)
     : core_(std::move(core)),

@@ -57,4 +57,7 @@ class Candidacy {
   int retries_ = 0;
 };
 
+/// Revokes the lease of a holder. The first call fails with `ErrorKind::lease_lost` if the hold has ended before.
+Result<void> release_lock(LeaseState& lease, const std::string& key, std::int64_t create_revision);
+
 }  // namespace concordkv::detail

@@ -37,6 +37,10 @@ Result<Leadership> Client::campaign(std::string_view name, std::string_view valu
   });
 }
 
+Result<void> Lock::unlock() { return detail::release_lock(*lease_.state_, key_, revision_); }
+
+Result<void> Leadership::resign() { return detail::release_lock(*lease_.state_, key_, revision_); }
+
 Result<void> Leadership::proclaim(std::string_view value) {
   const Txn txn{.when = {guard()}, .then = {Operation::put(key_, value, {.lease = lease_.id()})}};
   const auto limit = detail::Limit::of(core_->options().call_timeout);

@@ -58,6 +58,11 @@ class LeaseState : public std::enable_shared_from_this<LeaseState> {
   Result<void> revoke();
   void stop();
 
+  /// Returns true only for the first call.
+  bool begin_release() noexcept { return !released_.exchange(true); }
+  [[nodiscard]] Core& core() const noexcept { return *core_; }
+  [[nodiscard]] std::chrono::milliseconds timeout() const noexcept { return timeout_; }
+
  private:
   void keep();
   /// Reports the loss, and revokes the lease.
@@ -70,6 +75,7 @@ class LeaseState : public std::enable_shared_from_this<LeaseState> {
   std::stop_source lost_;
   /// Ends the calls and waits of both threads.
   std::stop_source ending_;
+  std::atomic<bool> released_ = false;
 
   mutable std::mutex mutex_;
   std::condition_variable changed_;

@@ -93,7 +93,9 @@ func (l *Leadership) Context(parent context.Context) (context.Context, context.C
 	return l.place.Context(parent)
 }
 
-// Resign ends the leadership. It works also after the end of ctx, and takes 5 s at most.
+// Resign ends the leadership. It works also after the end of ctx, and takes 7 s at most.
+//
+// If the leadership was lost before, the first call returns an error that matches [concord.ErrLeaseLost].
 func (l *Leadership) Resign(ctx context.Context) error { return l.place.Leave(ctx) }
 
 // Current returns the leader, or [ErrNoLeader].

@@ -78,6 +78,8 @@ func (l *Lock) Context(parent context.Context) (context.Context, context.CancelF
 	return l.place.Context(parent)
 }
 
-// Release frees the lock. It works also after the end of ctx, and takes 5 s at most. If it fails, the
+// Release frees the lock. It works also after the end of ctx, and takes 7 s at most. If it fails, the
 // client keeps trying in the background until the lease of the lock is gone.
+//
+// If the lock was lost before, the first call returns an error that matches [concord.ErrLeaseLost].
 func (l *Lock) Release(ctx context.Context) error { return l.place.Leave(ctx) }

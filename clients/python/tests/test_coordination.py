@@ -103,3 +103,29 @@ async def test_a_failed_guard_prevents_the_commit_even_if_it_is_caught(client: A
     with pytest.raises(LeaseLostError):
         await client.transact(write)
     assert (runs, (await client.range("caught-guard")).pairs[0].text) == (2, "1")
+
+
+def test_leaving_a_block_reports_a_lost_lock_unless_the_block_has_failed(endpoints: list[str]) -> None:
+    def lose(client: Client, fails: bool) -> None:
+        with client.lock("left") as lock:
+            client.delete(lock.key)
+            if fails:
+                raise KeyError
+
+    with Client(endpoints, timeout=PATIENCE) as client:
+        with pytest.raises(LeaseLostError, match="lost before its release"):
+            lose(client, False)
+        with pytest.raises(KeyError):
+            lose(client, True)
+
+
+@pytest.mark.parametrize("fails", [False, True])
+async def test_leaving_an_async_block_reports_a_lost_lock(client: AsyncClient, fails: bool) -> None:
+    async def lose() -> None:
+        async with client.lock("left") as lock:
+            await client.delete(lock.key)
+            if fails:
+                raise KeyError
+
+    with pytest.raises(KeyError if fails else LeaseLostError):
+        await lose()

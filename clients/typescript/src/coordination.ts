@@ -48,6 +48,7 @@ export class Lock implements AsyncDisposable {
   readonly #calls: Calls;
   readonly #lease: Lease;
   readonly #life: Scope;
+  #closing?: Promise<void>;
 
   constructor(calls: Calls, lease: Lease, { own: pair, revision }: Victory) {
     this.key = pair.key;
@@ -78,13 +79,31 @@ export class Lock implements AsyncDisposable {
     throw new LeaseLostError(`this client no longer holds ${this.key}`);
   }
 
-  /** Releases the lock. After a failure, the client keeps trying in the background. */
+  /**
+   * Releases the lock. After a failure, the client keeps trying in the background. The first call throws a
+   * `LeaseLostError` if the lock was lost before.
+   */
   close(): Promise<void> {
-    return this.#lease.close();
+    if (this.#closing) return this.#closing.catch(() => {});
+    this.#closing = this.#release();
+    return this.#closing;
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  /** Reads the key first, since the watch reports a deletion late, and a short hold has none. */
+  async #release(): Promise<void> {
+    let loss: unknown = this.held ? undefined : this.signal.reason;
+    this.#life.abort(new LeaseLostError("the lease was closed"));
+    // Without a response, the lease decides.
+    const page = loss ? undefined : await readPage(this.#calls, toRange(this.key), {}).catch(() => undefined);
+    if (page && page.pairs[0]?.createRevision !== this.fencingToken) loss = new LeaseLostError("the key was deleted");
+    await this.#lease.close();
+    if (!(loss instanceof LeaseLostError)) return;
+    const message = `the lock with the key ${this.key} was lost before its release: ${loss.message}`;
+    throw new LeaseLostError(message, { cause: loss });
   }
 
   #lose(reason: string, cause?: unknown): void {

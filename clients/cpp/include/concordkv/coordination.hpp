@@ -46,8 +46,9 @@ class Lock {
   /// with the lock's tag or path; `Transaction::guard` protects all keys.
   [[nodiscard]] Compare guard() const { return create_revision_of(key_) == revision_; }
 
-  /// Releases the lock. The destructor does the same, but ignores an error.
-  Result<void> unlock() { return lease_.revoke(); }
+  /// Releases the lock. If it was lost before, the first call fails with `ErrorKind::lease_lost`. The destructor
+  /// releases it, too, but cannot report an error.
+  Result<void> unlock();
 
  private:
   friend class Client;
@@ -71,8 +72,8 @@ class Leadership {
 
   /// Replaces the value of this leader.
   Result<void> proclaim(std::string_view value);
-  /// Ends the leadership. The destructor does the same, but ignores an error.
-  Result<void> resign() { return lease_.revoke(); }
+  /// Ends the leadership, as `Lock::unlock` ends a lock.
+  Result<void> resign();
 
  private:
   friend class Client;

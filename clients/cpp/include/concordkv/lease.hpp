@@ -46,6 +46,8 @@ class Lease {
 
  private:
   friend class Client;
+  friend class Leadership;
+  friend class Lock;
   explicit Lease(std::shared_ptr<detail::LeaseState> state);
 
   std::shared_ptr<detail::LeaseState> state_;

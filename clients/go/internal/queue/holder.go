@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"concordkv.invalid/concordkv.git/clients/go/concord"
@@ -13,11 +14,17 @@ import (
 // watchDelay is the time after which a holder watches its key. A shorter hold costs no watch.
 const watchDelay = 100 * time.Millisecond
 
+// confirmTimeout limits the read of the key before a release.
+const confirmTimeout = 2 * time.Second
+
 // Holder is the first candidate of a queue, until it leaves or loses its lease or its key.
 type Holder struct {
 	*candidate
 	ctx context.Context // ends with the hold; its cause says why
 	end context.CancelCauseFunc
+
+	// left tells whether Leave has been called.
+	left atomic.Bool
 }
 
 // hold watches over a candidate that was the first one at a revision.
@@ -97,10 +104,26 @@ func (h *Holder) Context(parent context.Context) (context.Context, context.Cance
 	}
 }
 
-// Leave ends the hold, also after the end of ctx. It takes 5 s at most.
+// Leave ends the hold, also after the end of ctx. It takes 7 s at most. The first call reports an earlier loss.
 func (h *Holder) Leave(ctx context.Context) error {
-	if h.Err() == nil {
-		h.end(concord.ErrLeaseRevoked)
+	first, loss := !h.left.Swap(true), h.Err()
+	if first && loss == nil && h.isRemoved(ctx) {
+		loss = ErrRemoved
+		h.end(loss)
 	}
-	return h.leave(ctx)
+	h.end(concord.ErrLeaseRevoked)
+	err := h.leave(ctx)
+	if first && errors.Is(loss, concord.ErrLeaseLost) {
+		return fmt.Errorf("concord: %s was lost before its release: %w", h.key, loss)
+	}
+	return err
+}
+
+// isRemoved reads the key, since the watch reports a deletion late, and a short hold has none. Without a response,
+// the lease decides.
+func (h *Holder) isRemoved(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), confirmTimeout)
+	defer cancel()
+	own, err := h.client.Get(ctx, h.key)
+	return errors.Is(err, concord.ErrKeyNotFound) || err == nil && own.CreateRevision != h.created
 }

@@ -79,6 +79,9 @@ class Lock(BlockingResource[AsyncLock]):
     def wait_ended(self, timeout: float | None = None) -> LeaseLostError:
         return wait(_await_end(self._inner, timeout))
 
+    def __exit__(self, *failure: object) -> None:
+        wait(self._inner.__aexit__(*failure))
+
 
 class Watch(BlockingResource[AsyncWatch]):
     """Yields lists of events, for one reader. Any thread may close it."""

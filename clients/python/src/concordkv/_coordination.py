@@ -42,6 +42,7 @@ class AsyncLock(Resource):
         """A condition for a batch that only the holder may execute."""
         self._calls = calls
         self._lease = lease
+        self._closed = False
         sentinel = calls.router.spawn(self._end_with_key(won))
         lease._keeper.add_done_callback(lambda _: sentinel.cancel())
 
@@ -61,8 +62,32 @@ class AsyncLock(Resource):
             raise LeaseLostError(f"this client no longer holds {self.key!r}")
 
     async def close(self) -> None:
-        """Releases the lock. After a failure, the client keeps trying in the background."""
-        await self._lease.close()
+        """Releases the lock. After a failure, the client keeps trying in the background.
+
+        The first call raises `LeaseLostError` if the lock was lost before.
+        """
+        first, self._closed = not self._closed, True
+        try:
+            if first and (loss := await self._find_loss()):
+                raise LeaseLostError(f"the lock with the key {self.key!r} was lost before its release: {loss}")
+        finally:
+            await self._lease.close()
+
+    async def __aexit__(self, *failure: object) -> None:
+        self._closed |= failure[0] is not None  # a loss must not replace the exception of the block
+        await self.close()
+
+    async def _find_loss(self) -> str:
+        """Reads the key, since the watch reports a deletion late, and a short hold has none."""
+        if self._lease._router.closing or self._lease._router.inherited:
+            return ""
+        if not self.held:
+            return self._lease._reason
+        with suppress(Exception):  # without a response, the lease decides
+            answer = await self._calls.read(KV.Range, RangeRequest(key=self.key, keys_only=True))
+            if not answer.kvs or answer.kvs[0].create_revision != self.fencing_token:
+                return "the key was deleted"
+        return ""
 
     async def _end_with_key(self, revision: int) -> None:
         await asyncio.sleep(_UNWATCHED_SECONDS)

@@ -30,4 +30,4 @@ class Opening[R: Resource]:
         return self._resource
 
     async def __aexit__(self, *failure: object) -> None:
-        await self._resource.close()
+        await self._resource.__aexit__(*failure)

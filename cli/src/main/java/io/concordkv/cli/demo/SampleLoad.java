@@ -8,6 +8,7 @@ import io.concordkv.client.Endpoint;
 import io.concordkv.client.coordination.Elections;
 import io.concordkv.client.coordination.Locks;
 import io.concordkv.client.kv.KvBatch;
+import io.concordkv.client.kv.LockLostException;
 import io.concordkv.client.transaction.TransactionConflictException;
 import io.concordkv.client.transaction.TransactionIsolation;
 import io.concordkv.client.transaction.TransactionPriority;
@@ -203,7 +204,7 @@ public final class SampleLoad {
         for (int round = 0; ; round = (round + 1) % 1_000_000) {
           try {
             step.run(round);
-          } catch (ClientException | TransactionConflictException failed) {
+          } catch (ClientException | TransactionConflictException | LockLostException failed) {
             Thread.sleep(AFTER_FAILURE);
           }
         }

@@ -7,6 +7,7 @@ import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.client.coordination.HeldLock;
 import io.concordkv.client.coordination.Locks;
+import io.concordkv.client.kv.LockLostException;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import java.time.Duration;
 import java.util.List;
@@ -77,6 +78,8 @@ public final class LockCommand extends ClientCommand {
             new LockedJob(session(), lock, grace, !Boolean.FALSE.equals(waitAll)),
             program);
       }
+    } catch (LockLostException lost) {
+      throw new CommandFailure(ExitCode.ERROR, "session expired: " + lost.getMessage());
     }
   }
 

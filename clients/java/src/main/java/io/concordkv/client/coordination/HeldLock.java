@@ -1,6 +1,7 @@
 package io.concordkv.client.coordination;
 
 import io.concordkv.client.kv.Guarded;
+import io.concordkv.client.kv.LockLostException;
 import io.concordkv.proto.etcdserverpb.Compare;
 import java.util.concurrent.CompletableFuture;
 
@@ -49,6 +50,8 @@ public final class HeldLock implements Guarded, AutoCloseable {
 
   /// Releases the lock. If no member is reachable, this fails, and the lock is released when its
   /// lease expires.
+  ///
+  /// @throws LockLostException if the lock was lost before. Only the first call reports that
   @Override
   public void close() {
     ownership.close();

@@ -5,12 +5,14 @@ import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Lease;
 import io.concordkv.client.Watcher;
 import io.concordkv.client.failure.RetryBackoff;
+import io.concordkv.client.kv.LockLostException;
 import io.concordkv.client.thread.ClientThreads;
 import io.concordkv.client.thread.ClientTimer;
 import io.concordkv.proto.mvccpb.Event;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /// The hold of a lock or a leadership. It lasts while both its lease and its key exist. Any thread
@@ -23,6 +25,7 @@ final class KeyOwnership {
   private final QueuedCandidacy candidacy;
   private final Lease lease;
   private final CompletableFuture<Throwable> lost;
+  private final AtomicBoolean closed = new AtomicBoolean();
   private volatile @Nullable Watcher watcher;
 
   private KeyOwnership(ConcordClient client, QueuedCandidacy candidacy, Lease lease) {
@@ -124,7 +127,11 @@ final class KeyOwnership {
   }
 
   private void deleted() {
-    lose(new IllegalStateException("the key " + candidacy.key().toStringUtf8() + " was deleted"));
+    lose(deletion());
+  }
+
+  private Throwable deletion() {
+    return new IllegalStateException("the key " + candidacy.key().toStringUtf8() + " was deleted");
   }
 
   private void lose(Throwable why) {
@@ -141,11 +148,31 @@ final class KeyOwnership {
     }
   }
 
+  /// Ends the hold. Only the first call reports a loss.
   void close() {
+    var loss = closed.getAndSet(true) ? null : findLoss();
     try {
-      lease.close();
+      if (loss == null) {
+        lease.close();
+      } else {
+        LeasedCandidacy.leave(lease);
+        throw new LockLostException(candidacy.key().toStringUtf8(), loss);
+      }
     } finally {
       closeWatch();
+    }
+  }
+
+  /// Returns null if the hold has lasted. The watch reports a deletion late, and a short hold has
+  /// none, so this reads the key. Without a response, the lease decides.
+  private @Nullable Throwable findLoss() {
+    if (!held()) {
+      return lost.getNow(new IllegalStateException("its lease was not renewed in time"));
+    }
+    try {
+      return candidacy.isStored() ? null : deletion();
+    } catch (RuntimeException noResponse) {
+      return null;
     }
   }
 }

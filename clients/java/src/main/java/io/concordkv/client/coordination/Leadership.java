@@ -3,6 +3,7 @@ package io.concordkv.client.coordination;
 import com.google.protobuf.ByteString;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.kv.Guarded;
+import io.concordkv.client.kv.LockLostException;
 import io.concordkv.proto.etcdserverpb.Compare;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RequestOp;
@@ -72,6 +73,8 @@ public final class Leadership implements Guarded, AutoCloseable {
 
   /// Resigns. If no member is reachable, this fails, and the leadership ends when its lease
   /// expires.
+  ///
+  /// @throws LockLostException if the leadership was lost before. Only the first call reports that
   @Override
   public void close() {
     ownership.close();

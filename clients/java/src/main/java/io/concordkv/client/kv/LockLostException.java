@@ -1,8 +1,18 @@
 package io.concordkv.client.kv;
 
-/// Ends a transaction whose [guard][OptimisticTransaction#guard] no longer holds. Nothing was
-/// written.
+/// A lock or a leadership is lost. A transaction whose [guard][OptimisticTransaction#guard] throws
+/// it has written nothing. If `close` throws it, another client may have held the lock meanwhile.
 public final class LockLostException extends IllegalStateException {
+  /// Internal: reports the loss at the release.
+  public LockLostException(String key, Throwable reason) {
+    super(
+        "the lock or leadership with the key "
+            + key
+            + " was lost before its release: "
+            + reason.getMessage(),
+        reason);
+  }
+
   LockLostException(String key) {
     super(
         "the lock or leadership with the key "

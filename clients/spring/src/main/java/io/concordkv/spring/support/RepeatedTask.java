@@ -2,6 +2,7 @@ package io.concordkv.spring.support;
 
 import io.concordkv.client.ClientException;
 import io.concordkv.client.failure.RetryBackoff;
+import io.concordkv.client.kv.LockLostException;
 import java.util.concurrent.CancellationException;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -59,6 +60,8 @@ public final class RepeatedTask implements AutoCloseable {
       revocation.run();
     } catch (ClientException | CancellationException failure) {
       LOG.warn("a lease stays until it expires: " + failure.getMessage());
+    } catch (LockLostException lost) {
+      // The callers report a loss in the way that Spring expects.
     } finally {
       if (interrupted) {
         Thread.currentThread().interrupt();
