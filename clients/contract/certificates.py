@@ -45,10 +45,10 @@ class TlsRelay(Relay):
             context.verify_mode = ssl.CERT_REQUIRED
             context.load_verify_locations(self._client_ca.pem)
         with client, suppress(OSError):
-            with context.wrap_socket(client.dup(), server_side=True, do_handshake_on_connect=False) as secure:
-                with suppress(ssl.SSLError):
-                    secure.do_handshake()
-                    self._pass_on(client, secure)
+            secure = context.wrap_socket(client.dup(), server_side=True, do_handshake_on_connect=False)
+            with secure, suppress(ssl.SSLError):
+                secure.do_handshake()
+                self._pass_on(client, secure)
             client.shutdown(socket.SHUT_WR)
             while client.recv(65536):  # unread bytes would cause a reset, which discards an alert
                 pass
