@@ -2,6 +2,7 @@
 
 import base64
 import itertools
+import re
 import threading
 import time
 
@@ -119,6 +120,30 @@ def test_a_damaged_or_foreign_cursor_fails(do, server, name, shards):
         assert error.code == "FOREIGN_SNAPSHOT"
         assert "has been compacted" not in error.message
         require_advice_without_a_gap(error)
+
+
+@pytest.mark.parametrize("start", [(), (1,)], ids=["now", "at a revision"])
+@pytest.mark.parametrize("shards", [0, 1])
+def test_the_cursor_of_a_watch_fails_in_a_recreated_keyspace(do, server, name, shards, start):
+    """The new keyspace has passed the revision of the cursor."""
+    keyspace, client = server.create_keyspace(name, shards), do.open(server.endpoint, keyspace=name)
+    watch = do.new("watch_key", client, "k/a", *start)
+    keyspace.put("k/a", 1)
+    assert do.events(watch, 1) == ["put:k/a=1"]
+    (cursor,) = do("cursor", watch)
+    if not shards:
+        assert re.fullmatch(f"{keyspace.revision()}@[0-9a-f]{{16}}", cursor)
+        keyspace.put("k/a", 2)
+        assert do.events(do.new("watch_after", client, "k/", cursor), 1) == ["put:k/a=2"]
+    do.close_handles()
+    server.drop_keyspace(name)
+    eventually(lambda: all(each["name"] != name for each in server.call("concordkv/keyspaces/list")["keyspaces"]))
+    keyspace = server.create_keyspace(name, shards)
+    for value in range(5):
+        keyspace.put("k/a", value)
+    scan, watch = failures_of(do, do.open(server.endpoint, keyspace=name), cursor)
+    assert watch.kind == "compacted", watch
+    assert scan.kind in ("compacted", "refused", "invalid"), scan
 
 
 def test_a_cursor_has_one_form_in_all_languages(do, server, name):

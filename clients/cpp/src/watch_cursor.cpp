@@ -25,8 +25,8 @@ void WatchCursor::start_after(const SnapshotCursor& snapshot) {
   }
 }
 
-std::string WatchCursor::text() const {
-  SnapshotCursor cursor{.revision = std::max<std::int64_t>(revision() - 1, 0)};
+std::string WatchCursor::text(const std::string& history) const {
+  SnapshotCursor cursor{.revision = std::max<std::int64_t>(revision() - 1, 0), .history = history};
   for (const auto& [from, position] : positions_) {
     *cursor.positions.Add() = position;
   }

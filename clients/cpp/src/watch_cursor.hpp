@@ -30,7 +30,8 @@ class WatchCursor {
   [[nodiscard]] const KeyRange& range() const noexcept { return range_; }
   /// The first revision that is not delivered; 0 until a member has reported it, and for several shards.
   [[nodiscard]] std::int64_t revision() const noexcept { return revision_; }
-  [[nodiscard]] std::string text() const;
+  /// @param history the header `concord-history` of the watch, or empty
+  [[nodiscard]] std::string text(const std::string& history) const;
   /// Whether no other stream can continue: the watch follows revisions, and a split has divided its range.
   [[nodiscard]] bool lost() const noexcept { return spans_shards_ && !over_shards_; }
 

@@ -23,15 +23,6 @@ constexpr std::chrono::seconds search_time{2};
 /// The search lasts longer by the patience for each further member, up to this number.
 constexpr int max_awaited_members = 4;
 
-Error other_history() {
-  return {.kind = ErrorKind::compacted,
-          .call = watch_call,
-          .cause = "the keyspace has another history, as after a restore, so its revisions mean other changes",
-          .next_step = std::string(start_over),
-          .code = Code::out_of_range,
-          .name = "COMPACTED"};
-}
-
 }  // namespace
 
 WatchState::WatchState(std::shared_ptr<Core> core, const KeyRange& range, const WatchOptions& options, bool sharded)
@@ -47,13 +38,13 @@ Result<std::shared_ptr<WatchState>> WatchState::open(std::shared_ptr<Core> core,
   auto state = std::make_shared<WatchState>(std::move(core), range, options, *sharded);
   if (snapshot != nullptr) {
     state->cursor_.start_after(*snapshot);
+    state->known_.add({.history = snapshot->history});
   }
   state->note_revision(*sharded ? 0 : reported);
   if (*sharded && snapshot != nullptr && snapshot->revision != 0) {
     // The responses of a watch over shards have no revision to compare.
-    const auto current = read(*state->core_, range.key(), {.count_only = true}, limit);
-    if (!current || current->revision < snapshot->revision) {
-      return unexpected(current ? other_history() : current.error());
+    if (auto same = require_history(*state->core_, watch_call, range, *snapshot, limit); !same) {
+      return unexpected(std::move(same).error());
     }
   }
   const std::stop_callback wake(limit.stop, [watch = state.get()] { watch->cancel(); });
@@ -117,7 +108,7 @@ void WatchState::note_revision(std::int64_t reported) {
 
 std::string WatchState::cursor() const {
   const std::scoped_lock lock(driver_);
-  return unread_.empty() ? cursor_.text() : unread_.front().cursor;
+  return unread_.empty() ? cursor_.text(known_.history) : unread_.front().cursor;
 }
 
 void WatchState::wait(TimePoint deadline) {
@@ -144,7 +135,8 @@ void WatchState::step(TimePoint now, bool awaited) {
       paused_ = true;
       return;
     } else if (message) {
-      Batch batch{cursor_.revision(), awaited ? "" : cursor_.text(), message_overhead_bytes + message->ByteSizeLong()};
+      Batch batch{cursor_.revision(), awaited ? "" : cursor_.text(known_.history),
+                  message_overhead_bytes + message->ByteSizeLong()};
       batch.events = accept(*message, now);
       if (!batch.events.empty()) {
         batch.bytes += batch.cursor.size();
@@ -379,7 +371,8 @@ void WatchState::check_history() {
     if (!answer) {
       return unexpected(answer.error());
     }
-    return known.continues_in(cursor_.mark(answer->header(), history)) ? Result<void>() : unexpected(other_history());
+    return known.continues_in(cursor_.mark(answer->header(), history)) ? Result<void>()
+                                                                       : unexpected(other_history(watch_call));
   });
 }
 

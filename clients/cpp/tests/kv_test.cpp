@@ -217,7 +217,7 @@ TEST(Cursor, a_revision_is_the_cursor_of_a_watch_without_shards) {
   auto watch = client.watch(range).value();
   const auto revision = client.put("cursor/a", "1").value().revision;
   ASSERT_TRUE(succeeded(watch.next()));
-  ASSERT_EQ(watch.cursor(), std::to_string(revision));
+  ASSERT_EQ(std::stoll(watch.cursor()), revision);
   ASSERT_TRUE(succeeded(client.put("cursor/a", "2")));
 
   const auto restored = client.snapshot_at(range, watch.cursor()).value();

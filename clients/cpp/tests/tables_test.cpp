@@ -111,10 +111,11 @@ std::string parse_cursor(const std::string& escaped) {
   detail::WatchCursor cursor("k", {}, false);
   cursor.start_after(*parsed);
   if (parsed->positions.empty()) {
-    EXPECT_EQ(cursor.text(), std::to_string(cursor.revision() - 1));
-    return "start " + std::to_string(cursor.revision());
+    const auto& history = parsed->history;
+    EXPECT_EQ(cursor.text(history), std::to_string(cursor.revision() - 1) + (history.empty() ? "" : "@" + history));
+    return "start " + std::to_string(cursor.revision()) + (history.empty() ? "" : " " + history);
   }
-  EXPECT_EQ(cursor.text(), detail::trimmed(text));
+  EXPECT_EQ(cursor.text(""), detail::trimmed(text));
   Words revisions;
   for (const auto& position : parsed->positions) {
     revisions.push_back(std::to_string(position.revision()));

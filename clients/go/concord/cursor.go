@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"maps"
 	"math"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,8 +16,11 @@ import (
 	"concordkv.invalid/concordkv.git/clients/go/internal/storepb"
 )
 
-// shardsMark starts the text of a cursor with shards. Any other cursor is a revision in decimal digits.
+// shardsMark starts the text of a cursor with shards. Any other cursor is a revisionCursor.
 const shardsMark = "shards:"
+
+// revisionCursor matches a revision, with the name of its history if that is known.
+var revisionCursor = regexp.MustCompile(`^([0-9]+)(?:@([0-9a-f]{16}))?$`)
 
 // cursor is a point in the history of a range.
 type cursor struct {
@@ -25,6 +29,9 @@ type cursor struct {
 
 	// shards has the position in each shard, by its first bucket. It is nil if the revision alone is the cursor.
 	shards map[string]*storepb.WatchPosition
+
+	// history is the header concord-history that belongs to the revision. It is empty if it is unknown.
+	history string
 }
 
 func cursorOf(positions []*storepb.WatchPosition) cursor {
@@ -38,10 +45,13 @@ func cursorOf(positions []*storepb.WatchPosition) cursor {
 // parseCursor reads the text form, which all ConcordKV clients share.
 func parseCursor(text string) (_ cursor, valid bool) {
 	text = strings.TrimSpace(text)
+	if parts := revisionCursor.FindStringSubmatch(text); parts != nil {
+		revision, err := strconv.ParseInt(parts[1], 10, 64)
+		return cursor{revision: revision, history: parts[2]}, err == nil && revision < math.MaxInt64
+	}
 	encoded, sharded := strings.CutPrefix(text, shardsMark)
 	if !sharded {
-		revision, err := strconv.ParseUint(text, 10, 63)
-		return cursor{revision: int64(revision)}, err == nil && revision < math.MaxInt64
+		return cursor{}, false
 	}
 	data, err := base64.StdEncoding.DecodeString(encoded)
 	message := &storepb.WatchRangeRequest{}
@@ -55,7 +65,7 @@ func parseCursor(text string) (_ cursor, valid bool) {
 
 func (c cursor) text() string {
 	if c.shards == nil {
-		return strconv.FormatInt(c.revision, 10)
+		return strings.TrimSuffix(strconv.FormatInt(c.revision, 10)+"@"+c.history, "@")
 	}
 	// Only a field with invalid UTF-8 could fail, and positions have no text.
 	data, _ := proto.Marshal(protoadapt.MessageV2Of(&storepb.WatchRangeRequest{Cursor: c.positions()}))

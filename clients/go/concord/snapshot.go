@@ -58,15 +58,21 @@ func (s *Snapshot) Scan(ctx context.Context, options ...ScanOption) iter.Seq2[Ke
 // Watch is [Client.Watch] for all changes after the snapshot. It fails with [FromRevision].
 func (s *Snapshot) Watch(ctx context.Context, options ...WatchOption) (*Watcher, error) {
 	if s.cursor.shards == nil {
-		// A revision does not identify its keyspace, but one that has not reached it is another one.
-		op := "watch " + s.keys.String()
-		if current, err := s.client.readHistory(ctx, op, s.keys.from); err != nil {
+		if err := s.requireHistory(ctx, "watch "+s.keys.String()); err != nil {
 			return nil, err
-		} else if current.revision < s.cursor.revision {
-			return nil, &Error{Op: op, Name: "COMPACTED", Err: otherHistory(s.cursor.revision + 1), Next: startOver}
 		}
 	}
 	return s.client.watch(ctx, ctx, s.keys, &s.cursor, func() {}, options...)
+}
+
+// requireHistory fails unless the keyspace has the history of a cursor without shards, and has reached its revision.
+func (s *Snapshot) requireHistory(ctx context.Context, op string) error {
+	expected := history{name: s.cursor.history, revision: s.cursor.revision}
+	current, err := s.client.readHistory(ctx, op, s.keys.from)
+	if err == nil && expected.differs(current) {
+		return &Error{Op: op, Name: "COMPACTED", Err: otherHistory(s.cursor.revision + 1), Next: startOver}
+	}
+	return err
 }
 
 func (s *Snapshot) page(ctx context.Context, keys KeyRange, settings *readSettings, limit int64) (*clientv3.GetResponse, error) {
@@ -74,6 +80,11 @@ func (s *Snapshot) page(ctx context.Context, keys KeyRange, settings *readSettin
 		if settings.revision != 0 || settings.serializable {
 			cause := errors.New("a snapshot selects its own revision")
 			return nil, &Error{Op: "scan " + keys.String(), Err: cause, Next: "leave out AtRevision and Serializable"}
+		}
+		if s.cursor.history != "" {
+			if err := s.requireHistory(ctx, "scan "+keys.String()); err != nil {
+				return nil, err
+			}
 		}
 		plain := *settings
 		plain.snapshot, plain.revision = nil, max(s.cursor.revision, 1) // 0 would read the latest state

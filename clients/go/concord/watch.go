@@ -122,13 +122,14 @@ func (c *Client) watch(
 		w.received.shards = maps.Clone(after.shards)
 	case after != nil:
 		request.StartRevision = after.revision + 1
+		w.history.name = after.history
 		w.history.reach(after.revision) // a keyspace that has not come so far is not that of the cursor
 	case sharded && request.StartRevision == 0:
 		w.received = cursorOf(nil)
 	}
 	w.unlocated = sharded && w.received.shards == nil && keys.to != ""
 	w.history.sharded = sharded || w.received.shards != nil
-	w.backlog.reached = cursor{max(request.StartRevision-1, 0), maps.Clone(w.received.shards)}
+	w.backlog.reached = cursor{revision: max(request.StartRevision-1, 0), shards: maps.Clone(w.received.shards)}
 	if keys.from == "" {
 		return nil, &Error{Op: w.op, Err: rpctypes.ErrEmptyKey, Next: "name a key or a range"}
 	}

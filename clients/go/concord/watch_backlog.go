@@ -84,6 +84,12 @@ func (l *backlog) revision() int64 {
 	return l.reached.revision
 }
 
+func (l *backlog) setHistory(name string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.reached.history = name
+}
+
 func (l *backlog) text() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -296,6 +296,7 @@ func (w *Watcher) accept(headers metadata.MD, header *pb.ResponseHeader) error {
 		if err := w.history.admit(historyOf(headers, header)); err != nil {
 			return err
 		}
+		w.backlog.setHistory(w.history.name)
 		w.interrupt(nil)
 	}
 	w.messages++
@@ -304,7 +305,7 @@ func (w *Watcher) accept(headers metadata.MD, header *pb.ResponseHeader) error {
 
 // deliver passes a message to the reader. It applies the filters, which Store/Watch lacks.
 func (w *Watcher) deliver(events []*mvccpb.Event, reached cursor) error {
-	next := &batch{bytes: messageOverheadBytes, origin: reached, end: cursor{reached.revision, maps.Clone(reached.shards)}}
+	next := &batch{bytes: messageOverheadBytes, origin: reached, end: cursor{revision: reached.revision, shards: maps.Clone(reached.shards)}}
 	for _, event := range events {
 		e := Event{Deleted: event.Type == mvccpb.DELETE, KeyValue: fromWire(event.Kv)}
 		filter := pb.WatchCreateRequest_NOPUT

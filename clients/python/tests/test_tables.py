@@ -2,6 +2,7 @@
 
 import asyncio
 import math
+import re
 import selectors
 from collections.abc import Callable
 from pathlib import Path
@@ -224,9 +225,9 @@ def parsed_cursor(escaped: str) -> str:
         cursor = parse_cursor(text)
     except ValueError:
         return "invalid"
-    assert str(cursor) == (text.strip() if cursor.positions else str(int(text)))
+    assert str(cursor) == re.sub("^0+(?=[0-9])", "", text.strip())
     revisions = ",".join(str(each.revision) for each in cursor.positions.values())
-    return f"shards {revisions}" if revisions else f"start {cursor.next_revision}"
+    return f"shards {revisions}" if revisions else f"start {cursor.next_revision} {cursor.history}".strip()
 
 
 async def resumed_watch(cursor: str, revision: str) -> str:

@@ -12,6 +12,8 @@ export class Cursor {
   constructor(
     public nextRevision = 0n,
     positions: WatchPosition[] = [],
+    /** The header `concord-history` that belongs to the revision. It is empty if it is unknown. */
+    public history = "",
   ) {
     for (const each of positions) this.#positions.set(each.from.join(), each);
   }
@@ -26,13 +28,15 @@ export class Cursor {
   }
 
   toString(): string {
-    return this.#positions.size === 0 ? String(this.nextRevision - 1n) : toCursor(this.positions);
+    if (this.#positions.size > 0) return toCursor(this.positions);
+    return `${this.nextRevision - 1n}${this.history && `@${this.history}`}`;
   }
 }
 
 export function parseCursor(given: string): Cursor {
   const text = given.trim();
-  if (/^\d+$/.test(text) && BigInt(text) < MAX_REVISION) return new Cursor(BigInt(text) + 1n);
+  const [, revision, history] = /^(\d+)(?:@([0-9a-f]{16}))?$/.exec(text) ?? [];
+  if (revision && BigInt(revision) < MAX_REVISION) return new Cursor(BigInt(revision) + 1n, [], history);
   const positions = toPositions(text);
   if (positions.length > 0) return new Cursor(0n, positions);
   throw new RangeError(`after is "${text}": give a revision, or the cursor of a snapshot or a watch`);

@@ -9,10 +9,15 @@ export class History {
   /** Each shard has its own revisions, so only the names are compared. */
   sharded = false;
   /** The header `concord-history`; empty while no member has sent one. */
-  #name = "";
+  #name: string;
   #clusterId?: bigint;
   /** The highest revision that a member has reported. */
   #revision = 0n;
+
+  /** @param name the history of a stored cursor */
+  constructor(name = "") {
+    this.#name = name;
+  }
 
   /** Notes the first answer of a connection, unless it differs. */
   admit(name: string, header: ResponseHeader | undefined): boolean {

@@ -126,7 +126,7 @@ class Receiver {
   readonly cursor: Cursor;
   readonly #received = new Cursor();
   readonly #options: WatchOptions;
-  readonly #history = new History();
+  readonly #history: History;
   readonly #taken = new Notifier();
   readonly #unread: { events: Event[]; progress: Cursor; bytes: number }[] = [];
   #unreadBytes = 0;
@@ -144,6 +144,7 @@ class Receiver {
   ) {
     this.cursor = options.after === undefined ? new Cursor() : parseCursor(String(options.after));
     this.#received.advance(this.cursor);
+    this.#history = new History(this.cursor.history);
     this.life = calls.scope(options);
     this.#options = { ...options, signal: this.life.signal };
     onAbort(this.life.signal, () => {
@@ -258,6 +259,7 @@ class Receiver {
     }
     const [first, history] = [this.#call.peek(), historyOf(this.#call.stream.call.headers)];
     const admitted = this.#history.admit(history, "header" in first ? first.header : undefined);
+    if (admitted) this.cursor.history = history;
     if (this.life.signal.aborted || !admitted) this.#disconnect();
     else this.#receive(this.#call); // the first answer has the position, and no events
     this.life.signal.throwIfAborted();

@@ -55,9 +55,9 @@ test("the cursor stays behind the last list that a read has returned", async () 
   using other = await client.watch("limited");
   const revision = await client.put("limited", "1");
   await other.read();
-  assert(BigInt(watch.cursor) < revision);
+  assert(Number.parseInt(watch.cursor, 10) < revision);
   assert.equal((await watch.read())[0]?.pair.text, "1");
-  assert(BigInt(watch.cursor) >= revision);
+  assert(Number.parseInt(watch.cursor, 10) >= revision);
 });
 
 test("a scan shows one revision, and leaves no listener behind", async () => {

@@ -217,8 +217,8 @@ const CURSOR_CHECKS: Record<string, (...words: string[]) => string | Promise<str
       return error instanceof RangeError ? "invalid" : String(error);
     }
     const revisions = cursor.positions.map((each) => each.revision).join();
-    assert.equal(String(cursor), revisions ? text.trim() : String(BigInt(text)));
-    return revisions ? `shards ${revisions}` : `start ${cursor.nextRevision}`;
+    assert.equal(String(cursor), text.trim().replace(/^0+(?=\d)/, ""));
+    return revisions ? `shards ${revisions}` : `start ${cursor.nextRevision} ${cursor.history}`.trim();
   },
   async resume(after, revision) {
     using calls = scripted((method, request: { startRevision: bigint; serializable: boolean }) => {

@@ -1,6 +1,7 @@
 package tables_test
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -52,7 +53,8 @@ func parse(t *testing.T, escaped string) string {
 	if escaped == "-" {
 		text = ""
 	}
-	member := &timeline{responses: []string{fmt.Sprint("a/1/", math.MaxInt64-1)}}
+	_, history, _ := strings.Cut(strings.TrimSpace(text), "@")
+	member := &timeline{responses: []string{fmt.Sprint(cmp.Or(history, "a"), "/1/", math.MaxInt64-1)}}
 	client := member.connect(t, false)
 	snapshot, err := client.SnapshotAt(concord.Key("k"), text)
 	if err != nil {
@@ -62,8 +64,8 @@ func parse(t *testing.T, escaped string) string {
 	must(t, err)
 	synctest.Wait()
 	if member.request.Range == nil {
-		check(t, "the cursor", snapshot.Cursor(), fmt.Sprint(member.request.Keys.StartRevision-1))
-		return fmt.Sprint("start ", member.request.Keys.StartRevision)
+		check(t, "the cursor", snapshot.Cursor(), strings.TrimSuffix(fmt.Sprint(member.request.Keys.StartRevision-1, "@", history), "@"))
+		return strings.TrimSpace(fmt.Sprint("start ", member.request.Keys.StartRevision, " ", history))
 	}
 	check(t, "the cursor", snapshot.Cursor(), strings.TrimSpace(text))
 	var revisions []string

@@ -16,7 +16,9 @@ _MAX_REVISION = 2**63 - 1
 class Cursor:
     """The next revision of a watch, or else its positions in shards. A watch that has not begun has neither."""
 
-    def __init__(self, next_revision: int = 0, positions: Iterable[WatchPosition] = ()) -> None:
+    def __init__(self, next_revision: int = 0, positions: Iterable[WatchPosition] = (), history: str = "") -> None:
+        self.history = history
+        """The header `concord-history` that belongs to the revision. It is empty if it is unknown."""
         self.next_revision = next_revision
         self.positions = {getattr(each, "from"): each for each in positions}
 
@@ -25,12 +27,14 @@ class Cursor:
         self.positions |= progress.positions
 
     def __str__(self) -> str:
-        return to_cursor(self.positions.values()) if self.positions else str(self.next_revision - 1)
+        if self.positions:
+            return to_cursor(self.positions.values())
+        return f"{self.next_revision - 1}@{self.history}" if self.history else str(self.next_revision - 1)
 
 
 def parse_cursor(text: str) -> Cursor:
-    if re.fullmatch("[0-9]+", text.strip()) and int(text) < _MAX_REVISION:
-        return Cursor(int(text) + 1)
+    if (parts := re.fullmatch("([0-9]+)(?:@([0-9a-f]{16}))?", text.strip())) and int(parts[1]) < _MAX_REVISION:
+        return Cursor(int(parts[1]) + 1, history=parts[2] or "")
     if not (positions := to_positions(text)):
         raise ValueError(f"after is {text!r}: give a revision, or the cursor of a snapshot or a watch")
     return Cursor(positions=positions)

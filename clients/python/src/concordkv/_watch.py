@@ -91,7 +91,7 @@ class _Receiver:
         self.router = calls.router
         self.interruption: ConcordError | None = None
         self.observer: Callable[[ConcordError | None], None] = lambda _: None
-        self.history = History()
+        self.history = History(name=start.history)
         self.cursor, self._received = start, Cursor(start.next_revision, start.positions.values())
         self._calls, self._keys, self._previous = calls, keys, previous
         self._unread: deque[tuple[Sequence[kv_pb2.Event], Cursor, int]] = deque()
@@ -189,7 +189,7 @@ class _Receiver:
             call.close()
             await self.require_history()
             raise UnreachableError(f"{stream.member.endpoint.text} has not reached the state of the watch yet")
-        self._call = call
+        self._call, self.cursor.history = call, self.history.name
         self._receive(call)  # the first answer has the position, and no events
 
     async def _open(self) -> WatchCall:

@@ -272,7 +272,8 @@ final class CallAttempt<Q, A> {
       }
       hedged |= underWay.size() > 1;
     }
-    ClientCalls.asyncUnaryCall(call, request, new Answer(member, trace));
+    ClientCalls.asyncUnaryCall(
+        ScanMethods.observe(method, call), request, new Answer(member, trace));
   }
 
   private final class Answer implements StreamObserver<A> {

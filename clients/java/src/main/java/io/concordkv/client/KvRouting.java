@@ -27,6 +27,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -107,10 +108,14 @@ record KvRouting(CallRouter calls, @Nullable String key) {
 
   KeyScan scan(PrefixRange range) {
     if (!calls.shards().sharded()) {
+      var history = new AtomicReference<>("");
       var scan =
           new KeyScan(
               page ->
-                  CallRouter.await(range(ScanMethods.forPage(KVGrpc.getRangeMethod(), page), page)),
+                  CallRouter.await(
+                      range(
+                          ScanMethods.forPage(KVGrpc.getRangeMethod(), page, history::set), page)),
+              history::get,
               range);
       // The first answer shows whether the keyspace is sharded.
       if (!calls.shards().sharded()) {

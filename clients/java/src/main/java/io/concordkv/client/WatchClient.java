@@ -35,9 +35,11 @@ public final class WatchClient {
   /// Watches the range of a scan, starting right after the scanned state, so that no change is
   /// missed. It also works in sharded keyspaces.
   public Watcher after(KeyScan pairs) {
-    return pairs.cursor().isEmpty()
-        ? open(create(pairs.range(), pairs.revision() + 1).build())
-        : resume(pairs.range(), pairs.cursor());
+    if (!pairs.cursor().isEmpty()) {
+      return resume(pairs.range(), pairs.cursor());
+    }
+    var request = create(pairs.range(), pairs.revision() + 1).build();
+    return new Watcher(calls, request, List.of(), CursorText.revision(pairs.cursorText()));
   }
 
   /// Continues a watch of a sharded keyspace where another one has ended.
@@ -48,20 +50,21 @@ public final class WatchClient {
   }
 
   /// Watches the changes after a stored cursor, in any keyspace. If the cursor is a revision, this
-  /// waits for a member, at most for the call timeout. If the keyspace has not reached that
-  /// revision, [Watcher#next] throws [ClientException.Compacted].
+  /// waits for a member, at most for the call timeout. If the keyspace has another history, or has
+  /// not reached that revision, [Watcher#next] throws [ClientException.Compacted].
   ///
   /// @param cursor the result of [Watcher#cursorText] or [KeyScan#cursorText] for the same range,
   ///   also from a client in another language
   /// @throws IllegalArgumentException if the text is no cursor
   public Watcher resume(PrefixRange range, String cursor) {
-    if (!CursorText.isRevision(cursor)) {
+    var reached = CursorText.revision(cursor);
+    if (reached == null) {
       return resume(range, CursorText.positions(cursor));
     }
-    long reached = Long.parseLong(cursor.strip());
-    var watcher = new Watcher(calls, create(range, reached + 1).build(), List.of(), reached);
+    var watcher =
+        new Watcher(calls, create(range, reached.number() + 1).build(), List.of(), reached);
     try {
-      // A keyspace with another history is only recognizable until it passes the revision.
+      // Without the ID of a history, another one is only recognizable until it passes the revision.
       watcher.awaitMember(calls.options().callTimeout());
     } catch (ClientException failure) {
       // The reader gets it.
@@ -86,7 +89,7 @@ public final class WatchClient {
   ///
   /// @param cursor unless it is empty, the watch has the changes after it
   Watcher registered(PrefixRange range, List<WatchPosition> cursor) {
-    var watcher = new Watcher(calls, create(range, 0).build(), cursor, 0);
+    var watcher = new Watcher(calls, create(range, 0).build(), cursor, null);
     if (watcher.awaitMember(calls.options().callTimeout())) {
       return watcher;
     }
@@ -113,7 +116,7 @@ public final class WatchClient {
   }
 
   private Watcher open(WatchCreateRequest request, List<WatchPosition> cursor, Duration patience) {
-    var watcher = new Watcher(calls, request, cursor, 0);
+    var watcher = new Watcher(calls, request, cursor, null);
     if (request.getStartRevision() == 0 && cursor.isEmpty()) {
       watcher.awaitMember(patience);
     }

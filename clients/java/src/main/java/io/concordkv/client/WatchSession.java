@@ -47,7 +47,7 @@ final class WatchSession {
   /// The session ends when the application has dropped this object.
   private final WeakReference<Watcher> reader;
 
-  private final WatchHistory history = new WatchHistory();
+  private final WatchHistory history;
   private @Nullable Stream stream;
 
   /// Whether the first answer of the stream has arrived.
@@ -80,21 +80,20 @@ final class WatchSession {
   /// @param leaderKnown whether the member knew a leader when the call began
   private record Stream(MemberConnection member, WatchConnection call, boolean leaderKnown) {}
 
-  /// @param reached a revision that the keyspace must have reached; 0: none
   WatchSession(
       CallRouter calls,
       WatchCreateRequest request,
       WatchProgress progress,
       WatchBuffer buffer,
       Watcher reader,
-      long reached) {
+      WatchHistory history) {
     this.calls = calls;
     this.request = request;
     this.progress = progress;
     this.buffer = buffer;
     this.lock = calls.watches();
     this.reader = new WeakReference<>(reader);
-    history.expect(reached);
+    this.history = history;
   }
 
   /// Handles an event, and then searches for a member if the watch needs one.

@@ -2,6 +2,7 @@ package io.concordkv.client;
 
 import io.concordkv.client.kv.CursorText;
 import io.concordkv.client.watch.WatchBuffer;
+import io.concordkv.client.watch.WatchHistory;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.etcdserverpb.WatchResponse;
 import io.concordkv.proto.v1.WatchPosition;
@@ -43,13 +44,21 @@ import org.jspecify.annotations.Nullable;
 public final class Watcher implements AutoCloseable {
   private final WatchBuffer buffer;
   private final WatchSession session;
+  private final WatchHistory history = new WatchHistory();
 
   /// @param start the position in each shard of a sharded keyspace; empty: `request` has the start
-  /// @param reached a revision that the keyspace must have reached; 0: none
-  Watcher(CallRouter calls, WatchCreateRequest request, List<WatchPosition> start, long reached) {
+  /// @param reached a point that the keyspace must have reached, or null
+  Watcher(
+      CallRouter calls,
+      WatchCreateRequest request,
+      List<WatchPosition> start,
+      CursorText.@Nullable Revision reached) {
+    if (reached != null) {
+      history.expect(reached);
+    }
     var progress = new WatchProgress(request, start);
     buffer = new WatchBuffer(progress.cursor());
-    session = new WatchSession(calls, request, progress, buffer, this, reached);
+    session = new WatchSession(calls, request, progress, buffer, this, history);
     calls.watches().add(session);
   }
 
@@ -125,7 +134,8 @@ public final class Watcher implements AutoCloseable {
     if (!cursor.known()) {
       throw new IllegalStateException("no member has registered the watch yet");
     }
-    return CursorText.of(cursor.shards(), cursor.revision() - 1);
+    return CursorText.of(
+        cursor.shards(), new CursorText.Revision(cursor.revision() - 1, history.id()));
   }
 
   /// Asks for a progress notification, which [#poll] returns if the watch requests them. It arrives

@@ -29,9 +29,7 @@ final class ShardWatchTest extends ScriptedClient {
   }
 
   private Watcher resume() {
-    return client
-        .watch()
-        .resume(PrefixRange.of("k"), CursorText.of(List.of(lower(5), upper(9)), 0));
+    return client.watch().resume(PrefixRange.of("k"), CursorText.of(List.of(lower(5), upper(9))));
   }
 
   @Test

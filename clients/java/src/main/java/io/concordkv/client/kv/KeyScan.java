@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
@@ -36,6 +37,18 @@ public final class KeyScan implements Iterable<KeyValue> {
 
   /// As `cursor`, but also for a snapshot of an etcd keyspace.
   private final List<WatchPosition> positions;
+
+  /// The header `concord-history` of the first page, or empty if it is unknown.
+  private String history = "";
+
+  /// Internal: reads the first page.
+  ///
+  /// @param history tells the header `concord-history` after that page
+  public KeyScan(
+      Function<RangeRequest, RangeResponse> calls, Supplier<String> history, PrefixRange range) {
+    this(calls, range);
+    this.history = history.get();
+  }
 
   /// Reads the first page.
   ///
@@ -115,7 +128,7 @@ public final class KeyScan implements Iterable<KeyValue> {
   /// The scanned state as text, for storing it. Any client can start a watch after it, and scan a
   /// snapshot again from its text.
   public String cursorText() {
-    return CursorText.of(positions, revision());
+    return CursorText.of(positions, new CursorText.Revision(revision(), history));
   }
 
   /// Reads all pages, and returns the keys and values as text, in key order.

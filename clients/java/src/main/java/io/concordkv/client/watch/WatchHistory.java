@@ -1,6 +1,7 @@
 package io.concordkv.client.watch;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.client.kv.CursorText;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
@@ -18,7 +19,7 @@ public final class WatchHistory {
       Metadata.Key.of("concord-history", Metadata.ASCII_STRING_MARSHALLER);
 
   /// Empty until a member names it. Etcd never does.
-  private String id = "";
+  private volatile String id = "";
 
   /// 0 before the first answer, and for a watch over shards.
   private long cluster;
@@ -70,9 +71,15 @@ public final class WatchHistory {
     return Objects.requireNonNullElse(headers.get(HEADER), "");
   }
 
-  /// Requires that the keyspace has reached the revision of a stored cursor.
-  public void expect(long reached) {
-    expected = reached;
+  /// Requires that the keyspace has the history of a stored cursor, and has reached its revision.
+  public void expect(CursorText.Revision reached) {
+    expected = reached.number();
+    id = reached.history();
+  }
+
+  /// The ID of the history, or empty if it is unknown. Any thread may call this.
+  public String id() {
+    return id;
   }
 
   /// As [#fits], for the latest state. A watch over shards has no revision in its responses, so it

@@ -32,14 +32,15 @@ final class CursorRulesTest {
   }
 
   private static String parse(String text) {
-    if (CursorText.isRevision(text)) {
-      long revision = Long.parseLong(text.strip());
-      assertThat(CursorText.of(List.of(), revision)).isEqualTo(Long.toString(revision));
-      return "start " + (revision + 1);
+    var revision = CursorText.revision(text);
+    if (revision != null) {
+      assertThat(CursorText.of(List.of(), revision))
+          .isEqualTo(text.strip().replaceFirst("^0+(?=[0-9])", ""));
+      return ("start " + (revision.number() + 1) + " " + revision.history()).strip();
     }
     try {
       var positions = CursorText.positions(text);
-      assertThat(CursorText.of(positions, 0)).isEqualTo(text.strip());
+      assertThat(CursorText.of(positions)).isEqualTo(text.strip());
       return positions.stream()
           .map(each -> Long.toString(each.getRevision()))
           .collect(joining(",", "shards ", ""));
@@ -50,7 +51,7 @@ final class CursorRulesTest {
 
   private static String resume(long cursor, long revision) {
     var history = new WatchHistory();
-    history.expect(cursor);
+    history.expect(new CursorText.Revision(cursor, ""));
     var header = ResponseHeader.newBuilder().setRevision(revision).build();
     return history.confirm(new WatchHistory.Latest("", header)) ? "fits" : "differs";
   }
