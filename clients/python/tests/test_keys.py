@@ -185,3 +185,18 @@ async def test_many_keys_in_one_call(client: AsyncClient) -> None:
         await client.get_many("many/a")
     with pytest.raises(TypeError, match="dict"):
         await client.put_many(["ab"])  # type: ignore[list-item]
+
+
+async def test_half_a_surrogate_pair_is_rejected_in_keys_values_and_names(client: AsyncClient) -> None:
+    cut = "cut/\ud83d"
+    for call in (
+        client.put(cut, ""),
+        client.put("cut/value", cut),
+        client.get(cut),
+        client.put_many({"cut/first": "", cut: ""}),
+        client.lock(cut),
+        client.index(cut).drop(),
+    ):
+        with pytest.raises(ValueError, match="surrogate"):
+            await call
+    assert await client.count(prefix("cut/")) == 0

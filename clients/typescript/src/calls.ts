@@ -10,7 +10,7 @@ import { backoff } from "./backoff.js";
 import { type Endpoint, parseEndpoints } from "./endpoints.js";
 import { ignoreFailure, isNamed, OverdueError, type RejectedError } from "./errors.js";
 import { followMembers } from "./following.js";
-import { toBuffer } from "./keys.js";
+import { checkTexts, toBuffer } from "./keys.js";
 import { Generations, type Headers, historyOf, idIn, Member, NEEDS_LEADER, pathOf, type Request } from "./member.js";
 import { type CallOptions, type ClientOptions, checkOptions, selectedKeyspace, type User } from "./options.js";
 import { type Keyspace, Keyspaces } from "./proto/concord/keyspaces_pb.js";
@@ -323,6 +323,7 @@ export function refusesToken(error: unknown): boolean {
 }
 
 function encode<M extends DescMethod>(method: M, input: Input<M>): Omit<Request<Output<M>>, "headers"> {
+  checkTexts(input);
   return {
     path: pathOf(method),
     body: toBuffer(toBinary<M["input"]>(method.input, create<M["input"]>(method.input, input))),

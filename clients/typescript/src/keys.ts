@@ -41,8 +41,24 @@ export function contains({ key: start, rangeEnd: end }: KeyRange, key: Buffer): 
   return end.length === 0 ? key.equals(start) : key.compare(start) >= 0 && (end.equals(ZERO) || key.compare(end) < 0);
 }
 
+/**
+ * Checks a text, or all texts in a message. UTF-8 would replace half a surrogate pair by U+FFFD, and so address another
+ * key or name.
+ */
+export function checkTexts(value: unknown): void {
+  if (typeof value === "string" && !value.isWellFormed()) {
+    throw new TypeError(
+      "a text is not valid Unicode: it has half a surrogate pair. Cut texts only between code points",
+    );
+  }
+  if (typeof value === "object" && value && !ArrayBuffer.isView(value)) Object.values(value).forEach(checkTexts);
+}
+
 export function toBuffer(data: Data): Buffer {
-  if (typeof data === "string") return Buffer.from(data);
+  if (typeof data === "string") {
+    checkTexts(data);
+    return Buffer.from(data);
+  }
   if (ArrayBuffer.isView(data)) return Buffer.from(data.buffer, data.byteOffset, data.byteLength);
   throw new TypeError(`keys and values are strings or Uint8Arrays, not ${typeof data}`);
 }

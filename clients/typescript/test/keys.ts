@@ -151,3 +151,29 @@ test("many keys in one call", async () => {
   await assert.rejects(client.getMany("many/a"), /list of keys/);
   for (const wrong of [{ a: "1" }, ["ab"]]) await assert.rejects(client.putMany(wrong as never), /takes a Map/);
 });
+
+test("half a surrogate pair is rejected in keys, values and names", async () => {
+  const cut = "cut/😀".slice(0, -1);
+  for (const call of [
+    () => client.put(cut, ""),
+    () => client.put("cut/value", cut),
+    () => client.get(cut),
+    () => client.delete(prefix(cut)),
+    () => client.add(cut, 1),
+    () =>
+      client.putMany([
+        ["cut/first", ""],
+        [cut, ""],
+      ]),
+    () => client.transact((tx) => tx.put(cut, "")),
+    () => client.transact((tx) => tx.setResult(cut), { idempotencyKey: "cut" }),
+    () => client.watch(cut),
+    () => client.lock(cut),
+    () => client.index(cut).drop(),
+  ]) {
+    await assert.rejects(async () => call(), { name: "TypeError", message: /half a surrogate pair/ }, String(call));
+  }
+  assert.equal(await client.count(prefix("cut/")), 0);
+  await client.put("cut/😀", "😀");
+  assert.equal((await client.get("cut/😀"))?.text, "😀");
+});

@@ -2,6 +2,7 @@ package io.concordkv.client;
 
 import io.concordkv.client.failure.HedgeBudget;
 import io.concordkv.client.site.NearestSite;
+import io.concordkv.client.text.Utf8Text;
 import io.concordkv.client.thread.ClientThreads;
 import io.concordkv.client.thread.ClientTimer;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;
@@ -20,6 +21,7 @@ import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -40,6 +42,10 @@ final class CallRouter implements MemberOrder, AutoCloseable {
 
   /// Time limit for closing a connection.
   private static final long END_SECONDS = 5;
+
+  /// The services whose requests have no texts, apart from the names of keyspaces.
+  private static final Set<String> DATA_SERVICES =
+      Set.of("etcdserverpb.KV", "etcdserverpb.Lease", "concordkv.v1.Store");
 
   private final ClientOptions options;
   final EventLoopGroup network;
@@ -277,6 +283,9 @@ final class CallRouter implements MemberOrder, AutoCloseable {
       CallKind kind,
       MemberOrder candidates,
       Metadata headers) {
+    if (!DATA_SERVICES.contains(String.valueOf(method.getServiceName()))) {
+      Utf8Text.check(Objects.requireNonNull(request));
+    }
     var deadline = deadline();
     return login.needed()
         ? limitPassword(

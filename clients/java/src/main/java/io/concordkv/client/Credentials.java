@@ -1,5 +1,6 @@
 package io.concordkv.client;
 
+import io.concordkv.client.text.Utf8Text;
 import java.util.function.Supplier;
 
 /// Identifies a client to a cluster with authentication. The texts of these values never contain a
@@ -19,8 +20,10 @@ public sealed interface Credentials {
   record Password(String user, String password) implements Credentials {
     /// Stores the credentials; the server checks them at the first call.
     ///
-    /// @throws IllegalArgumentException if the user name is empty
+    /// @throws IllegalArgumentException if the user name is empty, or a text is not valid Unicode
     public Password {
+      Utf8Text.check(user);
+      Utf8Text.check(password);
       if (user.isEmpty()) {
         throw new IllegalArgumentException("the user name is empty");
       }
@@ -39,8 +42,9 @@ public sealed interface Credentials {
   record Supplied(String user, Supplier<String> password) implements Credentials {
     /// Stores the supplier without calling it.
     ///
-    /// @throws IllegalArgumentException if the user name is empty
+    /// @throws IllegalArgumentException if the user name is empty, or a text is not valid Unicode
     public Supplied {
+      Utf8Text.check(user);
       if (user.isEmpty()) {
         throw new IllegalArgumentException("the user name is empty");
       }

@@ -6,6 +6,7 @@ import io.concordkv.client.kv.CursorText;
 import io.concordkv.client.kv.KeyScan;
 import io.concordkv.client.kv.KvBatch;
 import io.concordkv.client.kv.PrefixRange;
+import io.concordkv.client.text.Utf8Text;
 import io.concordkv.proto.etcdserverpb.CompactionRequest;
 import io.concordkv.proto.etcdserverpb.CompactionResponse;
 import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
@@ -90,7 +91,7 @@ public final class KvClient {
 
   /// As [#get(ByteString)], with strings encoded as UTF-8.
   public Optional<KeyValue> get(String key) {
-    return get(ByteString.copyFromUtf8(key));
+    return get(Utf8Text.encode(key));
   }
 
   /// As [#get(String)], but returns only the value, as text.
@@ -101,7 +102,7 @@ public final class KvClient {
   /// As [#getAll], with the keys and values as text.
   public Map<String, String> getTexts(Collection<String> keys) {
     var texts = new LinkedHashMap<String, String>();
-    getAll(keys.stream().map(ByteString::copyFromUtf8).toList())
+    getAll(keys.stream().map(Utf8Text::encode).toList())
         .forEach((key, pair) -> texts.put(key.toStringUtf8(), pair.getValue().toStringUtf8()));
     return texts;
   }
@@ -175,7 +176,7 @@ public final class KvClient {
   /// @throws ClientException.OutcomeUnknown if the write was sent, but may or may not have been
   ///   applied
   public PutResponse put(String key, String value) {
-    return put(ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(value));
+    return put(Utf8Text.encode(key), Utf8Text.encode(value));
   }
 
   /// Sends independent puts, up to 32 at a time, each to the shard of its key. They are not atomic:
@@ -227,12 +228,12 @@ public final class KvClient {
 
   /// As [#add(ByteString, long)], with the key encoded as UTF-8.
   public long add(String key, long delta) {
-    return add(ByteString.copyFromUtf8(key), delta);
+    return add(Utf8Text.encode(key), delta);
   }
 
   /// As [#add(ByteString, long, long, long)], with the key encoded as UTF-8.
   public long add(String key, long delta, long min, long max) {
-    return add(ByteString.copyFromUtf8(key), delta, min, max);
+    return add(Utf8Text.encode(key), delta, min, max);
   }
 
   /// As [#add(ByteString, long, long, long)]. If the add creates the key, the cluster deletes it
@@ -257,7 +258,7 @@ public final class KvClient {
 
   /// As [#add(ByteString, long, long, long, Duration)], with the key encoded as UTF-8.
   public long add(String key, long delta, long min, long max, Duration timeToLive) {
-    return add(ByteString.copyFromUtf8(key), delta, min, max, timeToLive);
+    return add(Utf8Text.encode(key), delta, min, max, timeToLive);
   }
 
   /// As [#add(String, long, long, long, Duration)], without bounds.
@@ -298,7 +299,7 @@ public final class KvClient {
 
   /// As [#put(ByteString, ByteString, Duration)], with strings encoded as UTF-8.
   public PutResponse put(String key, String value, Duration timeToLive) {
-    return put(ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(value), timeToLive);
+    return put(Utf8Text.encode(key), Utf8Text.encode(value), timeToLive);
   }
 
   /// Reads a key or range in one response. The read is linearizable unless the request is
@@ -321,8 +322,7 @@ public final class KvClient {
   ///
   /// @throws IllegalArgumentException if `maxStaleness` is negative
   public Optional<KeyValue> get(String key, Duration maxStaleness) {
-    return range(
-            RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build(), maxStaleness)
+    return range(RangeRequest.newBuilder().setKey(Utf8Text.encode(key)).build(), maxStaleness)
         .getKvsList()
         .stream()
         .findFirst();
@@ -370,7 +370,7 @@ public final class KvClient {
 
   /// As [#delete(ByteString)], with strings encoded as UTF-8.
   public DeleteRangeResponse delete(String key) {
-    return delete(ByteString.copyFromUtf8(key));
+    return delete(Utf8Text.encode(key));
   }
 
   /// Deletes all keys that begin with `prefix`, as [#delete(DeleteRangeRequest)] does. An empty

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.concordkv.client.failure.RetryBackoff;
 import io.concordkv.client.kv.KeyScan;
 import io.concordkv.client.kv.PrefixRange;
+import io.concordkv.client.text.Utf8Text;
 import io.concordkv.client.thread.ClientThreads;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.mvccpb.Event;
@@ -78,7 +79,7 @@ public final class LocalCopy implements AutoCloseable {
 
   /// As [#get(ByteString)], with strings encoded as UTF-8.
   public Optional<KeyValue> get(String key) {
-    return get(ByteString.copyFromUtf8(key));
+    return get(Utf8Text.encode(key));
   }
 
   /// As [#get(String)], but returns only the value, as text.

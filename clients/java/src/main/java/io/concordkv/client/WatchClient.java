@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.concordkv.client.kv.CursorText;
 import io.concordkv.client.kv.KeyScan;
 import io.concordkv.client.kv.PrefixRange;
+import io.concordkv.client.text.Utf8Text;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.v1.WatchPosition;
 import java.time.Duration;
@@ -133,13 +134,13 @@ public final class WatchClient {
 
   /// As [#key(ByteString, long)], with strings encoded as UTF-8.
   public Watcher key(String key, long revision) {
-    return key(ByteString.copyFromUtf8(key), revision);
+    return key(Utf8Text.encode(key), revision);
   }
 
   /// Watches all changes of a key after this call. Like [Watcher#next], it waits without a limit
   /// until a member serves the watch.
   public Watcher key(String key) {
-    var request = WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8(key));
+    var request = WatchCreateRequest.newBuilder().setKey(Utf8Text.encode(key));
     return open(request.build(), List.of(), WITHOUT_LIMIT);
   }
 

@@ -1,7 +1,5 @@
 package io.concordkv.client;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.google.protobuf.ByteString;
 import io.concordkv.client.transaction.StoreTransactions;
 import java.util.ArrayDeque;
@@ -71,10 +69,7 @@ final class WriteKeys {
   ///
   /// @throws IllegalArgumentException unless it has 1 to 255 bytes in UTF-8
   static String checked(String key) {
-    if (!UTF_8.newEncoder().canEncode(key)) {
-      throw new IllegalArgumentException("the idempotency key is not valid UTF-8 text");
-    }
-    int bytes = key.getBytes(UTF_8).length;
+    int bytes = Utf8Text.encode(key).size();
     if (bytes == 0 || bytes > MAX_KEY_BYTES) {
       throw new IllegalArgumentException(
           "an idempotency key has 1 to " + MAX_KEY_BYTES + " bytes, not " + bytes);

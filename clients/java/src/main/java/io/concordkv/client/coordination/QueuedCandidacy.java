@@ -7,6 +7,7 @@ import io.concordkv.client.Lease;
 import io.concordkv.client.failure.RetryBackoff;
 import io.concordkv.client.kv.KvBatch;
 import io.concordkv.client.kv.PrefixRange;
+import io.concordkv.client.text.Utf8Text;
 import io.concordkv.proto.etcdserverpb.Compare;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RequestOp;
@@ -36,13 +37,13 @@ final class QueuedCandidacy {
     this.client = client;
     this.lease = lease;
     this.prefix = prefix(name);
-    this.key = prefix.concat(ByteString.copyFromUtf8(Long.toHexString(lease.id())));
+    this.key = prefix.concat(Utf8Text.encode(Long.toHexString(lease.id())));
     this.deadlineNanos =
         System.nanoTime() + Math.min(TimeUnit.NANOSECONDS.convert(patience), Long.MAX_VALUE / 2);
   }
 
   static ByteString prefix(String name) {
-    return ByteString.copyFromUtf8(name + "/");
+    return Utf8Text.encode(name + "/");
   }
 
   /// Enters the queue and waits until this candidate is the owner.

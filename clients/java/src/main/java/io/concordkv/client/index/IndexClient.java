@@ -1,6 +1,7 @@
 package io.concordkv.client.index;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.client.text.Utf8Text;
 import io.concordkv.client.thread.ClientThreads;
 import io.concordkv.proto.v1.AggregateResponse;
 import io.concordkv.proto.v1.CreateIndexRequest;
@@ -55,7 +56,7 @@ public final class IndexClient {
   ///
   /// @param fields from [IndexFields]
   public IndexStatus create(String prefix, IndexField... fields) {
-    declare(ByteString.copyFromUtf8(prefix), List.of(fields));
+    declare(Utf8Text.encode(prefix), List.of(fields));
     return awaitReady(status -> {});
   }
 

@@ -1,6 +1,6 @@
 package io.concordkv.client.index;
 
-import com.google.protobuf.ByteString;
+import io.concordkv.client.text.Utf8Text;
 import io.concordkv.proto.v1.FieldCondition;
 import io.concordkv.proto.v1.GeoPoint;
 import io.concordkv.proto.v1.IndexQuery;
@@ -32,7 +32,7 @@ public record IndexSearch(SearchRequest request) {
 
   /// Only keys with this prefix.
   public IndexSearch prefix(String prefix) {
-    return with(next -> next.getQueryBuilder().setPrefix(ByteString.copyFromUtf8(prefix)));
+    return with(next -> next.getQueryBuilder().setPrefix(Utf8Text.encode(prefix)));
   }
 
   /// The zone of all times without an offset, in conditions and in values. UTC by default.

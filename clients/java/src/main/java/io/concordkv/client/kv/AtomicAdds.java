@@ -2,6 +2,7 @@ package io.concordkv.client.kv;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.client.failure.ErrorNames;
+import io.concordkv.client.text.Utf8Text;
 import io.concordkv.proto.etcdserverpb.Compare;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.mvccpb.KeyValue;
@@ -163,7 +164,7 @@ public final class AtomicAdds {
           add,
           ", delta " + add.getDelta() + min + max);
     }
-    return ByteString.copyFromUtf8(Long.toString(sum));
+    return Utf8Text.encode(Long.toString(sum));
   }
 
   private static String shown(ByteString key) {

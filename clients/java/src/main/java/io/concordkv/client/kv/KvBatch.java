@@ -1,6 +1,7 @@
 package io.concordkv.client.kv;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.client.text.Utf8Text;
 import io.concordkv.proto.etcdserverpb.Compare;
 import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
 import io.concordkv.proto.etcdserverpb.PutRequest;
@@ -19,7 +20,7 @@ public final class KvBatch {
   private boolean otherwise;
 
   private static ByteString bytes(String text) {
-    return ByteString.copyFromUtf8(text);
+    return Utf8Text.encode(text);
   }
 
   /// Adds the condition that the key exists and has this value.

@@ -1,6 +1,7 @@
 package io.concordkv.client.kv;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.client.text.Utf8Text;
 import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.proto.v1.KeyRange;
 import java.time.Duration;
@@ -64,7 +65,7 @@ public final class OptimisticTransaction {
 
   /// As [#getForUpdate(ByteString)], for text.
   public Optional<String> getForUpdate(String key) {
-    return getForUpdate(ByteString.copyFromUtf8(key)).map(ByteString::toStringUtf8);
+    return getForUpdate(Utf8Text.encode(key)).map(ByteString::toStringUtf8);
   }
 
   /// Returns the value of a key, or nothing if the key does not exist.
@@ -74,7 +75,7 @@ public final class OptimisticTransaction {
 
   /// Returns the value of a key as text.
   public Optional<String> get(String key) {
-    return get(ByteString.copyFromUtf8(key)).map(ByteString::toStringUtf8);
+    return get(Utf8Text.encode(key)).map(ByteString::toStringUtf8);
   }
 
   /// Returns the pairs of several keys, in the order of `keys`. Missing keys are omitted. One
@@ -88,7 +89,7 @@ public final class OptimisticTransaction {
 
   /// As [#getAll], with the keys and values as text.
   public Map<String, String> getTexts(Collection<String> keys) {
-    return KeyScan.texts(getAll(keys.stream().map(ByteString::copyFromUtf8).toList()).values());
+    return KeyScan.texts(getAll(keys.stream().map(Utf8Text::encode).toList()).values());
   }
 
   /// Returns the revision of the last change of a key before this transaction; 0: the key does not
@@ -104,7 +105,7 @@ public final class OptimisticTransaction {
 
   /// As [#fetch(Collection)], with strings encoded as UTF-8.
   public void fetch(String... keys) {
-    fetch(Stream.of(keys).map(ByteString::copyFromUtf8).toList());
+    fetch(Stream.of(keys).map(Utf8Text::encode).toList());
   }
 
   /// Returns the pairs from `key` to before `end` in the order of their keys. The block runs again
@@ -142,7 +143,7 @@ public final class OptimisticTransaction {
 
   /// As [#put(ByteString, ByteString)], with strings encoded as UTF-8.
   public void put(String key, String value) {
-    put(ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(value));
+    put(Utf8Text.encode(key), Utf8Text.encode(value));
   }
 
   /// Buffers a deletion until the commit. A missing key is not an error.
@@ -152,7 +153,7 @@ public final class OptimisticTransaction {
 
   /// As [#delete(ByteString)], with strings encoded as UTF-8.
   public void delete(String key) {
-    delete(ByteString.copyFromUtf8(key));
+    delete(Utf8Text.encode(key));
   }
 
   /// Adds `delta` to the integer in a key, as [io.concordkv.client.KvClient#add(ByteString, long)]
@@ -173,12 +174,12 @@ public final class OptimisticTransaction {
 
   /// As [#add(ByteString, long)], with the key encoded as UTF-8.
   public void add(String key, long delta) {
-    add(ByteString.copyFromUtf8(key), delta);
+    add(Utf8Text.encode(key), delta);
   }
 
   /// As [#add(ByteString, long, long, long)], with the key encoded as UTF-8.
   public void add(String key, long delta, long min, long max) {
-    add(ByteString.copyFromUtf8(key), delta, min, max);
+    add(Utf8Text.encode(key), delta, min, max);
   }
 
   /// As [#add(ByteString, long, long, long)]. If the add creates the key, the cluster deletes it
@@ -200,7 +201,7 @@ public final class OptimisticTransaction {
 
   /// As [#add(ByteString, long, long, long, Duration)], with the key encoded as UTF-8.
   public void add(String key, long delta, long min, long max, Duration timeToLive) {
-    add(ByteString.copyFromUtf8(key), delta, min, max, timeToLive);
+    add(Utf8Text.encode(key), delta, min, max, timeToLive);
   }
 
   /// As [#add(String, long, long, long, Duration)], without bounds.
@@ -220,6 +221,6 @@ public final class OptimisticTransaction {
 
   /// As [#setResult(ByteString)], with the text encoded as UTF-8.
   public void setResult(String result) {
-    setResult(ByteString.copyFromUtf8(result));
+    setResult(Utf8Text.encode(result));
   }
 }

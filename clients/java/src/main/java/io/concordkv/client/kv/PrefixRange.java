@@ -1,6 +1,7 @@
 package io.concordkv.client.kv;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.client.text.Utf8Text;
 
 /// The range of all keys that begin with a prefix, as requests name it.
 ///
@@ -23,6 +24,6 @@ public record PrefixRange(ByteString key, ByteString end) {
 
   /// As [#of(ByteString)], with strings encoded as UTF-8.
   public static PrefixRange of(String prefix) {
-    return of(ByteString.copyFromUtf8(prefix));
+    return of(Utf8Text.encode(prefix));
   }
 }

@@ -1,7 +1,7 @@
 package io.concordkv.client.shard;
 
-import com.google.protobuf.ByteString;
 import io.concordkv.client.kv.PrefixRange;
+import io.concordkv.client.text.Utf8Text;
 import io.concordkv.proto.v1.Partitioning;
 import java.util.Optional;
 
@@ -30,7 +30,7 @@ public final class LockNameAdvice {
   }
 
   private static boolean works(Partitioning partitioning, String name) {
-    var queue = PrefixRange.of(ByteString.copyFromUtf8(name + "/"));
+    var queue = PrefixRange.of(Utf8Text.encode(name + "/"));
     return new KeyBuckets(partitioning).common(queue.key(), queue.end()).isPresent();
   }
 }

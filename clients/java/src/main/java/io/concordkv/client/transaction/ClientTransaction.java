@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.concordkv.client.kv.AtomicAdds;
 import io.concordkv.client.kv.PrefixRange;
 import io.concordkv.client.kv.TransactionRun;
+import io.concordkv.client.text.Utf8Text;
 import io.concordkv.proto.v1.KeyRange;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -42,7 +43,7 @@ public final class ClientTransaction {
 
   /// Returns the value of a key as text.
   public Optional<String> get(String keyspace, String key) {
-    return get(keyspace, ByteString.copyFromUtf8(key)).map(ByteString::toStringUtf8);
+    return get(keyspace, Utf8Text.encode(key)).map(ByteString::toStringUtf8);
   }
 
   /// As [#get(String, ByteString)], and locks the key until the transaction ends. Other
@@ -60,7 +61,7 @@ public final class ClientTransaction {
 
   /// As [#getForUpdate(String, ByteString)], for text.
   public Optional<String> getForUpdate(String keyspace, String key) {
-    return getForUpdate(keyspace, ByteString.copyFromUtf8(key)).map(ByteString::toStringUtf8);
+    return getForUpdate(keyspace, Utf8Text.encode(key)).map(ByteString::toStringUtf8);
   }
 
   /// Reads several keys in one request. Later calls of [#get] return them without a request.
@@ -70,7 +71,7 @@ public final class ClientTransaction {
 
   /// As [#fetch(String, Collection)], with strings encoded as UTF-8.
   public void fetch(String keyspace, String... keys) {
-    fetch(keyspace, Stream.of(keys).map(ByteString::copyFromUtf8).toList());
+    fetch(keyspace, Stream.of(keys).map(Utf8Text::encode).toList());
   }
 
   /// As [#fetch(String, Collection)], for keys of several keyspaces.
@@ -127,7 +128,7 @@ public final class ClientTransaction {
 
   /// As [#put(String, ByteString, ByteString)], with strings encoded as UTF-8.
   public void put(String keyspace, String key, String value) {
-    put(keyspace, ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(value));
+    put(keyspace, Utf8Text.encode(key), Utf8Text.encode(value));
   }
 
   /// Buffers a deletion until the commit. A missing key is not an error.
@@ -137,7 +138,7 @@ public final class ClientTransaction {
 
   /// As [#delete(String, ByteString)], with strings encoded as UTF-8.
   public void delete(String keyspace, String key) {
-    delete(keyspace, ByteString.copyFromUtf8(key));
+    delete(keyspace, Utf8Text.encode(key));
   }
 
   /// Deletes the keys that [#scanPrefix] returns.
@@ -163,11 +164,11 @@ public final class ClientTransaction {
 
   /// As [#add(String, ByteString, long)], with the key encoded as UTF-8.
   public void add(String keyspace, String key, long delta) {
-    add(keyspace, ByteString.copyFromUtf8(key), delta);
+    add(keyspace, Utf8Text.encode(key), delta);
   }
 
   /// As [#add(String, ByteString, long, long, long)], with the key encoded as UTF-8.
   public void add(String keyspace, String key, long delta, long min, long max) {
-    add(keyspace, ByteString.copyFromUtf8(key), delta, min, max);
+    add(keyspace, Utf8Text.encode(key), delta, min, max);
   }
 }
