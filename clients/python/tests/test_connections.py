@@ -191,6 +191,21 @@ def test_variables_choose_the_proxy_of_other_hosts(monkeypatch: pytest.MonkeyPat
     assert len(proxied("http://127.0.0.1:1")) == 6
 
 
+def test_no_proxy_follows_the_shared_table(monkeypatch: pytest.MonkeyPatch) -> None:
+    lines = (Path(__file__).parents[2] / "contract/no_proxy.tsv").read_text().splitlines()
+    rows = [line.split("\t") for line in lines if not line.startswith("#")]
+    assert rows
+    for name in ("CONCORD_PROXY", "grpc_proxy", "no_grpc_proxy"):
+        monkeypatch.setenv(name, "")  # an empty variable hides no later one
+    monkeypatch.setenv("https_proxy", "http://127.0.0.1:1")
+    for value, endpoint, way in rows:
+        monkeypatch.setenv("no_proxy", "" if value == "-" else value)
+        assert ("proxy" if Dialer({}).proxy_for(parse_endpoint(endpoint, False)) else "direct") == way, (
+            value,
+            endpoint,
+        )
+
+
 def test_only_usable_urls_of_members_become_endpoints() -> None:
     urls = ["http://a:1", "https://b:1", "http://0.0.0.0:1", "http://[::]:1", "http://localhost:1", "unix://s", "?"]
     members = [Member(name="n", clientURLs=urls), Member(clientURLs=["https://unstarted:1"])]

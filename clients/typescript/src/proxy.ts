@@ -1,4 +1,4 @@
-import { BlockList, isIPv4 } from "node:net";
+import { BlockList, isIP } from "node:net";
 import { unescape as decode } from "node:querystring";
 import type { ChannelOptions } from "@grpc/grpc-js";
 import { type Endpoint, isLoopback } from "./endpoints.js";
@@ -25,7 +25,7 @@ export function selectProxies(option: string | undefined): (endpoint: Endpoint) 
   const usual = parse(env.grpc_proxy || env.https_proxy || env.http_proxy || "");
   const exempt = (env.no_grpc_proxy || env.no_proxy || "").toLowerCase().match(/[^,\s]+/g) ?? [];
   return (endpoint) =>
-    !endpoint.host || isLoopback(endpoint) || exempt.some((each) => covers(each, endpoint.host)) ? undefined : usual;
+    !endpoint.host || isLoopback(endpoint) || exempt.some((each) => covers(each, endpoint)) ? undefined : usual;
 }
 
 /** Returns the target of a channel, with its options. gRPC sets the same ones for a proxy of the environment. */
@@ -48,11 +48,17 @@ function parse(text: string): HttpProxy | undefined {
   return { address: `${hostname}:${port || 80}`, credentials: username && decode(`${username}:${password}`) };
 }
 
-/** An entry of `no_proxy` is `*`, the end of a host name, or an IPv4 network. */
-function covers(entry: string, host: string): boolean {
-  const [, network = "", bits] = /^(.+)\/(\d+)$/.exec(entry) ?? [];
-  if (!isIPv4(network) || Number(bits) > 32) return entry === "*" || host.endsWith(entry);
+/** An entry of `no_proxy` is `*`, a domain, an address or a network. It may have a port. */
+function covers(entry: string, endpoint: Endpoint): boolean {
+  const [, place = "", port] = /^(\[.*\]|[^:]*):(\d+)$/.exec(entry) ?? [];
+  if (port) return Number(port) === Number(endpoint.address.split(":").at(-1)) && covers(place, endpoint);
+  if (entry === "*") return true;
+  const { host } = endpoint;
+  if (!isIP(host)) return `.${host.replace(/\.$/, "")}`.endsWith(`.${entry.replace(/^[*.]+|\.$/g, "")}`);
+  const [family, allBits] = isIP(host) === 4 ? (["ipv4", 32] as const) : (["ipv6", 128] as const);
+  const [, network = "", bits = allBits] = /^\[?([^/\]]+)\]?(?:\/(\d+))?$/.exec(entry) ?? [];
+  if (isIP(network) !== isIP(host) || Number(bits) > allBits) return false;
   const list = new BlockList();
-  list.addSubnet(network, Number(bits));
-  return list.check(host);
+  list.addSubnet(network, Number(bits), family);
+  return list.check(host, family);
 }

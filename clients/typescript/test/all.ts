@@ -1,5 +1,6 @@
 // All tests run in one process, so they share their servers.
 import "./buckets.js";
+import "./proxies.js";
 import "./routes.js";
 import "./turns.js";
 import "./tables.js";

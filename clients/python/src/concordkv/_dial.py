@@ -4,6 +4,7 @@ import asyncio
 import base64
 import ipaddress
 import os
+import re
 import socket
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -49,7 +50,7 @@ class Dialer:
     def proxy_for(self, endpoint: Endpoint) -> Proxy | None:
         if endpoint.path:
             return None
-        direct = endpoint.loopback or any(_covers(each, endpoint.host) for each in self._exceptions)
+        direct = endpoint.loopback or any(_covers(each, endpoint) for each in self._exceptions)
         return None if direct and not self._chosen else self._proxy
 
     async def connect(self, endpoint: Endpoint) -> Connection:
@@ -149,10 +150,19 @@ def _parse_proxy(text: str) -> Proxy:
 
 
 def _first_variable(*names: str) -> str:
-    return next((os.environ[name].strip() for name in names if name in os.environ), "")
+    return next((value for name in names if (value := os.environ.get(name, "").strip())), "")
 
 
-def _covers(exception: str, host: str) -> bool:
+def _covers(entry: str, endpoint: Endpoint) -> bool:
+    """An entry of `no_proxy` is `*`, a domain, an address or a network. It may have a port."""
+    if parts := re.fullmatch(r"(\[.*\]|[^:]*):([0-9]+)", entry):
+        return int(parts[2]) == endpoint.port and _covers(parts[1], endpoint)
+    if entry == "*":
+        return True
+    try:
+        address = ipaddress.ip_address(endpoint.host)
+    except ValueError:
+        return f".{endpoint.host.removesuffix('.')}".endswith(f".{entry.lstrip('*.').removesuffix('.')}")
     with suppress(ValueError):
-        return ipaddress.ip_address(host) in ipaddress.ip_network(exception, strict=False)
-    return exception == "*" or f".{host}".endswith(f".{exception.lstrip('*.')}")
+        return address in ipaddress.ip_network(entry.strip("[]"), strict=False)
+    return False
