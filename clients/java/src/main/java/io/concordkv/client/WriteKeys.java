@@ -1,6 +1,7 @@
 package io.concordkv.client;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.client.text.Utf8Text;
 import io.concordkv.client.transaction.StoreTransactions;
 import java.util.ArrayDeque;
 import java.util.Deque;

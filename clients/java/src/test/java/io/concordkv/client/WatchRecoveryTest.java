@@ -105,7 +105,7 @@ final class WatchRecoveryTest extends ScriptedClient {
   void an_unregistered_watch_has_no_cursor_to_store() {
     var request = WatchCreateRequest.getDefaultInstance();
     try (var calls = new CallRouter(member.options(), unchanged -> {});
-        var watcher = new Watcher(calls, request, List.of(), 0)) {
+        var watcher = new Watcher(calls, request, List.of(), null)) {
       assertThatIllegalStateException().isThrownBy(watcher::cursorText);
     }
   }

@@ -201,7 +201,7 @@ final class WatcherTest {
             new CallRouter(
                 ClientOptions.of("127.0.0.1:" + silent.getLocalPort()), unchanged -> {})) {
       for (int i = 0; i < 2_000; i++) {
-        var watcher = new Watcher(calls, WatchCreateRequest.getDefaultInstance(), List.of(), 0);
+        var watcher = new Watcher(calls, WatchCreateRequest.getDefaultInstance(), List.of(), null);
         var begun = new CountDownLatch(1);
         var reader =
             pool.submit(() -> {
