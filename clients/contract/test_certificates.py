@@ -64,8 +64,13 @@ def require_advice(do, door, **options):
 @pytest.mark.parametrize("anchor", ["root", "ours"])
 def test_a_root_or_an_intermediate_ca_is_the_anchor(do, pki, server, stop_later, name, anchor):
     door = stop_later(TlsRelay(server.endpoint, pki.member))
-    do("put", do.open(door.url, ca=getattr(pki, anchor).pem), name, 1)
-    assert server.contents(name) == [f"{name}=1"]
+
+    def written():
+        with suppress(ClientError):  # the first handshake of a process can outlast its dial timeout
+            do("put", do.open(door.url, ca=getattr(pki, anchor).pem), name, 1)
+        return server.contents(name)
+
+    eventually(written, [f"{name}=1"])
 
 
 def test_an_intermediate_ca_does_not_admit_its_siblings(do, pki, server, stop_later):

@@ -31,8 +31,6 @@ constexpr std::array connection_failures{
     Advice{"wrong version number", "the server does not speak TLS", "use http:// for this endpoint"},
     Advice{"andshake failed", "the TLS handshake failed",
            "check that the server speaks TLS, and whether it needs Tls::cert_file and Tls::key_file"},
-    Advice{"TSI_PROTOCOL_FAILURE", "the server has ended the TLS connection",
-           "check that it accepts the certificate in Tls::cert_file"},
     Advice{"Connection refused", "connection refused", "check that the server runs and listens at this address"},
     Advice{"DNS resolution failed", "unknown host", "check the name of the host"},
     Advice{"No route to host", "no route to host", "check the network between the machines"},
@@ -41,6 +39,8 @@ constexpr std::array connection_failures{
     Advice{"no free stream", "the connection has no free stream",
            "send fewer calls at once, or raise Options::connections, --max-concurrent-streams or the proxy's limit"},
     Advice{"has no keyspaces", "", "check Options::endpoints and Options::keyspace"},
+    Advice{"Endpoint read failed", "connection closed",
+           "check that the server runs, and use https:// if it speaks TLS"},
     Advice{"Socket closed", "connection closed", "check that the server runs, and use https:// if it speaks TLS"},
 };
 
