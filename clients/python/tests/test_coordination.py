@@ -40,13 +40,16 @@ def test_a_lock_outlasts_a_blocked_listener_and_a_computation(endpoints: list[st
 
 
 async def test_a_loss_is_reported_directly_after_a_blocked_event_loop(client: AsyncClient) -> None:
-    async with client.lock("stalled", ttl=2) as lock:
-        ended = asyncio.create_task(lock.wait_ended())
-        time.sleep(2.1)
-        assert not lock.held
-        for _turn in range(10):
-            await asyncio.sleep(0)
-        assert "in time" in str(ended.result())
+    lock = await client.lock("stalled", ttl=2)
+    ended = asyncio.create_task(lock.wait_ended())
+    time.sleep(2.1)
+    assert not lock.held
+    for _turn in range(10):
+        await asyncio.sleep(0)
+    assert "in time" in str(ended.result())
+    with pytest.raises(LeaseLostError, match="in time"):
+        await lock.close()
+    await lock.close()
 
 
 async def test_a_cancelled_candidate_leaves_the_queue_of_etcds_lock(client: AsyncClient) -> None:
@@ -107,7 +110,7 @@ async def test_a_failed_guard_prevents_the_commit_even_if_it_is_caught(client: A
 
 def test_leaving_a_block_reports_a_lost_lock_unless_the_block_has_failed(endpoints: list[str]) -> None:
     def lose(client: Client, fails: bool) -> None:
-        with client.lock("left") as lock:
+        with client.lock("taken-away") as lock:
             client.delete(lock.key)
             if fails:
                 raise KeyError
@@ -122,7 +125,7 @@ def test_leaving_a_block_reports_a_lost_lock_unless_the_block_has_failed(endpoin
 @pytest.mark.parametrize("fails", [False, True])
 async def test_leaving_an_async_block_reports_a_lost_lock(client: AsyncClient, fails: bool) -> None:
     async def lose() -> None:
-        async with client.lock("left") as lock:
+        async with client.lock("taken-away") as lock:
             await client.delete(lock.key)
             if fails:
                 raise KeyError

@@ -23,6 +23,15 @@ test("a blocked event loop notices the loss of its lock", async () => {
   await using lock = await client.lock("blocked", { ttlSeconds: 3 });
   for (let i = 0; i < 600 && lock.held; i++) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 100);
   assert(lock.signal.reason instanceof LeaseLostError);
+  await assert.rejects(lock.close(), LeaseLostError);
+});
+
+test("leaving a scope reports a lost lock", async () => {
+  const lose = async () => {
+    await using lock = await client.lock("taken-away");
+    await client.delete(lock.key);
+  };
+  await assert.rejects(lose, { name: "LeaseLostError", message: /lost before its release/ });
 });
 
 test("the signal of a lock is aborted directly after a blocked event loop", async () => {
@@ -30,6 +39,7 @@ test("the signal of a lock is aborted directly after a blocked event loop", asyn
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2100);
   await setTimeout(5);
   assert(lock.signal.reason instanceof LeaseLostError);
+  await assert.rejects(lock.close(), LeaseLostError);
 });
 
 test("a lock of the server excludes this client, and a signal ends the wait", async () => {

@@ -104,6 +104,13 @@ final class TestMember extends KVGrpc.KVImplBase implements ServerInterceptor, A
     return this;
   }
 
+  /// Responds as a member of ConcordKV, which has keyspaces. Call it before the first request.
+  TestMember withHistory() {
+    answerHeaders.put(
+        Metadata.Key.of("concord-history", Metadata.ASCII_STRING_MARSHALLER), "first");
+    return this;
+  }
+
   void findLeader() {
     leader = true;
   }

@@ -120,7 +120,7 @@ final class TransactionRequestsTest {
     logins.gate.complete(true);
     var grants = new Grants();
     BindableService service = () -> ServerInterceptors.intercept(grants, grants);
-    try (var member = new TestMember(0, logins, service);
+    try (var member = new TestMember(0, logins, service).withHistory();
         var calls =
             new CallRouter(
                 options(member)

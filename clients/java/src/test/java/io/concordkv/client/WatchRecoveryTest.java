@@ -53,7 +53,7 @@ final class WatchRecoveryTest extends ScriptedClient {
       member.history = history;
       member.registerWatch(9, revision).send(putEvent("k", "foreign", 9));
       assertOtherHistory(watcher);
-      assertThat(watcher.cursorText()).isEqualTo("8");
+      assertThat(watcher.cursorText()).isEqualTo("8@first");
       assertThat(member.received(RANGE)).map(RangeRequest::getSerializable).containsExactly(false);
     }
   }
@@ -128,7 +128,7 @@ final class WatchRecoveryTest extends ScriptedClient {
       assertThat(guard.changed(read)).isEqualTo(restored);
       assertThat(member.received(RANGE)).hasSize(2);
       assertThat(guard.history()).isEqualTo("first");
-      assertThat(watcher.cursorText()).isEqualTo("8");
+      assertThat(watcher.cursorText()).isEqualTo("8@first");
     }
   }
 }

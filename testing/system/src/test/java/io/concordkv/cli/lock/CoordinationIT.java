@@ -1,12 +1,14 @@
 package io.concordkv.cli.lock;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.coordination.Elections;
 import io.concordkv.client.coordination.HeldLock;
 import io.concordkv.client.coordination.Locks;
+import io.concordkv.client.kv.LockLostException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -59,6 +61,8 @@ final class CoordinationIT {
     assertThat(lock.lost().get(60, TimeUnit.SECONDS))
         .hasMessageMatching(".*(the key lost/\\w+ was deleted|lease not found).*");
     assertThat(lock.held()).isFalse();
+    assertThatThrownBy(lock::close).isInstanceOf(LockLostException.class);
+    lock.close();
     locks.acquire("lost", TIME_TO_LIVE).close();
   }
 

@@ -6,12 +6,16 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.TestCluster;
+import io.concordkv.cli.programs.Ran;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
+import io.concordkv.client.Endpoint;
 import io.concordkv.proto.etcdserverpb.AlarmType;
 import java.io.IOException;
 import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -60,6 +64,34 @@ final class EtcdShadowMistakesIT {
 
   private static void repeat(Runnable call) {
     var _ = Eventually.until(() -> String.valueOf(catchThrowable(call::run)), "null"::equals);
+  }
+
+  @Test
+  void a_command_for_a_keyspace_leaves_an_etcd_alone() {
+    var etcd = open(new EtcdProcesses(program, 1).start());
+    var client = client(etcd, 0);
+    var _ = client.kv().put("cfg/a", "1");
+    var concord = System.getProperty("concord.root") + "/bin/concord";
+    var ran =
+        Ran.program(
+            Map.of(),
+            "",
+            List.of(
+                concord,
+                "--endpoints=" + etcd.url(0),
+                "--dial-timeout=1m",
+                "--command-timeout=1m",
+                "--keyspace=staging",
+                "del",
+                "--prefix",
+                "cfg/"));
+    assertThat(ran.exit()).isNotZero();
+    assertThat(ran.err()).contains("the server has no keyspaces");
+    assertThat(client.kv().getText("cfg/a")).contains("1");
+    try (var staging = ConcordClient.open(etcd.options().withKeyspace("staging"))) {
+      assertThatThrownBy(() -> staging.maintenance().snapshot(Endpoint.parse(etcd.url(0))))
+          .hasMessageContaining("the server has no keyspaces");
+    }
   }
 
   /// The replicator knows only the first member.

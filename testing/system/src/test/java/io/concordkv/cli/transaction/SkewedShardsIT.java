@@ -174,6 +174,7 @@ final class SkewedShardsIT {
                     return true;
                   }))
           .isInstanceOf(LockLostException.class);
+      assertThatThrownBy(lock::close).isInstanceOf(LockLostException.class);
     }
     assertThat(client.kv().get(behind + "guarded")).isEmpty();
   }
