@@ -9,7 +9,7 @@ import java.nio.charset.CharacterCodingException;
 import java.util.List;
 
 /// Encodes texts as UTF-8. Protobuf would replace half a surrogate pair by `?`, and so address
-/// another key or name. This class is internal.
+/// another key or name.
 public final class Utf8Text {
   private Utf8Text() {}
 
