@@ -3,6 +3,7 @@ package io.concordkv.spring;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.spring.support.FollowedKeys;
 import io.concordkv.spring.support.RefusedTasks;
+import io.concordkv.spring.support.SelectingProperties;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -31,6 +32,7 @@ public final class ConcordAutoConfiguration {
       Environment environment,
       ObjectProvider<SslBundles> bundles,
       ObjectProvider<ConcordChannelCustomizer> customizers) {
+    SelectingProperties.checkConnection(environment);
     return ClientConnector.of(properties, bundles::getObject, Binder.get(environment))
         .open(customizers.orderedStream().toList());
   }

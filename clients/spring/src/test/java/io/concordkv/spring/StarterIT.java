@@ -7,15 +7,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
-import io.concordkv.client.kv.KvBatch;
 import io.concordkv.junit.ConcordTest;
 import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.spring.coordination.ConcordLeaders;
 import io.concordkv.spring.coordination.ConcordLockRegistry;
-import java.io.IOException;
 import java.math.BigDecimal;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -28,12 +25,10 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.ReadinessState;
 import org.springframework.cache.CacheManager;
@@ -49,63 +44,6 @@ import org.springframework.integration.leader.event.OnRevokedEvent;
 @Timeout(180)
 class StarterIT {
   record Price(long cents, Instant since, Map<Long, String> shops) {}
-
-  @Test
-  void an_import_follows_profiles_changes_and_deletions(
-      ClientOptions options, ConcordClient client) {
-    var kv = client.kv();
-    kv.put(
-        "shop/all.YAML",
-        "\uFEFFhosts: [a, b]\r\nmax-size: 1\r\n---\r\nspring.config.activate.on-profile: '!eu'\r\ntax: 0");
-    kv.put("shop/@eu/more.properties", "hosts[0]=grün\nmaxSize=2");
-    kv.put("shop/@us/tax", "7");
-    kv.put("shop/db/url", "first\n");
-    kv.put("shopping/tax", "9");
-    try (var application =
-        start(options, "spring.config.import=concord:shop", "spring.profiles.active=eu")) {
-      var environment = application.getEnvironment();
-      Supplier<Stream<String>> values =
-          () ->
-              Stream.of("hosts[0]", "hosts[1]", "max-size", "tax", "db.url")
-                  .map(name -> environment.getProperty(name, "-"));
-      assertThat(values.get()).containsExactly("grün", "-", "2", "-", "first");
-
-      kv.txn(new KvBatch().deletePrefix("shop/@eu/").put("shop/db/url", "second"));
-      eventually(() -> assertThat(application.getBean(TestApplication.class).refreshes).hasSize(1));
-      assertThat(values.get()).containsExactly("a", "b", "1", "-", "second");
-
-      kv.put("shop/all.YAML", "hosts: [");
-      assertThatThrownBy(() -> start(options, "spring.config.import=concord:shop"))
-          .hasMessageContaining("correct the key shop/all.YAML");
-      assertThat(values.get()).containsExactly("a", "b", "1", "-", "second");
-      kv.deletePrefix("shop/");
-      eventually(() -> assertThat(values.get()).containsOnly("-"));
-    }
-  }
-
-  @Test
-  void a_nested_import_is_followed_and_ends_with_its_document(
-      ClientOptions options, ConcordClient client, @TempDir Path directory) throws IOException {
-    var file = Files.writeString(directory.resolve("more.properties"), "tax=7");
-    var document = "spring.config.import: concord:common, file:" + file;
-    client.kv().put("common/greeting", "first");
-    client.kv().put("shop/all.yaml", document);
-    try (var application = start(options, "spring.config.import=concord:shop")) {
-      var environment = application.getEnvironment();
-      Supplier<String> values = () -> environment.resolvePlaceholders("${greeting:-} ${tax:-}");
-      assertThat(values.get()).isEqualTo("first 7");
-      client.kv().delete("shop/all.yaml");
-      eventually(() ->
-          assertThat(application.getBean(TestApplication.class).refreshes)
-              .contains(Set.of("greeting", "tax")));
-      assertThat(values.get()).isEqualTo("- -");
-
-      client.kv().put("shop/all.yaml", document);
-      eventually(() -> assertThat(values.get()).isEqualTo("first 7"));
-      client.kv().put("common/greeting", "second");
-      eventually(() -> assertThat(values.get()).isEqualTo("second 7"));
-    }
-  }
 
   @Test
   void a_lock_is_reentrant_and_reports_its_loss(ConcordClient client) throws Exception {

@@ -2,6 +2,7 @@ package io.concordkv.spring.cache;
 
 import io.concordkv.client.ConcordClient;
 import io.concordkv.spring.ConcordAutoConfiguration;
+import io.concordkv.spring.support.SelectingProperties;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -26,6 +27,7 @@ import org.springframework.boot.convert.DurationUnit;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 import org.springframework.context.annotation.Bean;
+import org.springframework.core.env.Environment;
 
 /// The caches. They need a switch, since they would replace the local ones of an application.
 
@@ -54,7 +56,9 @@ public final class ConcordCacheAutoConfiguration {
       ConcordClient client,
       CacheProperties properties,
       ObjectProvider<ConcordCacheCodec> codecs,
-      ConfigurableListableBeanFactory beans) {
+      ConfigurableListableBeanFactory beans,
+      Environment environment) {
+    SelectingProperties.check(environment, "concord.cache.prefix");
     var trusted = new ArrayList<>(properties.trustedPackages());
     if (AutoConfigurationPackages.has(beans)) {
       trusted.addAll(AutoConfigurationPackages.get(beans));

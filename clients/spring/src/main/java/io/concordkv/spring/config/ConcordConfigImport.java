@@ -1,89 +1,186 @@
 package io.concordkv.spring.config;
 
 import io.concordkv.client.ClientException;
-import io.concordkv.spring.ClientConnector;
-import io.concordkv.spring.ConcordProperties;
+import io.concordkv.proto.mvccpb.KeyValue;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
-import org.springframework.boot.autoconfigure.ssl.PropertiesSslBundle;
-import org.springframework.boot.autoconfigure.ssl.SslProperties;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.bootstrap.ConfigurableBootstrapContext;
 import org.springframework.boot.context.config.ConfigData;
 import org.springframework.boot.context.config.ConfigDataLoader;
 import org.springframework.boot.context.config.ConfigDataLoaderContext;
 import org.springframework.boot.context.config.ConfigDataLocation;
+import org.springframework.boot.context.config.ConfigDataLocationNotFoundException;
 import org.springframework.boot.context.config.ConfigDataLocationResolver;
 import org.springframework.boot.context.config.ConfigDataLocationResolverContext;
+import org.springframework.boot.context.config.ConfigDataResource;
 import org.springframework.boot.context.config.Profiles;
+import org.springframework.boot.context.config.StandardConfigDataResource;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.logging.DeferredLogFactory;
-import org.springframework.boot.ssl.DefaultSslBundleRegistry;
-import org.springframework.boot.ssl.SslBundles;
+import org.springframework.core.io.ResourceLoader;
 
-/// Resolves and loads the locations `concord:PREFIX`.
+/// Resolves the locations `concord:PREFIX`, and the relative locations in their documents.
+final class ConcordConfigImport implements ConfigDataLocationResolver<ConfigDataResource> {
+  /// Loads the resolved documents.
+  static final class Loader implements ConfigDataLoader<ImportedDocument> {
+    @Override
+    public ConfigData load(ConfigDataLoaderContext context, ImportedDocument document) {
+      return document.load(context);
+    }
+  }
 
-final class ConcordConfigImport
-    implements ConfigDataLocationResolver<ImportedPrefix>, ConfigDataLoader<ImportedPrefix> {
   private final Log log;
+  private final BootFileRules rules;
+  private final ImportRound round;
+  private final ImportConnections connections;
+  private final boolean loadsLocalConfiguration;
 
-  ConcordConfigImport(DeferredLogFactory logs) {
+  /// The ignored documents that the log has named.
+  private final Set<String> reported = new HashSet<>();
+
+  ConcordConfigImport(
+      DeferredLogFactory logs,
+      Binder binder,
+      ResourceLoader files,
+      ConfigurableBootstrapContext bootstrap) {
     log = logs.getLog(ConcordConfigImport.class);
+    rules = new BootFileRules(logs, binder, files);
+    round =
+        bootstrap.isRegistered(ImportRound.class)
+            ? bootstrap.get(ImportRound.class)
+            : ImportRound.detached();
+    connections = new ImportConnections(round, files);
+    loadsLocalConfiguration = LocalConfiguration.isLoading(bootstrap);
+  }
+
+  /// The folder of the importing document, or null if that is no key.
+  private static @Nullable String parentFolder(ConfigDataLocationResolverContext context) {
+    return context.getParent() instanceof ImportedDocument parent
+        ? KeyLocation.folderOf(parent.key)
+        : null;
   }
 
   @Override
   public boolean isResolvable(
       ConfigDataLocationResolverContext context, ConfigDataLocation location) {
-    return location.hasPrefix(ImportedPrefix.SCHEME);
+    return !location.getValue().isEmpty()
+        && Stream.of(location.split())
+            .anyMatch(part -> KeyLocation.matches(part, parentFolder(context)));
   }
 
-  /// The import waits for the profiles, so that one read serves all of them.
   @Override
-  public List<ImportedPrefix> resolve(
+  public List<ConfigDataResource> resolve(
       ConfigDataLocationResolverContext context, ConfigDataLocation location) {
-    return List.of();
+    return resolveGroup(context, location, null);
   }
 
+  /// In a location group, a later profile overrides an earlier one in all locations.
   @Override
-  public List<ImportedPrefix> resolveProfileSpecific(
+  public List<ConfigDataResource> resolveProfileSpecific(
       ConfigDataLocationResolverContext context, ConfigDataLocation location, Profiles profiles) {
-    var binder = context.getBinder();
-    if (!binder.bind("concord.enabled", Boolean.class).orElseGet(() -> true)) {
+    var resources = resolveGroup(context, location, profiles);
+    resources.sort(Comparator.comparing(each -> profiles.getAccepted().indexOf(profileOf(each))));
+    return resources;
+  }
+
+  private static String profileOf(ConfigDataResource resource) {
+    return String.valueOf(
+        resource instanceof ImportedDocument document
+            ? document.profile
+            : ((StandardConfigDataResource) resource).getProfile());
+  }
+
+  /// @param profiles null for the documents that need no profile
+  private List<ConfigDataResource> resolveGroup(
+      ConfigDataLocationResolverContext context,
+      ConfigDataLocation group,
+      @Nullable Profiles profiles) {
+    var resources = new ArrayList<ConfigDataResource>();
+    for (var part : group.split()) {
+      if (!KeyLocation.matches(part, parentFolder(context))) {
+        resources.addAll(
+            profiles == null
+                ? rules.fileResolver().resolve(context, part)
+                : rules.fileResolver().resolveProfileSpecific(context, part, profiles));
+      } else if (loadsLocalConfiguration || !connections.isEnabled(context)) {
+        // Without a resource, Boot would report the location as missing.
+        resources.add(new ImportedDocument("", null, loading -> ConfigData.EMPTY));
+      } else {
+        resources.addAll(resolveKeys(context, part, profiles));
+      }
+    }
+    return resources;
+  }
+
+  private List<ImportedDocument> resolveKeys(
+      ConfigDataLocationResolverContext context,
+      ConfigDataLocation written,
+      @Nullable Profiles profiles) {
+    connections.refuseEmptyPlaceholders(context, written);
+    var location = KeyLocation.parse(written, parentFolder(context), rules.extensions).checked();
+    var origin = originOf(context, location);
+    var pairs = round.reads.get(origin);
+    if (pairs == null || (pairs.isEmpty() && !location.optional())) {
+      pairs = read(origin, location);
+      round.reads.put(origin, pairs);
+    }
+    if (pairs.isEmpty()) {
       return List.of();
     }
-    var properties = binder.bindOrCreate("concord", ConcordProperties.class);
-    var connector = ClientConnector.of(properties, () -> bundles(binder), binder);
-    return List.of(
-        new ImportedPrefix(
-            location, context.getParent() != null, profiles.getAccepted(), connector));
+    var documents =
+        new KeyDocuments(rules, context, pairs.get(), name -> round.origins.put(name, origin));
+    if (profiles != null) {
+      return documents.profileSpecific(location, profiles);
+    }
+    if (documents.hasKeysIn(location.folder())) {
+      round.foundFolders.add(location.folder());
+    }
+    if (location.isFolder()
+        && !location.hasWildcard()
+        && !location.optional()
+        && !round.foundFolders.contains(location.folder())
+        && !connections.isTest(context)) {
+      throw new ConfigDataLocationNotFoundException(written);
+    }
+    var ignored = documents.ignored(location).stream().filter(reported::add).toList();
+    if (!ignored.isEmpty()) {
+      log.warn(
+          "the import %s ignores %s, as Spring Boot does in a folder. To load such a document, import it by its name"
+              .formatted(location, ignored));
+    }
+    return documents.common(location);
   }
 
-  /// The bean with the bundles does not exist yet.
-  private static SslBundles bundles(Binder binder) {
-    var declared = binder.bindOrCreate("spring.ssl", SslProperties.class).getBundle();
-    var all = new DefaultSslBundleRegistry();
-    declared
-        .getPem()
-        .forEach((name, pem) -> all.registerBundle(name, PropertiesSslBundle.get(pem)));
-    declared
-        .getJks()
-        .forEach((name, jks) -> all.registerBundle(name, PropertiesSslBundle.get(jks)));
-    return all;
+  /// A location within an earlier prefix shares its read, and thus its revision.
+  private ImportedPrefix originOf(ConfigDataLocationResolverContext context, KeyLocation location) {
+    var connector = connections.connector(context);
+    return round.reads.keySet().stream()
+        .filter(earlier ->
+            earlier.prefix.equals(location.prefix())
+                || (earlier.connector == connector && location.prefix().startsWith(earlier.prefix)))
+        .min(Comparator.comparing(earlier -> -earlier.prefix.length()))
+        .orElseGet(
+            () -> new ImportedPrefix(location.prefix(), context.getParent() != null, connector));
   }
 
-  @Override
-  public ConfigData load(ConfigDataLoaderContext context, ImportedPrefix origin) {
+  private Optional<List<KeyValue>> read(ImportedPrefix origin, KeyLocation location) {
     try (var client = origin.connector.open(List.of())) {
-      var pairs = client.kv().scanPrefix(origin.prefix).stream().toList();
-      return new ConfigData(List.of(new ImportedProperties(origin.toString(), origin, pairs)));
+      return Optional.of(client.kv().scanPrefix(origin.prefix).stream().toList());
     } catch (ClientException failure) {
-      var text = "cannot import " + origin + ": " + failure.getMessage();
-      if (!origin.mayBeUnavailable) {
+      var text = "cannot import " + location + ": " + failure.getMessage();
+      if (!location.optional()) {
         throw new IllegalStateException(
-            text + ". Check the properties concord.*, or import optional:" + origin, failure);
+            text + ". Check the properties concord.*, or import optional:" + location, failure);
       }
       log.warn(text);
-      // Under the usual name, a refresh during an outage would remove all properties.
-      return new ConfigData(
-          List.of(new ImportedProperties(origin + " (unavailable)", origin, List.of())));
+      return Optional.empty();
     }
   }
 }

@@ -18,8 +18,8 @@ public final class ConcordRefreshAutoConfiguration {
   /// It must know the sources before the first refresh.
   @Bean
   @Lazy(false)
-  AbandonedImports concordAbandonedImports(ConfigurableApplicationContext context) {
-    return new AbandonedImports(context);
+  RefreshedSources concordRefreshedSources(ConfigurableApplicationContext context) {
+    return new RefreshedSources(context);
   }
 
   @Bean

@@ -6,6 +6,7 @@ import io.concordkv.spring.support.RepeatedTask;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -87,19 +88,19 @@ final class ImportRefresher implements FollowedKeys {
   /// An import that a refresh has just removed does not differ.
   private boolean differs(ImportFollower follower, ImportedPrefix origin) {
     return origins().contains(origin)
-        && follower.pairs().filter(pairs -> !pairs.equals(imported(origin))).isPresent();
+        && follower
+            .pairs()
+            .filter(pairs -> !Optional.of(pairs).equals(imported(origin)))
+            .isPresent();
   }
 
   private List<ImportedPrefix> origins() {
-    return ImportedProperties.in(context.getEnvironment()).stream()
-        .map(source -> source.origin)
-        .distinct()
-        .toList();
+    return List.copyOf(ImportRound.of(context.getEnvironment()).reads.keySet());
   }
 
-  private List<KeyValue> imported(ImportedPrefix origin) {
-    var source = context.getEnvironment().getPropertySources().get(origin.toString());
-    return source instanceof ImportedProperties properties ? properties.pairs : List.of();
+  /// Returns the keys of the last round, or nothing if it could not read them.
+  private Optional<List<KeyValue>> imported(ImportedPrefix origin) {
+    return ImportRound.of(context.getEnvironment()).reads.getOrDefault(origin, Optional.empty());
   }
 
   @Override

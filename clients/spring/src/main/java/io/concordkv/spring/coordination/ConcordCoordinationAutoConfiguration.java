@@ -2,7 +2,9 @@ package io.concordkv.spring.coordination;
 
 import io.concordkv.client.ConcordClient;
 import io.concordkv.spring.ConcordAutoConfiguration;
+import io.concordkv.spring.support.KeyNames;
 import io.concordkv.spring.support.RefusedTasks;
+import io.concordkv.spring.support.SelectingProperties;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -19,6 +21,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.convert.DurationUnit;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
+import org.springframework.core.env.Environment;
 import org.springframework.integration.leader.Candidate;
 import org.springframework.integration.leader.DefaultCandidate;
 import org.springframework.integration.support.locks.LockRegistry;
@@ -49,7 +52,9 @@ public final class ConcordCoordinationAutoConfiguration {
 
   @Bean
   @ConditionalOnMissingBean(LockRegistry.class)
-  ConcordLockRegistry concordLockRegistry(ConcordClient client, LockProperties properties) {
+  ConcordLockRegistry concordLockRegistry(
+      ConcordClient client, LockProperties properties, Environment environment) {
+    SelectingProperties.check(environment, "concord.locks.prefix");
     return new ConcordLockRegistry(client, properties.prefix(), properties.ttl());
   }
 
@@ -58,7 +63,10 @@ public final class ConcordCoordinationAutoConfiguration {
       ConcordClient client,
       LeaderProperties properties,
       ObjectProvider<Candidate> beans,
-      ApplicationEventPublisher events) {
+      ApplicationEventPublisher events,
+      Environment environment) {
+    SelectingProperties.check(environment, "concord.leader.prefix");
+    properties.roles().forEach(role -> KeyNames.requireResolved("concord.leader.roles", role));
     var id = UUID.randomUUID().toString();
     var named =
         properties.roles().stream()

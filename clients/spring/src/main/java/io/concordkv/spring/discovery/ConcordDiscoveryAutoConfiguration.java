@@ -2,6 +2,7 @@ package io.concordkv.spring.discovery;
 
 import io.concordkv.client.ConcordClient;
 import io.concordkv.spring.ConcordAutoConfiguration;
+import io.concordkv.spring.support.SelectingProperties;
 import java.util.List;
 import java.util.function.Supplier;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -16,6 +17,7 @@ import org.springframework.cloud.client.discovery.ReactiveDiscoveryClient;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.Environment;
 import reactor.core.publisher.Flux;
 import reactor.core.scheduler.Schedulers;
 
@@ -36,14 +38,16 @@ import reactor.core.scheduler.Schedulers;
 public final class ConcordDiscoveryAutoConfiguration {
   @Bean
   ConcordDiscoveryClient concordDiscoveryClient(
-      ConcordClient client, ConcordDiscoveryProperties properties) {
+      ConcordClient client, ConcordDiscoveryProperties properties, Environment environment) {
+    SelectingProperties.check(environment, "concord.discovery.prefix");
     return new ConcordDiscoveryClient(client, properties.prefix());
   }
 
   @Bean
   @ConditionalOnMissingBean
   ConcordServiceRegistry concordServiceRegistry(
-      ConcordClient client, ConcordDiscoveryProperties properties) {
+      ConcordClient client, ConcordDiscoveryProperties properties, Environment environment) {
+    SelectingProperties.check(environment, "concord.discovery.prefix");
     return new ConcordServiceRegistry(client, properties.prefix(), properties.ttl());
   }
 

@@ -9,6 +9,15 @@ public final class KeyNames {
     return name.replace("%", "%25").replace("/", "%2F");
   }
 
+  /// Refuses a text in which Spring has left a placeholder.
+  public static void requireResolved(String subject, String text) {
+    if (text.contains("${")) {
+      throw new IllegalArgumentException(
+          "%s has an unresolved placeholder in \"%s\". Define that property or variable"
+              .formatted(subject, text));
+    }
+  }
+
   /// Returns the prefix with a slash at its end.
   public static String folder(String prefix) {
     var text = prefix.strip();
