@@ -1,4 +1,5 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { utf8 } from "../../main/web/formats";
 import { formatPeriod, parsePeriod } from "../../main/web/pages/backups/periods";
 import { expect, expectAccessible, HOSTILE, HOSTILE_SHOWN, screenshot, test } from "./harness";
 import { CHECKOUT } from "./harness/servers";
@@ -17,7 +18,10 @@ test("periods have units", () => {
   for (const [, text = "", millis] of cases) expect(String(parsePeriod(text) ?? "refused"), text).toBe(millis);
 });
 
-test("a schedule is created, shows its failure and its backups, and is ended", async ({ page, startNode }, info) => {
+test("a schedule is created, shows its failure and its backups, restores one, and is ended", async ({
+  page,
+  startNode,
+}, info) => {
   test.slow();
   const target = info.outputPath("target");
   mkdirSync(info.outputDir, { recursive: true });
@@ -25,7 +29,8 @@ test("a schedule is created, shows its failure and its backups, and is ended", a
   const node = await startNode(`--backup-target=nightly=${target}`);
   const dialog = page.getByRole("dialog");
   const panel = page.getByRole("region", { name: "Schedule nightly" });
-  const patience = { timeout: 40_000 };
+  const patience = { timeout: 120_000 };
+  for (const key of ["shop/1", "shop/2", "shop/3"]) await node.put(key, "saved");
   await page.goto(node.page("backups"));
   await expect(page.getByText("No schedule")).toBeVisible();
   await page.getByRole("button", { name: "Create schedule" }).click();
@@ -41,7 +46,7 @@ test("a schedule is created, shows its failure and its backups, and is ended", a
   rmSync(target);
   await expect(panel).toContainText("Up to date", patience);
   await expect(panel).toContainText("kept for 30d");
-  await expect(panel).toContainText("1 of 1 shards compared", patience);
+  await expect(panel).toContainText("3 keys, 1 of 1 shards compared", patience);
   await panel.getByRole("button", { name: "Back up now" }).click();
   await dialog.getByRole("button", { name: "Start backup" }).click();
   await expect(panel.getByRole("button", { name: "Restore" })).toHaveCount(2, patience);
@@ -51,6 +56,16 @@ test("a schedule is created, shows its failure and its backups, and is ended", a
   await panel.getByRole("button", { name: "Restore" }).first().click();
   await expect(dialog).toContainText("--keyspace=default --as=default-restored");
   await screenshot(page, "backups-restore");
+  // The shown command restores the state of that backup.
+  await node.put("shop/1", "later");
+  const command = await dialog.locator(".command code").innerText();
+  await node.concord(
+    ...command
+      .slice(command.indexOf("backup restore"))
+      .split(" ")
+      .map((word) => word.replaceAll("'", "")),
+  );
+  expect((await node.get("shop/1", { keyspace: "default-restored" }))?.value).toEqual(utf8("saved"));
   await dialog.getByRole("button", { name: "Done" }).click();
   await node.call("Backups/Record", { location: HOSTILE, backup: { id: HOSTILE } });
   await expect(page.getByRole("region", { name: "Last single backup" })).toContainText(HOSTILE_SHOWN);

@@ -90,3 +90,18 @@ test("a full keyspace shows its alarm, and accepts writes after a compaction and
   await node.put("a", "again", caller);
   await node.call("Keyspaces/Drop", { name: "page-full" });
 });
+
+test("a dropped keyspace does not stay selected", async ({ page, node }) => {
+  const banner = page.getByRole("banner");
+  await node.call("Keyspaces/Create", { name: "dropped" });
+  await page.goto(node.page("keyspaces?keyspace=dropped&name=dropped"));
+  await page.getByRole("button", { name: "Drop", exact: true }).click();
+  await page.getByLabel("Type dropped to confirm").fill("dropped");
+  await page.getByRole("button", { name: "Drop keyspace" }).click();
+  await expect(banner.getByRole("button", { name: "Keyspace default" })).toBeVisible();
+
+  await page.goto(node.page("keys?keyspace=dropped"));
+  await expect(banner.getByRole("alert")).toHaveText("The keyspace dropped does not exist.");
+  await banner.getByRole("link", { name: "Select default" }).click();
+  await expect(banner.getByRole("button", { name: "Keyspace default" })).toBeVisible();
+});

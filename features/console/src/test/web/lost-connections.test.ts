@@ -12,6 +12,12 @@ test("the overview names a dead leader, explains a lost quorum, and recovers", a
     page.getByRole("list", { name: "Members" }).getByRole("link", { name: `${leader.name} down` }),
   ).toBeVisible();
   await expect(verdict).toHaveText(`Degraded: ${leader.name} is down, and the next failure stops the cluster`);
+  const finding = page.getByRole("listitem").filter({ has: page.getByText(`${leader.name} is down`, { exact: true }) });
+  await expect(async () => {
+    const closed = finding.getByRole("button", { expanded: false });
+    if (await closed.isVisible()) await closed.click();
+    expect(await finding.innerText()).toMatch(/Only if its data is lost.*member replace/s);
+  }).toPass();
   await screenshot(page, "overview-degraded");
 
   await other.kill();

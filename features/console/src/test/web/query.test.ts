@@ -55,3 +55,17 @@ test("a new index is searched, plotted, grouped and saved, and text stays text",
   await page.getByRole("button", { name: "Drop index" }).click();
   await expect(page.getByText("This keyspace has no index")).toBeVisible();
 });
+
+test("an index that is being built is no failure", async ({ page, node }) => {
+  const keyspace = "query-building";
+  await node.call("Keyspaces/Create", { name: keyspace });
+  await node.put("a", "word", { keyspace });
+  await node.call("Indexes/Create", { index: { name: "all", fields: [{ type: "TEXT", path: "$" }] } }, { keyspace });
+  const json = { code: 14, message: "concordkv: the index is not ready: in shard 1, it is being built" };
+  await page.route("**/indexes/search", (route) => route.fulfill({ status: 503, json }));
+  await page.goto(node.page(`query?keyspace=${keyspace}`));
+  await expect(page.getByText("The results appear when the index is ready")).toBeVisible();
+  await expect(page.getByRole("main")).not.toContainText(/UNAVAILABLE|concordkv:/i);
+  await page.unrouteAll();
+  await expect(page.getByText("1 of 1 matching key")).toBeVisible();
+});

@@ -15,6 +15,7 @@ test("a cluster follows another one, and takes over with and without a loss", as
   try {
     await Promise.all([east.start(), west.start()]);
     await east.concord("keyspace", "create", "orders", "--shards=2");
+    await east.put("order/1", "copied", { keyspace: "orders" });
     await page.goto(west.page("replication?action=follow"));
     await page.getByLabel("Primary").fill("west");
     await press("Become its standby");
@@ -29,6 +30,8 @@ test("a cluster follows another one, and takes over with and without a loss", as
     await press("Switchover");
     await press("Switch over");
     await expect(page.getByText("accepts writes")).toBeVisible();
+    await page.goto(west.page("keys?keyspace=orders&key=order/1"));
+    await expect(page.getByRole("textbox", { name: "Value" })).toHaveText("copied");
     await page.goto(east.page("replication"));
     await expect(page.getByText("a failover loses at most this")).toBeVisible();
     await east.kill();

@@ -26,7 +26,7 @@ export class ApiError extends Error {
   readonly keyspace: string;
 
   constructor(code: ErrorCode | number, message: string, keyspace = "default") {
-    super(message.replace(/^etcdserver: /, ""));
+    super(message.replace(/^((etcdserver|concordkv|mvcc|auth): )+/, ""));
     this.code = typeof code === "number" ? (CODES[code] ?? "UNKNOWN") : code;
     this.keyspace = keyspace;
   }

@@ -2,6 +2,7 @@ export type { etcd, v1 } from "proto-schema";
 export * from "./calls";
 export * from "./cluster";
 export type { Input, Method, RequestOf, ResponseOf } from "./codec";
+export * from "./drafts";
 export * from "./errors";
 export * from "./hooks";
 export * from "./load";

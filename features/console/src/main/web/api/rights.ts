@@ -12,6 +12,7 @@ export interface KeyRights {
   writeRefusal(range: KeyRange): string | false;
 }
 
+/** The shell loads all queries again when the permissions change, so this one needs no poll. */
 export function useKeyRights(): Query<KeyRights> {
   const session = useCall("Inspection/DescribeSession", {});
   const data = useMemo(() => {
@@ -20,8 +21,12 @@ export function useKeyRights(): Query<KeyRights> {
     const without = (type: string) =>
       mergeRanges(root ? [prefixRange(NO_BYTES)] : permissions.filter((each) => each.permType !== type));
     const writable = without("READ");
-    const writeRefusal = (range: KeyRange) => !rangesCover(writable, range) && "Your roles do not permit this change.";
-    return { readable: without("WRITE"), sharded: shards > 0, transactions, writeRefusal };
+    const readable = without("WRITE");
+    const writeRefusal = (range: KeyRange) =>
+      (!rangesCover(writable, range) && "Your roles do not permit this change.") ||
+      (!rangesCover(readable, range) &&
+        "Your roles lack the read permission. The console needs it, because it checks a key before it changes it.");
+    return { readable, sharded: shards > 0, transactions, writeRefusal };
   }, [session.data]);
   return { ...session, data };
 }

@@ -1,9 +1,9 @@
 // biome-ignore-all lint/a11y: the field has the focus and the keys for the list, as in a combobox
 import { Database, KeyRound, Search, SunMoon } from "lucide-static";
 import { type KeyboardEvent, useEffect, useId, useState } from "react";
-import { useCall, useKeyRights, useKeyspaces } from "../api";
+import { type KeyRights, useCall, useKeyRights, useKeyspaces } from "../api";
 import { escapeBytes, hasPrefix, parseEscaped, prefixRange, rangesWithin } from "../formats";
-import { goTo, Icon, registeredPages, switchTheme, useModal } from "../ui";
+import { goTo, Icon, PartialReadNote, registeredPages, switchTheme, useModal } from "../ui";
 
 interface Entry {
   kind: string;
@@ -16,7 +16,7 @@ const MAX_KEYS = 8n;
 const MAX_KEYSPACES = 8;
 const TYPING_PAUSE_MILLIS = 150;
 
-function useEntries(typed: string): Entry[] {
+function useEntries(typed: string, rights?: KeyRights): Entry[] {
   const pages = registeredPages();
   const [settled, setSettled] = useState("");
   useEffect(() => {
@@ -24,7 +24,7 @@ function useEntries(typed: string): Entry[] {
     return () => clearTimeout(timer);
   }, [typed]);
   // A limited user may read only a part of the prefix.
-  const [range] = rangesWithin(useKeyRights().data?.readable ?? [], prefixRange(parseEscaped(settled)));
+  const [range] = rangesWithin(rights?.readable ?? [], prefixRange(parseEscaped(settled)));
   const keys = useCall(
     "KV/Range",
     { ...range, limit: MAX_KEYS, keys_only: true, serializable: true },
@@ -63,7 +63,8 @@ export function CommandPalette({ onClose }: { onClose(): void }) {
   const id = useId();
   const [typed, setTyped] = useState("");
   const [cursor, setCursor] = useState(0);
-  const entries = useEntries(typed);
+  const rights = useKeyRights().data;
+  const entries = useEntries(typed, rights);
   const active = Math.min(cursor, entries.length - 1);
   const choose = (entry: Entry) => {
     onClose();
@@ -124,6 +125,11 @@ export function CommandPalette({ onClose }: { onClose(): void }) {
         ))}
       </div>
       {entries.length === 0 && <p className="menu-note">Nothing matches.</p>}
+      {typed !== "" && (
+        <div className="palette-note">
+          <PartialReadNote rights={rights} prefix={parseEscaped(typed)} />
+        </div>
+      )}
     </dialog>
   );
 }

@@ -44,6 +44,7 @@ export function LoginDialog({ keyspace }: { keyspace: string }) {
     <div className="login">
       <Dialog
         title="Log in"
+        busy={busy}
         onClose={decline}
         onSubmit={submit}
         footer={

@@ -3,7 +3,7 @@ import { useEffect, useState } from "react";
 import { Navigate, useLocation } from "react-router";
 import { loginPrompt, unreachableSince, useObserved, userChanges } from "../api";
 import { Empty, ErrorBoundary, Page, registeredPages, sidePanelSlot, ToastArea, useKeyspace } from "../ui";
-import { CriticalNotice, OpenAccessNotice, UnreachableNotice } from "./banners";
+import { CriticalNotice, MissingKeyspaceNotice, OpenAccessNotice, UnreachableNotice } from "./banners";
 import { CommandPalette } from "./CommandPalette";
 import { LoginDialog } from "./LoginDialog";
 import { Sidebar } from "./Sidebar";
@@ -24,7 +24,7 @@ export function Shell() {
   const loginKeyspace = useObserved(loginPrompt);
   const unreachable = useObserved(unreachableSince);
   const user = useObserved(userChanges);
-  useClusterFacts(page?.path === "overview");
+  const { keyspaceIsMissing } = useClusterFacts(page?.path === "overview");
   useShortcuts(setOverlay);
   useEffect(() => {
     document.title = page ? `${page.title} · ConcordKV` : "ConcordKV";
@@ -40,6 +40,7 @@ export function Shell() {
           <TopBar page={page} onSearch={() => setOverlay("palette")} />
           {unreachable !== undefined && <UnreachableNotice since={unreachable} />}
           {unreachable === undefined && page?.path !== "overview" && <CriticalNotice />}
+          {keyspaceIsMissing && <MissingKeyspaceNotice keyspace={keyspace} path={page?.path ?? ""} />}
           <OpenAccessNotice />
         </header>
         <div className={unreachable === undefined ? "shell-content" : "shell-content stale"}>

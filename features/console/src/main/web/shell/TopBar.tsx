@@ -41,7 +41,7 @@ function KeyspacePicker({ path }: { path: string }) {
     <>
       <button type="button" className="button top-keyspace" popoverTarget="keyspace-menu">
         <Icon of={Database} />
-        <span className="faint">Keyspace</span> <UserText text={selected} />
+        <span className="faint top-label">Keyspace</span> <UserText text={selected} />
         <Icon of={ChevronsUpDown} size={12} />
       </button>
       <div
@@ -111,5 +111,5 @@ function UserMenu() {
 
 async function endLogins(): Promise<void> {
   if (!(await logOut()))
-    toast("This browser is logged out, but the cluster could not end the token. It expires when unused.");
+    toast("This browser is logged out, but the cluster could not end the token. It expires when unused.", "warning");
 }

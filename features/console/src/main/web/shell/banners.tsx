@@ -1,6 +1,6 @@
 // The notices between the top bar and the page.
 import { CircleX, ShieldOff, Unplug } from "lucide-static";
-import { useDiagnosis, useMembers, useNow, useSession } from "../api";
+import { DEFAULT_KEYSPACE, useDiagnosis, useMembers, useNow, useSession } from "../api";
 import { escapeText, formatAge } from "../formats";
 import { href, Icon, registeredPages } from "../ui";
 
@@ -16,6 +16,20 @@ export function CriticalNotice() {
       </strong>
       <a className="button button-small" href={href("overview")}>
         Show the remedy
+      </a>
+    </div>
+  );
+}
+
+export function MissingKeyspaceNotice({ keyspace, path }: { keyspace: string; path: string }) {
+  return (
+    <div className="banner banner-large tone-warning">
+      <Icon of={CircleX} />
+      <strong className="grow wrap" role="alert">
+        The keyspace {escapeText(keyspace)} does not exist.
+      </strong>
+      <a className="button button-small" href={href(path, { keyspace: DEFAULT_KEYSPACE })}>
+        Select default
       </a>
     </div>
   );

@@ -1,4 +1,4 @@
-import { useEffect, useLayoutEffect } from "react";
+import { useEffect, useLayoutEffect, useRef } from "react";
 import {
   asApiError,
   call,
@@ -8,15 +8,17 @@ import {
   knownSession,
   loginFor,
   probeMember,
+  refreshAll,
   reportRefusedToken,
   useObserved,
   useQuery,
   userChanges,
 } from "../api";
+import { encodeRequest } from "../api/codec";
 import { useKeyspace } from "../ui";
 
 /** Keeps the shared facts current: whether the member answers, the session, the health, the members and the keyspaces. */
-export function useClusterFacts(showsFindings: boolean): void {
+export function useClusterFacts(showsFindings: boolean): { keyspaceIsMissing: boolean } {
   const keyspace = useKeyspace();
   const user = useObserved(userChanges);
   useQuery([], probeMember, { everyMillis: 1000 });
@@ -39,6 +41,14 @@ export function useClusterFacts(showsFindings: boolean): void {
   );
   const current = session.error && !session.error.transient ? undefined : session.data;
   useLayoutEffect(() => knownSession.set(current), [current]);
+
+  // Views depend on the permissions, and a refused query has stopped.
+  const rights = current && encodeRequest([current.authentication, current.root, current.permissions]);
+  const lastRights = useRef(rights);
+  useEffect(() => {
+    if (rights && lastRights.current && rights !== lastRights.current) refreshAll();
+    lastRights.current = rights ?? lastRights.current;
+  }, [rights]);
 
   const { data, error, updatedAt, reload } = useQuery([user], (signal) => call("Inspection/Diagnose", {}, { signal }), {
     everyMillis: showsFindings ? 1500 : 3000,
@@ -66,4 +76,5 @@ export function useClusterFacts(showsFindings: boolean): void {
     },
     { everyMillis: 15_000 },
   );
+  return { keyspaceIsMissing: session.error?.code === "NOT_FOUND" };
 }

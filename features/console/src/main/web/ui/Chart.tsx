@@ -13,8 +13,8 @@ import "./chart.css";
 
 export interface Series {
   label: string;
-  /** One value for each time. Null is a missing sample, which leaves a gap. */
-  values: (number | null)[];
+  /** One value for each time. Null is a missing sample, which leaves a gap. The line crosses an undefined one. */
+  values: (number | null | undefined)[];
   /** A CSS colour, such as `memberColor(id)`. Default: by position. */
   color?: string;
   dashed?: boolean;
@@ -82,7 +82,7 @@ export function Chart(props: ChartProps) {
                 })),
               ]}
             />
-          ) : series.every((line) => line.values.every((value) => value === null)) ? (
+          ) : series.every((line) => line.values.every((value) => typeof value !== "number")) ? (
             <p className="chart-empty">No samples in this time</p>
           ) : (
             <Plot {...props} format={format} height={height} onCursor={setCursor} />
@@ -222,6 +222,8 @@ function plotOptions(props: () => PlotProps, width: number): uPlot.Options {
 
 /** A sample between two gaps has no line, so it gets a point. */
 function isolatedSamples(values: ArrayLike<number | null | undefined>): number[] {
-  const has = (index: number) => typeof values[index] === "number";
-  return Array.from(values, (_, index) => index).filter((index) => has(index) && !has(index - 1) && !has(index + 1));
+  const isGap = (index: number) => index < 0 || index >= values.length || values[index] === null;
+  return Array.from(values, (_, index) => index).filter(
+    (index) => typeof values[index] === "number" && isGap(index - 1) && isGap(index + 1),
+  );
 }

@@ -87,6 +87,7 @@ export default function CodeEditor({ label, source, onChange }: CodeEditorProps)
   const changed = useRef(onChange);
   changed.current = onChange;
   const readOnly = !onChange;
+  const started = useRef<typeof source>(undefined);
 
   useLayoutEffect(() => {
     // The policy of the page admits the styles of the editor only in a shadow root.
@@ -108,7 +109,10 @@ export default function CodeEditor({ label, source, onChange }: CodeEditorProps)
       [THEME, ESCAPES, lineNumbers(), history(), syntaxHighlighting(COLORS), languageOf(source.format)],
       keymap.of([...defaultKeymap, ...historyKeymap]),
     ];
-    view.current?.setState(EditorState.create({ doc: source.text, extensions }));
+    // A change of the permissions keeps the typed text.
+    const doc = started.current === source ? view.current?.state.sliceDoc() : source.text;
+    started.current = source;
+    view.current?.setState(EditorState.create({ doc, extensions }));
   }, [source, readOnly, label]);
 
   return <div ref={host} className="code-editor" />;

@@ -11,6 +11,7 @@ import {
   isSecret,
   jsonError,
   textToValue,
+  utf8,
   type ValueFormat,
   valueToText,
 } from "../formats";
@@ -68,51 +69,65 @@ function sourceOf(key: Uint8Array, value: Uint8Array, chosen?: ValueFormat, inde
   return { text: indentJson(body), format, indented: true, compactEnd: compact ? text.slice(body.length) : undefined };
 }
 
+/** Typed text that is no valid value yet. */
+export interface UnfinishedText {
+  problem: string;
+  source: Source;
+}
+
 interface ValueViewProps {
   keyBytes: Uint8Array;
   value: Uint8Array;
-  /** Receives the edited bytes, or the reason why the text has none. Without it, the value is read-only. */
-  onChange?(value: Uint8Array | string): void;
+  /** The last change, if it was unfinished. The editor shows it in place of `value`. */
+  unfinished?: UnfinishedText;
+  /** Receives each edit. Without it, the value is read-only. */
+  onChange?(value: Uint8Array | UnfinishedText): void;
   /** Further buttons of the toolbar. */
   actions?: ReactNode;
 }
 
 /** Shows or edits a value in a format that the user can switch. An edit changes no other byte. Give it a `key` for each key. */
-export function ValueView({ keyBytes, value, onChange, actions }: ValueViewProps) {
+export function ValueView({ keyBytes, value, unfinished, onChange, actions }: ValueViewProps) {
   const [choice, setChoice] = useState<{ format?: ValueFormat; indent?: boolean }>({});
-  const [state, setState] = useState(() => ({ value, source: sourceOf(keyBytes, value), problem: "", edited: false }));
-  if (!equalBytes(value, state.value))
-    setState({ value, source: sourceOf(keyBytes, value, choice.format, choice.indent), problem: "", edited: false });
-  const { source, problem } = state;
+  const [state, setState] = useState(() => ({
+    value,
+    source: unfinished?.source ?? sourceOf(keyBytes, value),
+    invalid: !!unfinished,
+    edited: !!unfinished,
+  }));
+  if (!equalBytes(value, state.value) || (state.invalid && !unfinished))
+    setState({ value, source: sourceOf(keyBytes, value, choice.format, choice.indent), invalid: false, edited: false });
+  const { source } = state;
   const { format, indented, compactEnd } = source;
 
   const choose = (next: typeof choice) => {
+    const bytes = unfinished ? utf8(unfinished.source.text) : value;
     setChoice(next);
-    setState({ ...state, source: sourceOf(keyBytes, value, next.format, next.indent) });
+    setState({ ...state, value: bytes, source: sourceOf(keyBytes, bytes, next.format, next.indent), invalid: false });
+    if (unfinished) onChange?.(bytes);
   };
   const edit = (text: string) => {
-    const invalid = indented && jsonError(text);
-    const next = invalid
-      ? `This is no JSON: ${invalid}`
+    const syntax = format === "json" && (indented || text !== "") && jsonError(text);
+    const next = syntax
+      ? `This is no JSON: ${syntax.replace(/\.$/, "")}. Correct it, or choose Text to save it as it is.`
       : textToValue(format, indented ? compactJson(text) + compactEnd : text);
-    setState(
-      typeof next === "string"
-        ? { ...state, problem: next, edited: true }
-        : { source, value: next, problem: "", edited: true },
-    );
-    onChange?.(next);
+    const invalid = typeof next === "string";
+    setState({ source, value: invalid ? state.value : next, invalid, edited: true });
+    onChange?.(invalid ? { problem: next, source: { ...source, text } } : next);
   };
   const fixed =
     format === "kubernetes"
       ? "Objects of Kubernetes are read-only."
       : indented && compactEnd === undefined && "Turn the indentation off to edit.";
-  const unfinished = problem !== "" && "Correct the text first.";
+  const uncorrected = !!unfinished && "Correct the text first.";
   const formats = (Object.keys(FORMAT_NAMES) as ValueFormat[])
     .filter((each) => each !== "kubernetes" || canShow(each, value))
     .map((each) => ({
       value: each,
       label: FORMAT_NAMES[each],
-      disabledReason: unfinished || (!canShow(each, value) && "The value is no UTF-8 text."),
+      disabledReason: unfinished
+        ? !(format === "json" && each === "text") && uncorrected
+        : !canShow(each, value) && "The value is no UTF-8 text.",
     }));
   const text = useMemo(() => valueToText(format, value), [format, value]);
   const syntax = useMemo(() => (format === "json" && text !== "" ? jsonError(text) : undefined), [format, text]);
@@ -126,13 +141,13 @@ export function ValueView({ keyBytes, value, onChange, actions }: ValueViewProps
             icon={IndentIncrease}
             label="Indent"
             aria-pressed={indented}
-            disabledReason={unfinished || (!!syntax && "The value is no JSON.")}
+            disabledReason={uncorrected || (!!syntax && "The value is no JSON.")}
             onClick={() => choose({ format, indent: !indented })}
           />
         )}
         {isEncryptedByKubernetes(value) && <Badge>Encrypted by Kubernetes</Badge>}
         <span className="grow" />
-        <CopyButton text={text} label="Copy the value" />
+        <CopyButton text={unfinished?.source.text ?? text} label="Copy the value" />
         {actions}
       </div>
       <div className="value-frame">
@@ -142,9 +157,9 @@ export function ValueView({ keyBytes, value, onChange, actions }: ValueViewProps
           </Suspense>
         </SecretGuard>
       </div>
-      {problem ? (
+      {unfinished ? (
         <p className="field-error" role="alert">
-          {problem}
+          {unfinished.problem}
         </p>
       ) : syntax ? (
         <p className="field-hint">This is no JSON: {syntax}</p>

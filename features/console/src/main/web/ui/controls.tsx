@@ -1,6 +1,7 @@
 import { Search } from "lucide-static";
-import { type ComponentProps, type KeyboardEvent, type ReactNode, useId } from "react";
+import { type ComponentProps, type KeyboardEvent, type MouseEvent, type ReactNode, useId } from "react";
 import { Icon } from "./Icon";
+import { toast } from "./toast";
 import "./controls.css";
 
 interface ButtonProps extends ComponentProps<"button"> {
@@ -9,8 +10,14 @@ interface ButtonProps extends ComponentProps<"button"> {
   icon?: string;
   /** The name of a button that has only an icon. */
   label?: string;
-  /** Disables the button and says why. It still takes the focus, so the reason can be read. */
+  /** Disables the button and says why: as its title, and after a click, because a touch screen shows no title. */
   disabledReason?: string | false;
+}
+
+function refuse(event: MouseEvent, reason: string): void {
+  event.preventDefault();
+  // A dialog covers the toast, and shows its reason itself.
+  if (!event.currentTarget.closest(".dialog-footer")) toast(reason, "warning");
 }
 
 export function Button({
@@ -31,7 +38,7 @@ export function Button({
       aria-label={label}
       aria-disabled={disabledReason ? true : undefined}
       title={disabledReason || label}
-      onClick={disabledReason ? (event) => event.preventDefault() : onClick}
+      onClick={disabledReason ? (event) => refuse(event, disabledReason) : onClick}
       {...rest}
     >
       {icon && <Icon of={icon} />}
@@ -172,7 +179,7 @@ export function Segmented<T extends string>({ label, options, value, onChange }:
           aria-pressed={option.value === value}
           aria-disabled={!!option.disabledReason}
           title={option.disabledReason || undefined}
-          onClick={() => option.disabledReason || onChange(option.value)}
+          onClick={(event) => (option.disabledReason ? refuse(event, option.disabledReason) : onChange(option.value))}
         >
           {option.label}
         </button>
@@ -216,7 +223,7 @@ export function Tabs<T extends string>({
             aria-disabled={!!option.disabledReason}
             title={option.disabledReason || undefined}
             tabIndex={option.value === value ? 0 : -1}
-            onClick={() => option.disabledReason || onChange(option.value)}
+            onClick={(event) => (option.disabledReason ? refuse(event, option.disabledReason) : onChange(option.value))}
           >
             {option.label}
             {option.count !== undefined && <span className="tab-count">{option.count}</span>}

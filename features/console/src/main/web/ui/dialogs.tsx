@@ -1,11 +1,8 @@
-import { CircleCheck, X } from "lucide-static";
-import { type ReactNode, useId, useLayoutEffect, useRef, useState } from "react";
-import { asApiError, Observable, refreshAll, useObserved } from "../api";
-import { escapeText, type Word } from "../formats";
-import { Button, Field, TextInput } from "./controls";
-import { Command, Notice } from "./display";
-import { Icon } from "./Icon";
-import { describeError, ErrorBoundary } from "./states";
+import { X } from "lucide-static";
+import { type ReactNode, useId, useLayoutEffect, useRef } from "react";
+import { escapeText } from "../formats";
+import { Button } from "./controls";
+import { ErrorBoundary } from "./states";
 import "./dialogs.css";
 
 /** The ref of a `dialog` that is open as long as it is rendered. Its first field gets the focus. */
@@ -22,18 +19,21 @@ export function useModal() {
   return dialog;
 }
 
-interface DialogProps {
+export interface DialogProps {
   title: string;
   wide?: boolean;
   /** The buttons. One with `type="submit"` calls `onSubmit`, as Enter does. */
   footer?: ReactNode;
+  /** A request is running, so the user cannot close the dialog. */
+  busy?: boolean;
   onSubmit?(): void;
+  /** Called for Escape and the cross. */
   onClose(): void;
   children?: ReactNode;
 }
 
 /** A modal dialog. It is open as long as it is rendered. */
-export function Dialog({ title, wide, footer, onSubmit, onClose, children }: DialogProps) {
+export function Dialog({ title, wide, footer, busy, onSubmit, onClose, children }: DialogProps) {
   const dialog = useModal();
   const id = useId();
   return (
@@ -41,7 +41,14 @@ export function Dialog({ title, wide, footer, onSubmit, onClose, children }: Dia
       ref={dialog}
       className={wide ? "dialog dialog-wide" : "dialog"}
       aria-labelledby={id}
-      onClose={(event) => event.target === dialog.current && onClose()}
+      onCancel={(event) => {
+        // The file chooser has this event, too.
+        if (event.target !== dialog.current) return;
+        event.preventDefault();
+        if (!busy) onClose();
+      }}
+      // A browser closes the dialog at the second Escape, also if that is prevented.
+      onClose={(event) => event.target === dialog.current && dialog.current.showModal()}
     >
       <form
         onSubmit={(event) => {
@@ -54,7 +61,7 @@ export function Dialog({ title, wide, footer, onSubmit, onClose, children }: Dia
           <h2 id={id} className="grow wrap">
             {escapeText(title)}
           </h2>
-          <Button variant="ghost" icon={X} label="Close" onClick={onClose} />
+          {!busy && <Button variant="ghost" icon={X} label="Close the dialog" onClick={onClose} />}
         </div>
         <div className="dialog-body">
           <ErrorBoundary>{children}</ErrorBoundary>
@@ -62,116 +69,5 @@ export function Dialog({ title, wide, footer, onSubmit, onClose, children }: Dia
         {footer && <div className="dialog-footer">{footer}</div>}
       </form>
     </dialog>
-  );
-}
-
-interface ActionDialogProps extends Omit<DialogProps, "footer" | "onSubmit"> {
-  /** The text of the button, a verb: "Drop keyspace". */
-  action: string;
-  danger?: boolean;
-  /** The arguments of the equal `concord` command. */
-  command?: Word[];
-  /** The keyspace of the command. Default: the selected one. */
-  keyspace?: string;
-  /** A name that the user must type first. */
-  confirmName?: string;
-  /** Why the action cannot run yet, as for an incomplete form. */
-  disabledReason?: string | false;
-  /** Does the action. An error stays in the dialog. After a success, the dialog closes and all queries load again. */
-  run(): Promise<unknown>;
-  /** The message after a success. */
-  done?: string;
-}
-
-/** Asks before a change. `children` state its effect, and may hold a form. */
-export function ActionDialog({
-  action,
-  danger,
-  command,
-  keyspace,
-  confirmName,
-  disabledReason,
-  run,
-  done,
-  children,
-  ...dialog
-}: ActionDialogProps) {
-  const [typed, setTyped] = useState("");
-  const [busy, setBusy] = useState(false);
-  const [failure, setFailure] = useState<unknown>();
-  const name = confirmName && escapeText(confirmName);
-  const blocked =
-    (busy && "The action is running.") ||
-    disabledReason ||
-    (!!name && typed.trim() !== name.trim() && "Type the name first.");
-  const submit = async () => {
-    if (blocked) return;
-    setBusy(true);
-    setFailure(undefined);
-    try {
-      await run();
-      if (done) toast(done);
-      dialog.onClose();
-    } catch (error) {
-      setFailure(error);
-    }
-    setBusy(false);
-    refreshAll();
-  };
-  const footer = (
-    <>
-      <Button onClick={dialog.onClose}>Cancel</Button>
-      <Button type="submit" variant={danger ? "danger" : "primary"} disabledReason={blocked} aria-busy={busy}>
-        {action}
-      </Button>
-    </>
-  );
-  return (
-    <Dialog {...dialog} footer={footer} onSubmit={submit}>
-      {children}
-      {name && (
-        <Field label={`Type ${name} to confirm`}>
-          <TextInput mono value={typed} onChange={setTyped} />
-        </Field>
-      )}
-      {command && (
-        <div className="field">
-          <span className="field-hint">The same in a terminal</span>
-          <Command words={command} keyspace={keyspace} />
-        </div>
-      )}
-      {failure !== undefined &&
-        (asApiError(failure).transient ? (
-          <Notice tone="danger" title="The outcome is unknown.">
-            {describeError(failure)} Check the result before you try again.
-          </Notice>
-        ) : (
-          <Notice tone="danger">{describeError(failure)}</Notice>
-        ))}
-    </Dialog>
-  );
-}
-
-const TOAST_MILLIS = 6000;
-const lastToast = new Observable<{ text: string } | undefined>(undefined);
-
-/** Reports a success for some seconds. Errors belong inside their panel or dialog. */
-export function toast(text: string): void {
-  const shown = { text };
-  lastToast.set(shown);
-  setTimeout(() => lastToast.get() === shown && lastToast.set(undefined), TOAST_MILLIS);
-}
-
-export function ToastArea() {
-  const shown = useObserved(lastToast);
-  return (
-    <div role="status">
-      {shown && (
-        <div className="toast">
-          <Icon of={CircleCheck} />
-          <span className="truncate">{escapeText(shown.text)}</span>
-        </div>
-      )}
-    </div>
   );
 }

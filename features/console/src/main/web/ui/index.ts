@@ -1,6 +1,7 @@
 import "./tokens.css";
 import "./base.css";
 
+export * from "./ActionDialog";
 export * from "./address";
 export * from "./Chart";
 export * from "./controls";
@@ -9,11 +10,13 @@ export * from "./display";
 export * from "./download";
 export * from "./Icon";
 export * from "./layout";
+export * from "./permitted";
 export * from "./registry";
 export * from "./states";
 export * from "./Table";
 export * from "./theme";
 export * from "./timeSpan";
+export * from "./toast";
 export * from "./ValueDiff";
 export * from "./ValueView";
 export * from "./VirtualList";

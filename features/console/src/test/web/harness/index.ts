@@ -2,6 +2,7 @@
 import { join } from "node:path";
 import { AxeBuilder } from "@axe-core/playwright";
 import { test as base, expect, type Page } from "@playwright/test";
+import { Etcd } from "./etcd";
 import { CHECKOUT, Cluster, type Server } from "./servers";
 
 export type { Page } from "@playwright/test";
@@ -22,6 +23,8 @@ interface TestFixtures {
   cluster: Cluster;
   /** Starts a single node for this test alone, as for authentication or special flags. */
   startNode(...flags: string[]): Promise<Server>;
+  /** A real etcd for this test alone. */
+  etcd: Etcd;
 }
 
 interface WorkerFixtures {
@@ -60,6 +63,12 @@ export const test = base.extend<TestFixtures, WorkerFixtures>({
       return cluster.members[0];
     });
     await Promise.all(started.map((cluster) => cluster.remove()));
+  },
+  // biome-ignore lint/correctness/noEmptyPattern: as above
+  etcd: async ({}, use) => {
+    const etcd = await Etcd.start();
+    await use(etcd);
+    await etcd.remove();
   },
   // A console error, a violation of the policy, an alert or a request to another host fails the test.
   context: async ({ context }, use) => {

@@ -6,6 +6,7 @@ import {
   Badge,
   Button,
   Command,
+  describeError,
   Empty,
   Facts,
   Loaded,
@@ -41,7 +42,11 @@ function BackupsPage() {
       variant="primary"
       icon={Plus}
       onClick={() => setCreating(true)}
-      disabledReason={free.length === 0 && "No target is free. Members get targets with --backup-target=NAME=URL."}
+      disabledReason={
+        (query.error && describeError(query.error)) ||
+        (!query.data && "The targets are being loaded.") ||
+        (free.length === 0 && "No target is free. Members get targets with --backup-target=NAME=URL.")
+      }
     >
       Create schedule
     </Button>

@@ -1,6 +1,6 @@
 // The dialogs that add, replace, promote and remove members.
-import { useEffect, useRef, useState } from "react";
-import { asApiError, call, DEFAULT_KEYSPACE, type etcd } from "../../api";
+import { useState } from "react";
+import { ApiError, asApiError, call, DEFAULT_KEYSPACE, type etcd } from "../../api";
 import { escapeText, formatId, plural, shellCommand } from "../../formats";
 import { ActionDialog, Button, CommandLine, Dialog, Field, Notice, Segmented, TextInput } from "../../ui";
 import { type Cluster, DEFAULT_SHARD, type Member, nameOf, runs } from "./model";
@@ -182,32 +182,25 @@ const MAX_REMOVAL_CALLS = 200;
 
 export function RemoveDialog({ cluster, member, onClose }: MemberDialogProps) {
   const [moving, setMoving] = useState(false);
-  const open = useRef(true);
-  useEffect(() => {
-    open.current = true;
-    return () => {
-      open.current = false;
-    };
-  }, []);
   const name = nameOf(member);
   const rest = votersOf(cluster).filter((each) => each.id !== member.id);
   const spare = rest.filter(runs).length - quorumOf(rest.length);
   const held = cluster.shards.filter(
     (shard) => shard.id !== DEFAULT_SHARD && (shard.placement.includes(member.id) || shard.voters.includes(member.id)),
   ).length;
-  const remove = async () => {
+  const remove = async (stop: AbortSignal) => {
     for (let calls = 1; ; calls++) {
       try {
         return await call("Cluster/MemberRemove", { ID: member.id });
       } catch (error) {
         const waits =
-          asApiError(error).message.includes("keyspaces still need the member") &&
-          open.current &&
-          calls < MAX_REMOVAL_CALLS;
+          asApiError(error).message.includes("keyspaces still need the member") && calls < MAX_REMOVAL_CALLS;
         setMoving(waits);
         if (!waits) throw error;
         await new Promise((resolve) => setTimeout(resolve, 500));
-        if (!open.current) throw error;
+        if (!stop.aborted) continue;
+        setMoving(false);
+        throw new ApiError("CANCELLED", `The member ${name} stays, and is drained.`);
       }
     }
   };
@@ -219,6 +212,7 @@ export function RemoveDialog({ cluster, member, onClose }: MemberDialogProps) {
       confirmName={member.name || formatId(member.id)}
       keyspace={DEFAULT_KEYSPACE}
       command={["member", "remove", formatId(member.id)]}
+      stoppable={moving}
       run={remove}
       done={`${name} is removed`}
       onClose={onClose}
@@ -243,7 +237,7 @@ export function RemoveDialog({ cluster, member, onClose }: MemberDialogProps) {
       )}
       {moving && (
         <Notice title="The replicas move.">
-          {plural(held, "is", "are")} left. If you close this dialog, the member stays, and is drained.
+          {plural(held, "is", "are")} left. If you stop, the member stays, and is drained.
         </Notice>
       )}
     </ActionDialog>

@@ -1,5 +1,6 @@
+import type { KeyRights } from "../../api";
 import { formatCount, type KeyRange, plural, writePairs } from "../../formats";
-import { ActionDialog, download, KeyText, Notice, toast } from "../../ui";
+import { ActionDialog, download, KeyText, PartialReadNote, toast } from "../../ui";
 import { MAX_TRANSFER_KEYS, readAll } from "./transfer";
 import { useProgress } from "./useProgress";
 
@@ -9,17 +10,20 @@ interface ExportDialogProps {
   ranges: KeyRange[];
   revision: bigint;
   count: number;
-  sharded: boolean;
+  rights: KeyRights;
   onClose(): void;
 }
 
-export function ExportDialog({ prefix, ranges, revision, count, sharded, onClose }: ExportDialogProps) {
+export function ExportDialog({ prefix, ranges, revision, count, rights, onClose }: ExportDialogProps) {
+  const { sharded } = rights;
   const [bar, withProgress] = useProgress();
   const tooMany =
     count > MAX_TRANSFER_KEYS &&
     `The console exports at most ${formatCount(MAX_TRANSFER_KEYS)} keys. Choose a longer prefix, or use the command.`;
-  const run = async () => {
-    const pairs = await withProgress("Reading", count, (progress) => readAll(ranges, revision, sharded, progress));
+  const run = async (stop: AbortSignal) => {
+    const pairs = await withProgress("Reading", count, stop, (progress) =>
+      readAll(ranges, revision, sharded, progress),
+    );
     download(prefix, ".json", writePairs(pairs));
     toast(`Exported ${plural(pairs.length, "key")}`);
   };
@@ -30,6 +34,7 @@ export function ExportDialog({ prefix, ranges, revision, count, sharded, onClose
       action={`Export ${plural(count, "key")}`}
       command={command}
       disabledReason={tooMany}
+      stoppable
       run={run}
       onClose={onClose}
     >
@@ -44,7 +49,7 @@ export function ExportDialog({ prefix, ranges, revision, count, sharded, onClose
         in a JSON file, without leases and history.{" "}
         {sharded ? "The shards are read one moment after another." : "All values are those of one revision."}
       </p>
-      {tooMany && <Notice tone="warning">{tooMany}</Notice>}
+      <PartialReadNote rights={rights} prefix={prefix} />
       {bar}
     </ActionDialog>
   );

@@ -8,6 +8,7 @@ import {
   type KeyRange,
   plural,
   prefixRange,
+  rangesCover,
   rangesWithin,
   toHex,
 } from "../../formats";
@@ -20,7 +21,9 @@ import {
   Icon,
   KeyText,
   Loaded,
+  NoReadPermission,
   Panel,
+  PartialReadNote,
   Table,
   toast,
   useSetParams,
@@ -59,8 +62,12 @@ export function FolderPanel({ prefix, revision, rights, onSelect }: FolderPanelP
   });
   const [dialog, setDialog] = useState<"export" | "delete">();
   const setParams = useSetParams();
-  const count = keys.data?.count;
-  const none = !count && "There are no keys.";
+  const count = ranges.length > 0 && !keys.error ? keys.data?.count : undefined;
+  const complete = rangesCover(rights.readable, prefixRange(prefix));
+  const none =
+    (ranges.length === 0 && "Your roles do not permit reading these keys.") ||
+    (count === undefined && "The keys are not loaded.") ||
+    (count === 0 && `There are no ${complete ? "" : "permitted "}keys.`);
   const refusal = revision > 0n ? "An old revision cannot be changed." : rights.writeRefusal(prefixRange(prefix));
   const columns: (Column<v1.KeyRow> | false)[] = [
     { title: "Key", cell: (row) => <KeyText bytes={row.name} /> },
@@ -87,7 +94,7 @@ export function FolderPanel({ prefix, revision, rights, onSelect }: FolderPanelP
       <Button small icon={FileDown} disabledReason={none} onClick={() => setDialog("export")}>
         Export
       </Button>
-      <Button small icon={Trash2} disabledReason={none || refusal} onClick={() => setDialog("delete")}>
+      <Button small icon={Trash2} disabledReason={refusal || none} onClick={() => setDialog("delete")}>
         Delete
       </Button>
     </>
@@ -95,7 +102,7 @@ export function FolderPanel({ prefix, revision, rights, onSelect }: FolderPanelP
   const empty = (
     <Empty
       icon={KeyRound}
-      title="There are no keys here"
+      title={`There are no ${complete ? "" : "permitted "}keys here`}
       action={
         revision === 0n && (
           <Button icon={Plus} onClick={() => setParams({ dialog: "create" }, { replace: true })}>
@@ -118,6 +125,7 @@ export function FolderPanel({ prefix, revision, rights, onSelect }: FolderPanelP
       }
       actions={actions}
     >
+      {ranges.length > 0 && <PartialReadNote rights={rights} prefix={prefix} />}
       <Loaded query={keys}>
         {({ rows }) => (
           <Table
@@ -126,7 +134,7 @@ export function FolderPanel({ prefix, revision, rights, onSelect }: FolderPanelP
             columns={columns}
             rowKey={(row) => toHex(row.name)}
             onSelect={({ name }) => onSelect({ name, isFolder: false })}
-            empty={empty}
+            empty={ranges.length === 0 ? <NoReadPermission rights={rights} page="keys" /> : empty}
           />
         )}
       </Loaded>
@@ -136,7 +144,7 @@ export function FolderPanel({ prefix, revision, rights, onSelect }: FolderPanelP
           ranges={ranges}
           revision={revision}
           count={count ?? 0}
-          sharded={rights.sharded}
+          rights={rights}
           onClose={() => setDialog(undefined)}
         />
       )}

@@ -183,7 +183,7 @@ function Comparison({
             <span className="muted">to</span>
           </>
         )}
-        <strong className="grow number">revision {String(selected.mod_revision)}</strong>
+        <strong className="version-shown number">revision {String(selected.mod_revision)}</strong>
         <Button icon={Undo2} disabledReason={refusal} onClick={() => setRestored(value)}>
           Restore
         </Button>

@@ -1,6 +1,6 @@
 import { FileUp } from "lucide-static";
-import { useEffect, useMemo, useState } from "react";
-import { type KeyRights, useCall, useQuery } from "../../api";
+import { useEffect, useMemo, useRef, useState } from "react";
+import { ApiError, type KeyRights, selectedKeyspace, useCall, useQuery } from "../../api";
 import {
   commonPrefix,
   concatBytes,
@@ -12,6 +12,7 @@ import {
   type Pair,
   parseEscaped,
   plural,
+  rangesCover,
   readPairs,
   toHex,
 } from "../../formats";
@@ -63,29 +64,43 @@ export function ImportDialog({ rights, onClose }: { rights: KeyRights; onClose()
   const [target, setTarget] = useState("");
   const [overwrite, setOverwrite] = useState(false);
   const [writing, setWriting] = useState(false);
+  // Each attempt makes the preview obsolete.
+  const [attempts, setAttempts] = useState(0);
   const [bar, withProgress] = useProgress();
   useEffect(() => {
     const timer = setTimeout(() => setTarget(typed), TYPING_PAUSE_MILLIS);
     return () => clearTimeout(timer);
   }, [typed]);
 
+  const chosenFiles = useRef(0);
+  const reject = (reason: string) => {
+    setFile(undefined);
+    setProblem(reason);
+  };
   const choose = (content: Uint8Array, name: string) => {
     try {
-      const next = parseFile(content, name, (file?.number ?? 0) + 1);
+      const next = parseFile(content, name, ++chosenFiles.current);
       for (const set of [setTyped, setTarget]) set(escapeBytes(next.folder));
       setFile(next);
       setProblem("");
     } catch (error) {
-      setProblem((error as Error).message);
+      reject((error as Error).message);
     }
   };
   const plan = useQuery(
-    [file?.number, target],
-    () => {
+    [file?.number, target, attempts],
+    (signal) => {
       const { pairs, folder } = file as ChosenFile;
       const prefix = parseEscaped(target);
       const moved = pairs.map(({ key, value }) => ({ key: concatBytes(prefix, key.subarray(folder.length)), value }));
-      return withProgress("Comparing", moved.length, (progress) => planImport(moved, rights.sharded, progress));
+      const unreadable = moved.find(({ key }) => !rangesCover(rights.readable, { key, range_end: NO_BYTES }));
+      if (unreadable)
+        throw new ApiError(
+          "PERMISSION_DENIED",
+          `The preview needs the read permission for ${escapeBytes(unreadable.key)}, which your roles lack.`,
+          selectedKeyspace(),
+        );
+      return withProgress("Comparing", moved.length, signal, (progress) => planImport(moved, rights.sharded, progress));
     },
     { enabled: !!file && !writing },
   );
@@ -97,17 +112,18 @@ export function ImportDialog({ rights, onClose }: { rights: KeyRights; onClose()
     () => writes.find(({ key }) => rights.writeRefusal({ key, range_end: NO_BYTES })),
     [writes, rights],
   );
-  const run = async () => {
+  const run = async (stop: AbortSignal) => {
     setWriting(true);
     try {
-      await withProgress("Writing", writes.length, (progress) => runImport(writes, rights.sharded, progress));
+      await withProgress("Writing", writes.length, stop, (progress) => runImport(writes, rights.sharded, progress));
     } finally {
       setWriting(false);
+      setAttempts(attempts + 1);
     }
   };
   const refusal =
     (!file && "Choose a file first.") ||
-    ((!plan.data || !!bar || typed !== target) && "The preview is not ready.") ||
+    ((!plan.data || !!plan.error || !!bar || typed !== target) && "The preview is not ready.") ||
     (writes.length === 0 && "There is nothing to write.") ||
     (!!forbidden && "Your roles do not permit all changes.");
   return (
@@ -117,6 +133,7 @@ export function ImportDialog({ rights, onClose }: { rights: KeyRights; onClose()
       action={writes.length > 0 ? `Write ${plural(writes.length, "key")}` : "Import"}
       done={`Imported ${plural(writes.length, "key")}`}
       disabledReason={refusal}
+      stoppable
       run={run}
       onClose={onClose}
     >
@@ -126,7 +143,7 @@ export function ImportDialog({ rights, onClose }: { rights: KeyRights; onClose()
           maxBytes={MAX_FILE_BYTES}
           disabledReason={writing && "The import is running."}
           onFile={choose}
-          onError={setProblem}
+          onError={reject}
         >
           Choose a file
         </FileButton>

@@ -1,7 +1,20 @@
 import { KeyRound, SearchX } from "lucide-static";
 import { useEffect, useState } from "react";
-import { escapeBytes, type KeyRange, parseEscaped, plural } from "../../formats";
-import { Empty, FilterInput, Loaded, Panel, Segmented, Select, Skeleton, Toolbar, useParam } from "../../ui";
+import type { KeyRights } from "../../api";
+import { escapeBytes, parseEscaped, plural, prefixRange, rangesCover, rangesWithin } from "../../formats";
+import {
+  Empty,
+  FilterInput,
+  Loaded,
+  NoReadPermission,
+  Panel,
+  PartialReadNote,
+  Segmented,
+  Select,
+  Skeleton,
+  Toolbar,
+  useParam,
+} from "../../ui";
 import { type Selection, TreeView } from "./TreeView";
 import { useKeyTree } from "./useKeyTree";
 
@@ -13,15 +26,14 @@ const VIEWS = [
 const SEPARATORS = ["/", ":", ".", "-", "_"].map((value) => ({ value, label: `Folders at ${value}` }));
 
 interface KeyBrowserProps {
-  /** The readable keys with the prefix. */
-  ranges: KeyRange[];
+  rights: KeyRights;
   revision: bigint;
   selection?: Selection;
   onSelect(selection: Selection): void;
 }
 
 /** The left side of the page: the field for a prefix, and the tree or list. */
-export function KeyBrowser({ ranges, revision, selection, onSelect }: KeyBrowserProps) {
+export function KeyBrowser({ rights, revision, selection, onSelect }: KeyBrowserProps) {
   const [prefix, setPrefix] = useParam("prefix", "", { replace: true });
   const [view, setView] = useParam("view", "tree");
   const [separator, setSeparator] = useParam("separator", "/");
@@ -33,16 +45,22 @@ export function KeyBrowser({ ranges, revision, selection, onSelect }: KeyBrowser
     return () => clearTimeout(timer);
   }, [typed, prefix, setPrefix]);
 
+  const start = parseEscaped(prefix);
+  const ranges = rangesWithin(rights.readable, prefixRange(start));
   const flat = view === "list";
   const loader = useKeyTree({ ranges, revision, separator: flat ? undefined : parseEscaped(separator)[0] });
-  const roots = loader.query.data?.roots;
-  const empty = prefix ? (
-    <Empty icon={SearchX} title="No key has this prefix">
-      <span className="mono">{escapeBytes(parseEscaped(prefix))}</span>
-    </Empty>
-  ) : (
-    <Empty icon={KeyRound} title={ranges.length === 0 ? "Your roles permit no key" : "No keys"} />
-  );
+  const roots = ranges.length > 0 && !loader.query.error ? loader.query.data?.roots : undefined;
+  const permitted = rangesCover(rights.readable, prefixRange(start)) ? "" : "permitted ";
+  const empty =
+    ranges.length === 0 ? (
+      <NoReadPermission rights={rights} page="keys" />
+    ) : prefix ? (
+      <Empty icon={SearchX} title={`No ${permitted}key has this prefix`}>
+        <span className="mono">{escapeBytes(start)}</span>
+      </Empty>
+    ) : (
+      <Empty icon={KeyRound} title={`No ${permitted}keys`} />
+    );
   return (
     <Panel fill flush className="key-browser">
       <Toolbar>
@@ -60,6 +78,7 @@ export function KeyBrowser({ ranges, revision, selection, onSelect }: KeyBrowser
         />
         <Segmented label="View" options={VIEWS} value={view} onChange={setView} />
       </Toolbar>
+      {ranges.length > 0 && <PartialReadNote rights={rights} prefix={start} />}
       <Loaded
         query={loader.query}
         skeleton={

@@ -4,8 +4,8 @@ import { type etcd, type KeyRights, useCall } from "../../api";
 import { escapeBytes, formatCount, formatId, formatSize, NO_BYTES } from "../../formats";
 import { Button, CopyButton, Empty, goTo, href, Icon, KeyText, Loaded, Panel, Tabs, useParam } from "../../ui";
 import { DeleteDialog, RenameDialog } from "./changeDialogs";
-import { useDraft } from "./drafts";
 import { HistoryTab } from "./HistoryTab";
+import { useValueDraft } from "./useValueDraft";
 import { ValueTab } from "./ValueTab";
 
 const POLL_MILLIS = 2000;
@@ -37,7 +37,7 @@ export function KeyPanel({
   const current = latest.data?.kvs[0];
   const [tab, setTab] = useParam("tab", "value");
   const [dialog, setDialog] = useState<"rename" | "delete">();
-  const [draft] = useDraft(key);
+  const [draft] = useValueDraft(key);
 
   const forbidden = rights.writeRefusal({ key, range_end: NO_BYTES });
   const refusal =

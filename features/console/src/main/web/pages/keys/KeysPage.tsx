@@ -1,7 +1,7 @@
 import { FileUp, History, Plus } from "lucide-static";
 import { useState } from "react";
 import { type KeyRights, useKeyRights } from "../../api";
-import { NO_BYTES, prefixRange, rangesWithin, toHex } from "../../formats";
+import { NO_BYTES, toHex } from "../../formats";
 import {
   Button,
   Dialog,
@@ -70,12 +70,7 @@ export function KeysPage() {
     return (
       <>
         <div className="keys-split">
-          <KeyBrowser
-            ranges={rangesWithin(allowed.readable, prefixRange(prefix))}
-            revision={revision}
-            selection={selection}
-            onSelect={select}
-          />
+          <KeyBrowser rights={allowed} revision={revision} selection={selection} onSelect={select} />
           {key ? (
             <KeyPanel key={`${toHex(key)} ${revision}`} keyBytes={key} revision={revision} rights={allowed} />
           ) : (

@@ -36,8 +36,6 @@ export function SaveDialog({ title, action, keyBytes, value, onSaved, onClose, .
         onClose();
       } else {
         setConflict({ current });
-        // A second press of Enter must not overwrite the other change unread.
-        document.querySelector<HTMLElement>("dialog[open] footer button")?.focus();
       }
       refreshAll();
     } catch (cause) {
@@ -47,7 +45,12 @@ export function SaveDialog({ title, action, keyBytes, value, onSaved, onClose, .
   };
   const footer = (
     <>
-      <Button onClick={onClose}>{conflict ? "Keep my draft" : "Cancel"}</Button>
+      {/* A second press of Enter must not overwrite the other change unread. */}
+      {!busy && (
+        <Button autoFocus={!!conflict} onClick={onClose}>
+          {conflict ? "Keep my draft" : error ? "Close" : "Cancel"}
+        </Button>
+      )}
       <Button
         type="submit"
         variant={conflict ? "danger" : "primary"}
@@ -58,7 +61,7 @@ export function SaveDialog({ title, action, keyBytes, value, onSaved, onClose, .
     </>
   );
   return (
-    <Dialog title={title} wide footer={footer} onSubmit={submit} onClose={onClose}>
+    <Dialog title={title} wide busy={busy} footer={footer} onSubmit={submit} onClose={onClose}>
       <p>
         <KeyText bytes={keyBytes} wrap />
       </p>

@@ -2,10 +2,10 @@ import { Download, Undo2, Upload } from "lucide-static";
 import { useEffect, useState } from "react";
 import type { etcd } from "../../api";
 import { equalBytes, NO_BYTES } from "../../formats";
-import { Button, download, Notice, ValueView } from "../../ui";
-import { useDraft } from "./drafts";
+import { Button, download, Notice, type UnfinishedText, ValueView } from "../../ui";
 import { FileButton, MAX_VALUE_BYTES } from "./files";
 import { SaveDialog } from "./SaveDialog";
+import { useValueDraft } from "./useValueDraft";
 
 interface ValueTabProps {
   keyBytes: Uint8Array;
@@ -23,9 +23,9 @@ export function ValueTab({ keyBytes, isOld, forbidden, ...read }: ValueTabProps)
   const [saved, setSaved] = useState<etcd.KeyValue>();
   const current = saved && read.current && saved.mod_revision > read.current.mod_revision ? saved : read.current;
   const pair = isOld ? read.pair : current;
-  const [stored, setDraft] = useDraft(keyBytes);
+  const [stored, setDraft] = useValueDraft(keyBytes);
   const draft = isOld ? undefined : stored;
-  const [invalid, setInvalid] = useState("");
+  const invalid = draft?.unfinished?.problem;
   const [unread, setUnread] = useState("");
   const [saving, setSaving] = useState(false);
   const [discards, setDiscards] = useState(0);
@@ -43,12 +43,11 @@ export function ValueTab({ keyBytes, isOld, forbidden, ...read }: ValueTabProps)
     if (arrived && !saving) setDraft(undefined);
   });
 
-  const change = (next: Uint8Array | string) => {
+  const change = (next: Uint8Array | UnfinishedText) => {
     setUnread("");
-    setInvalid(typeof next === "string" ? next : "");
     if (!base) return;
     // Text without bytes is a draft, too: a change by another client must not replace it.
-    if (typeof next === "string") setDraft({ base, value });
+    if ("problem" in next) setDraft({ base, value, unfinished: next });
     else
       setDraft(
         equalBytes(next, base.value) && base.mod_revision === current?.mod_revision ? undefined : { base, value: next },
@@ -56,7 +55,6 @@ export function ValueTab({ keyBytes, isOld, forbidden, ...read }: ValueTabProps)
   };
   const discard = () => {
     setDraft(undefined);
-    setInvalid("");
     setDiscards(discards + 1);
   };
   const blocked = forbidden || invalid || (!draft && "Edit the value first.");
@@ -106,13 +104,12 @@ export function ValueTab({ keyBytes, isOld, forbidden, ...read }: ValueTabProps)
         key={discards}
         keyBytes={keyBytes}
         value={value}
+        unfinished={draft?.unfinished}
         onChange={isOld || forbidden ? undefined : change}
         actions={files}
       />
       <div className="toolbar">
-        <span className="grow faint small">
-          {forbidden ? "Your roles permit no change of this key." : draft && "Your draft is not saved yet."}
-        </span>
+        <span className="grow faint small">{forbidden || (draft && "Your draft is not saved yet.")}</span>
         {draft && <Button onClick={discard}>Discard</Button>}
         {isOld ? (
           <Button

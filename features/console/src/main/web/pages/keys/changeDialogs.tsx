@@ -1,9 +1,18 @@
 // The dialogs that create, rename and delete one key.
 import { Upload } from "lucide-static";
 import { useState } from "react";
-import type { etcd, KeyRights } from "../../api";
+import { type etcd, type KeyRights, useDraft } from "../../api";
 import { equalBytes, escapeBytes, formatSize, NO_BYTES, parseEscaped } from "../../formats";
-import { ActionDialog, Field, KeyText, Notice, TextInput, useSetParams, ValueView } from "../../ui";
+import {
+  ActionDialog,
+  Field,
+  KeyText,
+  Notice,
+  TextInput,
+  type UnfinishedText,
+  useSetParams,
+  ValueView,
+} from "../../ui";
 import { remove, rename, save } from "./changes";
 import { FileButton, MAX_VALUE_BYTES } from "./files";
 
@@ -23,22 +32,31 @@ function keyRefusal(key: Uint8Array, rights: KeyRights): string | false {
   return key.length === 0 ? "Type a key first." : rights.writeRefusal({ key, range_end: NO_BYTES });
 }
 
+interface NewKey {
+  typed: string;
+  value: Uint8Array;
+  unfinished?: UnfinishedText;
+}
+
 export function CreateDialog({ prefix, rights, onClose }: { prefix: Uint8Array; rights: KeyRights; onClose(): void }) {
-  const [typed, setTyped] = useState(escapeBytes(prefix));
-  const [value, setValue] = useState(NO_BYTES);
-  const [invalid, setInvalid] = useState("");
+  const [draft, setDraft] = useDraft<NewKey>("new key");
+  const { typed, value, unfinished } = draft ?? { typed: escapeBytes(prefix), value: NO_BYTES };
   const [unread, setUnread] = useState("");
   const setParams = useSetParams();
   const key = parseEscaped(typed);
-  const change = (next: Uint8Array | string) => {
+  const change = (next: Uint8Array | UnfinishedText) => {
     setUnread("");
-    setInvalid(typeof next === "string" ? next : "");
-    if (typeof next !== "string") setValue(next);
+    setDraft("problem" in next ? { typed, value, unfinished: next } : { typed, value: next });
   };
   const run = async () => {
     if (!(await save(key, value, undefined)).saved)
       throw new Error("This key exists. Choose another name, or open the key to edit it.");
     setParams({ key, folder: undefined, tab: undefined, dialog: undefined });
+    setDraft(undefined);
+  };
+  const discard = () => {
+    setDraft(undefined);
+    onClose();
   };
   const upload = (
     <FileButton small icon={Upload} maxBytes={MAX_VALUE_BYTES} onFile={change} onError={setUnread}>
@@ -51,13 +69,14 @@ export function CreateDialog({ prefix, rights, onClose }: { prefix: Uint8Array; 
       action="Create"
       wide
       done="Created the key"
-      disabledReason={keyRefusal(key, rights) || invalid}
+      disabledReason={keyRefusal(key, rights) || (!!unfinished && "Correct the value first.")}
+      hasInput={!!draft}
       run={run}
-      onClose={onClose}
+      onClose={discard}
     >
-      <KeyField label="Key" value={typed} onChange={setTyped} />
+      <KeyField label="Key" value={typed} onChange={(next) => setDraft({ typed: next, value, unfinished })} />
       <div className="new-value">
-        <ValueView keyBytes={NO_BYTES} value={value} onChange={change} actions={upload} />
+        <ValueView keyBytes={NO_BYTES} value={value} unfinished={unfinished} onChange={change} actions={upload} />
       </div>
       {unread && <Notice tone="danger">{unread}</Notice>}
     </ActionDialog>

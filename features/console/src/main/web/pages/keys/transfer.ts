@@ -1,6 +1,6 @@
 // The export and import of many keys.
-import { asApiError, call, type etcd } from "../../api";
-import { equalBytes, formatSize, type KeyRange, keyAfter, type Pair } from "../../formats";
+import { ApiError, asApiError, call, type etcd } from "../../api";
+import { equalBytes, formatCount, formatSize, type KeyRange, keyAfter, type Pair, plural } from "../../formats";
 import { putOver, unchanged } from "./changes";
 
 /** The browser holds a whole file in its memory. */
@@ -32,6 +32,7 @@ export async function readAll(
       try {
         page = await call("KV/Range", { key, range_end, revision, limit: BigInt(limit) }, { signal });
       } catch (error) {
+        if (signal.aborted) throw new ApiError("CANCELLED", "No file was saved.");
         // Large values may follow small ones.
         if (limit === 1 || asApiError(error).code !== "RESOURCE_EXHAUSTED") throw error;
         limit = Math.ceil(limit / 16);
@@ -108,16 +109,26 @@ export async function planImport(pairs: Pair[], sharded: boolean, progress: Prog
   return plan;
 }
 
-/** Writes the pairs. It stops at the first batch with a key that has changed since the plan. */
+/**
+ * Writes the pairs. It stops at the first batch with a key that has changed since the plan. The signal lets the running
+ * batch finish, so each error can say how many keys were written.
+ */
 export async function runImport(plan: PlannedPair[], sharded: boolean, progress: Progress): Promise<void> {
-  await inBatches(plan, sharded, progress, async (batch) => {
-    const { succeeded } = await call("KV/Txn", {
-      compare: batch.map((pair) => unchanged(pair.key, pair)),
-      success: batch.map(({ key, value, effect }) => putOver(key, value, effect !== "new")),
+  let written = 0;
+  try {
+    await inBatches(plan, sharded, progress, async (batch) => {
+      const { succeeded } = await call("KV/Txn", {
+        compare: batch.map((pair) => unchanged(pair.key, pair)),
+        success: batch.map(({ key, value, effect }) => putOver(key, value, effect !== "new")),
+      });
+      if (!succeeded) throw new Error("A key has changed since the preview, so the import has stopped");
+      written += batch.length;
     });
-    if (!succeeded)
-      throw new Error(
-        "A key has changed since the preview, so the import has stopped. The preview now shows the remaining changes.",
-      );
-  });
+  } catch (cause) {
+    const error = asApiError(cause);
+    const count = `${error.transient ? "At least " : ""}${formatCount(written)} of ${plural(plan.length, "key")}`;
+    const result = `${count} were written, and stay. The preview shows the remaining changes.`;
+    if (cause === progress.signal.reason) throw new ApiError("CANCELLED", result);
+    throw new ApiError(error.code, `${error.message.replace(/\.$/, "")}. ${result}`, error.keyspace);
+  }
 }

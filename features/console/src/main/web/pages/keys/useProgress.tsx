@@ -1,26 +1,27 @@
-import { type ReactNode, useEffect, useRef, useState } from "react";
+import { type ReactNode, useRef, useState } from "react";
 import { formatCount } from "../../formats";
 import { Meter } from "../../ui";
 import type { Progress } from "./transfer";
 
-/** Runs a long task of a dialog with a bar. The task stops when the dialog closes. */
-export function useProgress(): [
-  bar: ReactNode,
-  run: <T>(label: string, total: number, task: (progress: Progress) => Promise<T>) => Promise<T>,
-] {
+type Run = <T>(
+  label: string,
+  total: number,
+  signal: AbortSignal,
+  task: (progress: Progress) => Promise<T>,
+) => Promise<T>;
+
+/** Runs a long task of a dialog with a bar, which shows the task that was started last. */
+export function useProgress(): [bar: ReactNode, run: Run] {
   const [state, setState] = useState<{ label: string; done: number; total: number }>();
-  const running = useRef<AbortController>(undefined);
-  useEffect(() => () => running.current?.abort(), []);
-  const run = async <T,>(label: string, total: number, task: (progress: Progress) => Promise<T>) => {
-    running.current?.abort();
-    const controller = new AbortController();
-    running.current = controller;
-    const report = (done: number) => controller.signal.aborted || setState({ label, done, total });
+  const latest = useRef<AbortSignal>(undefined);
+  const run: Run = async (label, total, signal, task) => {
+    latest.current = signal;
+    const report = (done: number) => latest.current === signal && setState({ label, done, total });
     report(0);
     try {
-      return await task({ signal: controller.signal, report });
+      return await task({ signal, report });
     } finally {
-      if (running.current === controller) setState(undefined);
+      if (latest.current === signal) setState(undefined);
     }
   };
   const bar = state && (

@@ -1,25 +1,17 @@
-// Unsaved edits. They stay while the user looks at other keys and pages, and end with a logout.
-import { type etcd, Observable, selectedKeyspace, useObserved, userChanges } from "../../api";
+import { type etcd, useDraft } from "../../api";
 import { toHex } from "../../formats";
+import type { UnfinishedText } from "../../ui";
 
-export interface Draft {
+export interface ValueDraft {
   /** The version that the edit began with. */
   base: etcd.KeyValue;
+  /** The last valid value. */
   value: Uint8Array;
+  /** The typed text, while it is no valid value. */
+  unfinished?: UnfinishedText;
 }
 
-const drafts = new Observable(new Map<string, Draft>());
-
-userChanges.subscribe(() => drafts.set(new Map()));
-window.addEventListener("beforeunload", (event) => drafts.get().size > 0 && event.preventDefault());
-
-export function useDraft(key: Uint8Array): [Draft | undefined, (draft: Draft | undefined) => void] {
-  const id = `${toHex(key)} ${selectedKeyspace()}`;
-  const set = (draft: Draft | undefined) => {
-    const all = new Map(drafts.get());
-    if (draft) all.set(id, draft);
-    else all.delete(id);
-    drafts.set(all);
-  };
-  return [useObserved(drafts).get(id), set];
+/** The unsaved edit of a key. */
+export function useValueDraft(key: Uint8Array) {
+  return useDraft<ValueDraft>(`value ${toHex(key)}`);
 }

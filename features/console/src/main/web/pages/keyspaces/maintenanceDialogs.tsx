@@ -1,8 +1,8 @@
 // The dialogs that delete the history of a keyspace, its alarms, or all of it.
 import { useState } from "react";
-import { call, DEFAULT_KEYSPACE, useCall, type v1 } from "../../api";
+import { call, DEFAULT_KEYSPACE, selectedKeyspace, useCall, type v1 } from "../../api";
 import { formatCount, formatSize, plural } from "../../formats";
-import { ActionDialog, Checkbox, Field, Loaded, Notice, Skeleton, TextInput } from "../../ui";
+import { ActionDialog, Checkbox, Field, goTo, Loaded, Notice, Skeleton, TextInput } from "../../ui";
 
 interface Props {
   keyspace: v1.Keyspace;
@@ -102,6 +102,10 @@ export function DisarmDialog({ keyspace, onClose }: Props) {
 export function DropDialog({ keyspace, onClose }: Props) {
   const [force, setForce] = useState(false);
   const { name } = keyspace;
+  const drop = async () => {
+    await call("Keyspaces/Drop", { name, force });
+    if (name === selectedKeyspace()) goTo("keyspaces", { keyspace: DEFAULT_KEYSPACE });
+  };
   return (
     <ActionDialog
       title={`Drop ${name}`}
@@ -110,7 +114,7 @@ export function DropDialog({ keyspace, onClose }: Props) {
       confirmName={name}
       keyspace={DEFAULT_KEYSPACE}
       command={["keyspace", "drop", name, ...(force ? ["--force"] : [])]}
-      run={() => call("Keyspaces/Drop", { name, force })}
+      run={drop}
       done={`Dropped the keyspace ${name}.`}
       onClose={onClose}
     >

@@ -91,6 +91,7 @@ function FindingRow({ finding, first }: { finding: v1.Finding; first: boolean })
         <div className="overview-remedy wrap">
           <p className="muted">{escapeText(finding.cause)}</p>
           <p>{escapeText(finding.remedy)}</p>
+          {finding.kind === "member-down" && <strong>Only if its data is lost, replace it with this command:</strong>}
           <div className="row">
             {finding.command && <CommandLine text={finding.command} />}
             {finding.member !== 0n && (

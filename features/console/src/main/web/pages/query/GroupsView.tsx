@@ -1,20 +1,9 @@
 import { type Input, useCall, type v1 } from "../../api";
 import { escapeText, formatCount, plural } from "../../formats";
-import {
-  Command,
-  Empty,
-  Loaded,
-  Panel,
-  Segmented,
-  Select,
-  Table,
-  TextInput,
-  Toolbar,
-  useParam,
-  useSetParams,
-} from "../../ui";
+import { Command, Empty, Panel, Segmented, Select, Table, TextInput, Toolbar, useParam, useSetParams } from "../../ui";
 import { choices } from "./Conditions";
 import { CsvButton, numberCell } from "./CsvButton";
+import { IndexResult } from "./IndexResult";
 import { fieldsOf, type Selection, typeOf } from "./model";
 
 const MAX_ROWS = 1000;
@@ -177,7 +166,7 @@ export function GroupsView({ selection }: { selection: Selection }) {
             )}
           </Toolbar>
         )}
-        <Loaded query={result}>
+        <IndexResult query={result}>
           {() => (
             <>
               <Bars bars={rows.slice(0, MAX_BARS).map((row) => ({ name: nameOf(row), value: row.values[shown] }))} />
@@ -199,7 +188,7 @@ export function GroupsView({ selection }: { selection: Selection }) {
               />
             </>
           )}
-        </Loaded>
+        </IndexResult>
       </Panel>
       <Command words={selection.command("aggregate", options)} />
     </>

@@ -7,7 +7,6 @@ import {
   Empty,
   goTo,
   KeyText,
-  Loaded,
   Panel,
   Segmented,
   Select,
@@ -16,6 +15,7 @@ import {
   useParam,
 } from "../../ui";
 import { CsvButton, numberCell } from "./CsvButton";
+import { IndexResult } from "./IndexResult";
 import { fieldsOf, type Selection, typeOf } from "./model";
 import { type Place, PlacePlot } from "./PlacePlot";
 
@@ -159,7 +159,7 @@ export function HitsView({ selection }: { selection: Selection }) {
           <Select aria-label="Order" options={orders} value={order.value} onChange={setOrder} />
           <Select aria-label="Limit" options={LIMITS} value={limit} onChange={setLimit} />
         </Toolbar>
-        <Loaded query={search}>
+        <IndexResult query={search}>
           {() =>
             view === "plot" && places.length > 0 ? (
               <PlacePlot places={places} />
@@ -183,7 +183,7 @@ export function HitsView({ selection }: { selection: Selection }) {
               />
             )
           }
-        </Loaded>
+        </IndexResult>
       </Panel>
       <Command words={selection.command("search", [`--limit=${limit}`, ...(order.value ? [order.value] : [])])} />
     </>

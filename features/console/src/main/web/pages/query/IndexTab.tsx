@@ -1,7 +1,7 @@
-import { Plus, Search, Trash2 } from "lucide-static";
+import { Lock, Plus, Search, Trash2 } from "lucide-static";
 import { type ComponentType, useState } from "react";
-import { call, useCall, useSession, type v1 } from "../../api";
-import { escapeText, formatCount, formatSize, plural } from "../../formats";
+import { call, refreshAll, useCall, useKeyRights, useSession, type v1 } from "../../api";
+import { escapeText, formatCount, formatSize, NO_BYTES, plural, prefixRange, rangesCover } from "../../formats";
 import {
   ActionDialog,
   Badge,
@@ -11,8 +11,11 @@ import {
   goTo,
   Loaded,
   Panel,
+  PartialReadNote,
   Select,
+  Skeleton,
   Toolbar,
+  UserText,
   useParam,
 } from "../../ui";
 import { Conditions, choices } from "./Conditions";
@@ -76,7 +79,10 @@ export function IndexTab({ view }: { view: View }) {
   const [dialog, setDialog] = useState<"create" | "drop">();
   const session = useSession();
   const refusal = !!session?.user && !session.roles.includes("root") && "This needs the role root.";
-  const index = list.data?.indexes.find((each) => each.name === name) ?? list.data?.indexes[0];
+  const { data: rights, error: rightsError } = useKeyRights();
+  const index = list.data?.indexes.find((each) => !name || each.name === name);
+  // The list omits an index whose keys the user may not read. A call with its name tells the reason.
+  const unlisted = useCall("Indexes/List", { name }, { enabled: !!name && !!list.data && !index });
   const open = (next?: string) => goTo("query", { tab, index: next });
   const close = () => setDialog(undefined);
   const create = (
@@ -86,7 +92,7 @@ export function IndexTab({ view }: { view: View }) {
   );
   return (
     <>
-      <Loaded query={list}>
+      <Loaded query={rights ? list : { reload: refreshAll, error: rightsError }}>
         {({ indexes }) =>
           index ? (
             <div className="stack">
@@ -107,8 +113,26 @@ export function IndexTab({ view }: { view: View }) {
                   onClick={() => setDialog("drop")}
                 />
               </Toolbar>
+              <PartialReadNote rights={rights} prefix={index.prefix} />
               <Selected key={index.name} index={index} view={view} />
             </div>
+          ) : name ? (
+            <Panel
+              title={<UserText text={name} />}
+              actions={
+                <Button small onClick={() => open()}>
+                  Choose another index
+                </Button>
+              }
+            >
+              <Loaded query={unlisted}>{() => <Skeleton />}</Loaded>
+            </Panel>
+          ) : rights && !rangesCover(rights.readable, prefixRange(NO_BYTES)) ? (
+            <Panel>
+              <Empty icon={Lock} title="Your roles permit no index">
+                This page shows only the indexes of keys that you may read. The keyspace may have others.
+              </Empty>
+            </Panel>
           ) : (
             <Panel>
               <Empty icon={Search} title="This keyspace has no index" action={create}>

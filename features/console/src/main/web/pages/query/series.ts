@@ -1,4 +1,5 @@
 import { call, type v1 } from "../../api";
+import { valuesAt } from "./gaps";
 
 /** More lines make a chart unreadable. */
 export const MAX_LINES = 20;
@@ -72,6 +73,6 @@ export async function readLines(
   const shown = [...lines].slice(0, MAX_LINES).sort(([one], [other]) => one.localeCompare(other));
   const last = Math.max(from, ...shown.flatMap(([, points]) => [...points.keys()]));
   const times = Array.from({ length: (last - from) / span.step + 1 }, (_, row) => from + row * span.step);
-  const series = shown.map(([label, points]) => ({ label, values: times.map((time) => points.get(time) ?? null) }));
+  const series = shown.map(([label, points]) => ({ label, values: valuesAt(times, points) }));
   return { times, series, range: [from, to] as [number, number], more: lines.size > MAX_LINES };
 }

@@ -1,6 +1,6 @@
 import { Plus, X } from "lucide-static";
 import { type ReactNode, useState } from "react";
-import { useKeyspaces } from "../../api";
+import { useDraft, useKeyspaces } from "../../api";
 import { Button, type Choice, Notice, Panel, Select, TextArea, TextInput, useKeyspace } from "../../ui";
 import { CommitDialog, type Outcome } from "./CommitDialog";
 import { CHANGES, type Comparison, type Draft, keyspacesOf, OPERATORS, problemOf, TARGETS, type Write } from "./draft";
@@ -19,7 +19,9 @@ function choices<T extends string>(labels: Record<T, string>): Choice<T>[] {
 
 export function TransactionForm() {
   const keyspace = useKeyspace();
-  const [draft, setDraft] = useState<Draft>(() => ({ comparisons: [], writes: [newWrite(keyspace)] }));
+  // The form shows the last commit until it is edited.
+  const [committed, setCommitted] = useState<Draft>(() => ({ comparisons: [], writes: [newWrite(keyspace)] }));
+  const [draft = committed, setDraft] = useDraft<Draft>("transaction");
   const [reviewing, setReviewing] = useState(false);
   const [outcome, setOutcome] = useState<Outcome>();
   const names = keyspacesOf(draft);
@@ -33,6 +35,12 @@ export function TransactionForm() {
   const edit = (changes: Partial<Draft>) => {
     setDraft({ ...draft, ...changes });
     setOutcome(undefined);
+  };
+  const finish = (result: Outcome) => {
+    setOutcome(result);
+    if (!result.committed) return;
+    setCommitted(draft);
+    setDraft(undefined);
   };
   return (
     <Panel title="New transaction" detail="Keys may have escapes such as \xff. Values are plain text.">
@@ -132,7 +140,7 @@ export function TransactionForm() {
           Review and commit
         </Button>
       </div>
-      {reviewing && <CommitDialog draft={draft} onOutcome={setOutcome} onClose={() => setReviewing(false)} />}
+      {reviewing && <CommitDialog draft={draft} onOutcome={finish} onClose={() => setReviewing(false)} />}
     </Panel>
   );
 }

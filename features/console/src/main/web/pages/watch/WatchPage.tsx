@@ -1,13 +1,13 @@
-import { Lock } from "lucide-static";
 import { useState } from "react";
 import { type KeyRights, useKeyRights } from "../../api";
 import { commonPrefix, escapeBytes, NO_BYTES, parseEscaped, prefixRange, rangesWithin, toHex } from "../../formats";
 import {
   Button,
-  Empty,
   Loaded,
+  NoReadPermission,
   Page,
   Panel,
+  PartialReadNote,
   Segmented,
   Select,
   TextInput,
@@ -56,13 +56,12 @@ function Watch({ rights }: { rights: KeyRights }) {
           <Select aria-label="Range of your roles" options={options} value={part} onChange={setPart} />
         )}
       </div>
+      {range && !key && <PartialReadNote rights={rights} prefix={prefix} />}
       {range ? (
-        <EventPanel key={`${target} ${part}`} range={range} start={start} />
+        <EventPanel key={`${target} ${toHex(range.key)} ${toHex(range.range_end)}`} range={range} start={start} />
       ) : (
         <Panel fill>
-          <Empty icon={Lock} title="Your roles permit none of these keys">
-            Choose another prefix.
-          </Empty>
+          <NoReadPermission rights={rights} page="watch" />
         </Panel>
       )}
     </>
