@@ -63,7 +63,7 @@ final class BootFileRules {
   StandardConfigDataLocationResolver keyResolver(Function<String, KeyResource> keys) {
     var resources =
         new DefaultResourceLoader(files.getClassLoader()) {
-          /// Boot puts `file:` before a location whose scheme is no URL protocol.
+          // Boot puts `file:` before a location whose scheme is no URL protocol.
           @Override
           public Resource getResource(String location) {
             return keys.apply(location.split(KeyLocation.SCHEME, 2)[1]);

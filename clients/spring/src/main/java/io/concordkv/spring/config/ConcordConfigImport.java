@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -54,7 +55,7 @@ final class ConcordConfigImport implements ConfigDataLocationResolver<ConfigData
     rules = new BootFileRules(logs, binder, files);
     round =
         bootstrap.isRegistered(ImportRound.class)
-            ? bootstrap.get(ImportRound.class)
+            ? Objects.requireNonNull(bootstrap.get(ImportRound.class))
             : ImportRound.detached();
     connections = new ImportConnections(round, files);
     loadsLocalConfiguration = LocalConfiguration.isLoading(bootstrap);
@@ -86,7 +87,8 @@ final class ConcordConfigImport implements ConfigDataLocationResolver<ConfigData
   public List<ConfigDataResource> resolveProfileSpecific(
       ConfigDataLocationResolverContext context, ConfigDataLocation location, Profiles profiles) {
     var resources = resolveGroup(context, location, profiles);
-    resources.sort(Comparator.comparing(each -> profiles.getAccepted().indexOf(profileOf(each))));
+    resources.sort(
+        Comparator.comparingInt(each -> profiles.getAccepted().indexOf(profileOf(each))));
     return resources;
   }
 
@@ -165,7 +167,7 @@ final class ConcordConfigImport implements ConfigDataLocationResolver<ConfigData
         .filter(earlier ->
             earlier.prefix.equals(location.prefix())
                 || (earlier.connector == connector && location.prefix().startsWith(earlier.prefix)))
-        .min(Comparator.comparing(earlier -> -earlier.prefix.length()))
+        .max(Comparator.comparingInt(earlier -> earlier.prefix.length()))
         .orElseGet(
             () -> new ImportedPrefix(location.prefix(), context.getParent() != null, connector));
   }

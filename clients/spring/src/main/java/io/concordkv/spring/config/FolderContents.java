@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.StringUtils;
@@ -44,7 +45,8 @@ final class FolderContents {
     for (var name : names) {
       if (!isDocument(name)) {
         // Editors add a byte order mark, and `echo` a line end.
-        var text = KeyResource.withoutByteOrderMark(values.get(folder + name));
+        var text =
+            KeyResource.withoutByteOrderMark(Objects.requireNonNull(values.get(folder + name)));
         properties.put(name.replace('/', '.'), text.replaceFirst("\\r?\\n\\z", ""));
       }
     }
@@ -128,9 +130,9 @@ final class FolderContents {
     if (placeholder >= 0) {
       return key.startsWith(prefix.substring(0, placeholder));
     }
-    return location.isFolder() || location.hasWildcard()
+    return (location.isFolder() || location.hasWildcard())
         ? key.startsWith(prefix)
-        : key.equals(location.folder() + location.name()) || key.startsWith(prefix + "-");
+        : (key.equals(location.folder() + location.name()) || key.startsWith(prefix + "-"));
   }
 
   private List<KeyLocation> imports() {

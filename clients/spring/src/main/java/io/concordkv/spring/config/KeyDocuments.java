@@ -146,7 +146,7 @@ final class KeyDocuments {
           resolve(location, location.prefix(), profiles, any -> ByteString.EMPTY).stream()
               .map(each -> each.getResource().getFilename())
               .toList();
-      found.sort(Comparator.comparing(each -> order.indexOf(each.getResource().getFilename())));
+      found.sort(Comparator.comparingInt(each -> order.indexOf(each.getResource().getFilename())));
     }
     var loader = new StandardConfigDataLoader();
     return found.stream()

@@ -48,6 +48,7 @@ final class RefreshedSources implements ApplicationListener<EnvironmentChangeEve
   }
 
   /// Returns the names of the properties in the removed and moved sources.
+  @SuppressWarnings("ReferenceEquality") // The equals of a source compares only names.
   private synchronized Set<String> complete() {
     var round = ImportRound.of(context.getEnvironment());
     var changed = new HashSet<String>();

@@ -20,8 +20,12 @@ final class WrittenImports {
     var locations = new ArrayList<ConfigDataLocation>();
     for (var source : sources) {
       var properties = ConfigurationPropertySource.from(source);
-      for (var name : properties == null ? List.<String>of() : PROPERTIES) {
-        for (var group : new Binder(properties).bind(name, String[].class).orElse(new String[0])) {
+      if (properties == null) {
+        continue;
+      }
+      for (var name : PROPERTIES) {
+        for (var group :
+            new Binder(properties).bind(name, String[].class).orElseGet(() -> new String[0])) {
           if (!group.isBlank()) {
             locations.addAll(List.of(ConfigDataLocation.of(group).split()));
           }
