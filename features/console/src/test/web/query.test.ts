@@ -50,6 +50,12 @@ test("a new index is searched, plotted, grouped and saved, and text stays text",
   await page.getByRole("button", { name: "CSV" }).click();
   expect(await readFile(await (await saved).path(), "utf8")).toContain("\n'=1+1,1,-4,");
 
+  await node.put("query/invalid", JSON.stringify({ about: "Cakes", kind: "stall", profit: "7", place: [2.35, 48.85] }));
+  await page.reload();
+  await expect(page.getByText("has values that could not be indexed")).toBeVisible();
+  await page.getByLabel("Treat invalid values as absent").check();
+  await expect(page.getByRole("list", { name: "Chart" })).toContainText("stall");
+
   await page.getByRole("button", { name: "Drop the index" }).click();
   await page.getByLabel("Type shops").fill("shops");
   await page.getByRole("button", { name: "Drop index" }).click();

@@ -102,7 +102,8 @@ test("an export gives the same pairs again, and a wrong file names its fault", (
   expect(() => formats.readPairs("null")).toThrow("no JSON list");
   expect(() => formats.readPairs('{"kvs":[{"key":"YQ==","value":"?"}]}')).toThrow("Entry 1: “value” is not in Base64");
   expect(() => formats.readPairs('{"kvs":[{"key":"YQ=="},{"key":"YQ=="}]}')).toThrow("the key a twice");
-  expect(() => formats.readPairs('{"kvs":[{"key":"YQ==","lease":7587}]}')).toThrow("a had a lease");
+  const leased = formats.writePairs([{ key: parseEscaped("a"), value: parseEscaped(""), lease: 7587n }]).join("");
+  expect(() => formats.readPairs(leased)).toThrow("a had a lease");
 });
 
 test("the ranges of roles merge, and cover only their keys", () => {

@@ -7,9 +7,10 @@ export interface Pair {
 }
 
 /** The parts of the file, with one pair in each line. */
-export function writePairs(pairs: Pair[]): string[] {
+export function writePairs(pairs: (Pair & { lease?: bigint })[]): string[] {
   const lines = pairs.map(
-    ({ key, value }, at) => `${at > 0 ? "," : ""}\n{"key":"${toBase64(key)}","value":"${toBase64(value)}"}`,
+    ({ key, value, lease }, at) =>
+      `${at > 0 ? "," : ""}\n{"key":"${toBase64(key)}","value":"${toBase64(value)}"${lease ? `,"lease":${lease}` : ""}}`,
   );
   return ['{"kvs":[', ...lines, "\n]}\n"];
 }

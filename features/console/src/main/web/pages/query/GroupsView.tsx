@@ -1,6 +1,7 @@
 import { type Input, useCall, type v1 } from "../../api";
 import { escapeText, formatCount, plural } from "../../formats";
-import { Command, Empty, Panel, Segmented, Select, Table, TextInput, Toolbar, useParam, useSetParams } from "../../ui";
+import { Checkbox,
+  Command, Empty, Panel, Segmented, Select, Table, TextInput, Toolbar, useParam, useSetParams } from "../../ui";
 import { choices } from "./Conditions";
 import { CsvButton, numberCell } from "./CsvButton";
 import { IndexResult } from "./IndexResult";
@@ -85,6 +86,7 @@ export function GroupsView({ selection }: { selection: Selection }) {
   const [step, setStep] = useParam("step", type === "TIME" ? "month" : "", { replace: true });
   const [measured, setMeasured] = useParam("of", numbers[0]);
   const [charted, setCharted] = useParam("chart", "count");
+  const [invalid, setInvalid] = useParam("invalid", "");
   const measures = measuresOf(measured);
   const shown = Math.max(
     0,
@@ -101,6 +103,7 @@ export function GroupsView({ selection }: { selection: Selection }) {
     measures: measures.map((each) => each.request),
     order_by: largestFirst ? -1 - shown : 0,
     limit: MAX_ROWS,
+    skip_invalid: invalid === "skip",
   });
   const { rows = [], groups = 0n } = result.data ?? {};
   const nameOf = ({ group: [value] }: v1.AggregateRow) =>
@@ -116,6 +119,7 @@ export function GroupsView({ selection }: { selection: Selection }) {
     ...(field ? [`--group-by=${field}${step && `:${by.interval ?? step}`}`] : []),
     ...measures.map((each) => each.option),
     ...(largestFirst ? [`--order=${measures[shown].label}:desc`] : []),
+    ...(invalid === "skip" ? ["--skip-invalid"] : []),
   ];
   return (
     <>
@@ -164,6 +168,15 @@ export function GroupsView({ selection }: { selection: Selection }) {
             {measured && (
               <Select aria-label="Measured field" options={choices(numbers)} value={measured} onChange={setMeasured} />
             )}
+          </Toolbar>
+        )}
+        {(invalid === "skip" || result.error?.message.includes("skip_invalid")) && (
+          <Toolbar>
+            <Checkbox
+              label="Treat invalid values as absent"
+              checked={invalid === "skip"}
+              onChange={(skips) => setInvalid(skips ? "skip" : "")}
+            />
           </Toolbar>
         )}
         <IndexResult query={result}>
