@@ -72,8 +72,13 @@ Result<TlsFiles> read_tls_files(const Tls& tls) {
 }
 
 /// Frees an object of OpenSSL.
+template <auto Free>
+struct Freeing {
+  void operator()(auto* object) const { Free(object); }
+};
+
 template <class T, auto Free>
-using Owned = std::unique_ptr<T, decltype([](T* object) { Free(object); })>;
+using Owned = std::unique_ptr<T, Freeing<Free>>;
 
 Owned<BIO, BIO_free> reading(const std::string& text) {
   return Owned<BIO, BIO_free>(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
