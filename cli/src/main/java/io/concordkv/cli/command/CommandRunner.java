@@ -131,6 +131,8 @@ public final class CommandRunner {
     var message = failure.getMessage() == null ? failure.toString() : failure.getMessage();
     boolean mayHaveOwnUsers = !keyspace.isEmpty() && !keyspace.equals("default");
     return switch (failure) {
+      case ClientException.Unreachable _ when message.contains("has no keyspaces") ->
+          message + ". Check --endpoints, and --keyspace or CONCORD_KEYSPACE";
       case ClientException.Unreachable _ ->
           message + ". Is the server running? try: concord status --endpoints=...";
       case ClientException.OutcomeUnknown _ -> message + ": " + checkOf(message);

@@ -129,7 +129,7 @@ final class PatientClient implements AutoCloseable {
       case ClientException.Overdue _ -> true;
       case ClientException.Rejected rejected -> rejected.isTemporary();
       case ClientException.OutcomeUnknown _ -> false;
-      case ClientException.Compacted _ -> false;
+      case ClientException.Compacted _, ClientException.PutsFailed _ -> false;
     };
   }
 
