@@ -100,7 +100,8 @@
     <assertj.version>3.27.7</assertj.version>
     <guava-testlib.version>33.8.0-jre</guava-testlib.version>
     <archunit.version>1.5.1</archunit.version>
-    <jetcd.version>0.8.8</jetcd.version>
+    <!-- 0.8.8 needs vertx-grpc 4.5.32, whose jar could not be downloaded. -->
+    <jetcd.version>0.8.7</jetcd.version>
     <!-- The BOM of Spring Boot would be loaded by each build of any module. `make test-spring` runs with its versions. -->
     <boot.version>4.2.1</boot.version>
     <spring.version>7.1.1</spring.version>
