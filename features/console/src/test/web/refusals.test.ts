@@ -85,10 +85,9 @@ test("no page shows a refusal as missing data", async ({ page, startNode }) => {
   };
   for (const [view, refusal] of Object.entries(views)) {
     await page.goto(node.page(view));
-    await expect(main, view).toContainText(refusal);
-    await expect(main.getByRole("status", { name: "Loading" }), view).toHaveCount(0);
-    const titles = await main.locator(".state > strong").allTextContents();
-    expect(new Set(titles), view).toEqual(new Set([refusal]));
+    // One reading, because a page that is still loading has no states yet.
+    const states = async () => new Set(await main.locator(".state > strong, .skeleton").allTextContents());
+    await expect.poll(states, { message: view }).toEqual(new Set([refusal]));
   }
 
   await page.goto(node.page("query"));
