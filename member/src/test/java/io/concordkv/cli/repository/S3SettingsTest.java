@@ -68,6 +68,6 @@ final class S3SettingsTest {
             directory,
             "[default]\nendpoint_url=http://localhost:1\nlogin_session=arn:aws:iam::1:user/absent\n",
             Map.of());
-    assertThatThrownBy(() -> read(settings)).hasMessageContaining("reauthenticate");
+    assertThatThrownBy(() -> read(settings)).hasMessageContaining("You must re-authenticate");
   }
 }

@@ -15,6 +15,8 @@ import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.ProtoUtils;
 import io.opentelemetry.sdk.trace.ReadableSpan;
 import io.opentelemetry.sdk.trace.SdkTracerProvider;
+import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
+import io.opentelemetry.sdk.trace.export.SpanExporter;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -57,7 +59,10 @@ final class CollectorExporterIT {
         NettyServerBuilder.forAddress(address).addService(service.build()).build().start();
     var variables =
         new OtelVariables(Map.of("OTEL_EXPORTER_OTLP_HEADERS", "Authorization = Bearer%20a+b=,"));
-    try (var spans = SdkTracerProvider.builder().build();
+    try (var spans =
+            SdkTracerProvider.builder()
+                .addSpanProcessor(SimpleSpanProcessor.create(SpanExporter.composite()))
+                .build();
         var exporter =
             new CollectorExporter(
                 "127.0.0.1", collector.getPort(), HttpRoutes.of(Map.of()), variables.headers())) {
