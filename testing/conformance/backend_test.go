@@ -78,12 +78,14 @@ func openBackend(t *testing.T, endpoint, prefix string) *backend {
 	versioner := storage.APIObjectVersioner{}
 	store, err := etcd3.New(client, compactor, b.codec,
 		func() runtime.Object { return &example.Pod{} }, func() runtime.Object { return &example.PodList{} },
-		prefix, podPrefix, pods, b.transformer, leases, etcd3.NewDefaultDecoder(b.codec, versioner), versioner)
+		nil, prefix, podPrefix, pods, b.transformer, leases, etcd3.NewDefaultDecoder(b.codec, versioner), versioner)
 	must(t, err)
 	t.Cleanup(store.Close)
 	b.Interface = store
 	return b
 }
+
+func (b *backend) UnderlyingStorage() storage.Interface { return b.Interface }
 
 func (b *backend) UpdateTransformer(modify storagetesting.TransformerModifier) func() {
 	previous := b.transformer.current()

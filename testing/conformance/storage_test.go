@@ -16,6 +16,7 @@ import (
 	"strings"
 	"testing"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apiserver/pkg/features"
 	"k8s.io/apiserver/pkg/storage"
@@ -64,6 +65,9 @@ var storageTests = []any{
 	st.RunTestGuaranteedUpdateWithConflict,
 	st.RunTestGuaranteedUpdateWithSuggestionAndConflict,
 	st.RunTestTransformationFailure,
+	st.RunTestOptimisticConcurrency,
+	st.RunTestDeleteOnce,
+	st.RunTestUpdateOnce,
 	st.RunTestStats,
 	st.RunTestListPaging,
 	st.RunTestNamespaceScopedList,
@@ -72,6 +76,8 @@ var storageTests = []any{
 	st.RunTestWatch,
 	st.RunTestWatchFromZero,
 	st.RunTestDeleteTriggerWatch,
+	st.RunTestWatchMultiKeyTransaction,
+	st.RunTestWatchResync,
 	st.RunTestWatchFromNonZero,
 	st.RunTestDelayedWatchDelivery,
 	st.RunTestWatchError,
@@ -250,6 +256,14 @@ func runStorageTest(t *testing.T, endpoint string, test any) {
 	case func(C, T, S, runtime.Codec, value.Transformer, bool):
 		must(t, b.EnableResourceSizeEstimation(b.keys))
 		run(ctx, t, b, b.codec, b.prefixer, true)
+	case func(C, T, S, string, runtime.Codec):
+		run(ctx, t, b, prefix, b.codec)
+	case func(C, T, S, *clientv3.Client):
+		run(ctx, t, b, b.client.Client)
+	case func(C, T, S, bool, bool, st.Compaction, func(), func()):
+		run(ctx, t, b, watchCache, false, b.compact, nil, nil)
+	case func(C, T, st.InterfaceWithPrefixTransformer, bool, *st.KubernetesRecorder):
+		run(ctx, t, b, watchCache, b.lists)
 	case func(C, T, st.InterfaceWithPrefixTransformer):
 		run(ctx, t, b)
 	case func(C, T, st.InterfaceWithPrefixTransformer, st.KeyValidation):
