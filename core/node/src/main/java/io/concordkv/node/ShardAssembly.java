@@ -155,7 +155,8 @@ final class ShardAssembly {
             keyspaceReads,
             retention,
             () -> node.defaultShard().get().parts.keyed,
-            sharded);
+            sharded,
+            repair::stateDamaged);
     keyspace =
         new KeyspaceRequests(
             dispatcher,

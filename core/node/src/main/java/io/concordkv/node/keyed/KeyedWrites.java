@@ -30,6 +30,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -72,6 +73,7 @@ public final class KeyedWrites implements KeyedSubmission {
   private final ResultRetention retention;
   private final Supplier<KeyedWrites> cluster;
   private final boolean sharded;
+  private final Consumer<CorruptionError> damaged;
 
   /// @param cluster returns the instance of shard 1
   /// @param sharded whether chosen keys are bound in their home shard before they get here
@@ -83,7 +85,9 @@ public final class KeyedWrites implements KeyedSubmission {
       KeyspaceReads reads,
       ResultRetention retention,
       Supplier<KeyedWrites> cluster,
-      boolean sharded) {
+      boolean sharded,
+      Consumer<CorruptionError> damaged) {
+    this.damaged = damaged;
     this.shard = shard;
     this.levels = levels;
     this.guard = guard;
@@ -226,7 +230,11 @@ public final class KeyedWrites implements KeyedSubmission {
             reply.failed(error);
           }
         },
-        _ -> reply.failed(forgotten("its stored result is damaged")));
+        damage -> {
+          // The client asks again: another member, or this one after its repair.
+          reply.failed(new ConcordException(ErrorCode.TIMEOUT));
+          damaged.accept(damage);
+        });
   }
 
   /// A slot is a random secret, so only its fingerprint names the user. A write then keeps its id

@@ -14,6 +14,7 @@ import io.concordkv.mvcc.Span;
 import io.concordkv.node.HostedShard;
 import io.concordkv.node.Node;
 import io.concordkv.node.TestNodes;
+import io.concordkv.node.api.BackgroundLimits;
 import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
@@ -32,10 +33,12 @@ import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.node.transaction.CommitOutcome;
 import io.concordkv.node.transaction.CommitRequest;
 import io.concordkv.storage.engine.WriteBatch;
+import io.concordkv.storage.engine.lsm.options.LsmOptions;
 import io.concordkv.txn.Priority;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
@@ -171,6 +174,34 @@ final class ArchivedResultsTest {
     assertThat(send("b", put("k", "2"))).isEqualTo(ErrorCode.NO_SPACE);
     assertThat(shard().storedBytes()).as("the size in reports").isGreaterThan(20_000);
     assertThat(send("a", put("k", "1"))).isEqualTo(response);
+  }
+
+  @Test
+  void a_damaged_archive_is_reported_and_leaves_the_outcome_to_a_later_request() {
+    var uncached = LsmOptions.of(Map.of("memtable-bytes", "4KiB", "block-cache-bytes", "0"));
+    var background = BackgroundLimits.builder().scrubBytesPerSecond(0).build();
+    nodes =
+        TestNodes.found(
+            3, NodeConfig.builder().lsm(uncached).background(background).build(), HEAP_BYTES);
+    IntStream.range(0, 1000).forEach(i -> send("w" + i, put("k", "")));
+    archive(shard());
+    node()
+        .keyspaces()
+        .alter("default", each -> each.withQuotaBytes(1000), Reply.ofCluster(_ -> {}, _ -> {}));
+    pass(Duration.ofSeconds(1));
+    assertThat(send("b", put("k", "2"))).isEqualTo(ErrorCode.NO_SPACE);
+    var reports = new ArrayList<String>();
+    node().observeDamage(reports::add);
+    var disk = nodes.simulation.disk("n0");
+    disk.paths().stream()
+        .filter(path -> path.endsWith(".sst"))
+        .forEach(path -> disk.corrupt(path, 20, 0x55));
+
+    var responses = IntStream.range(0, 1000).mapToObj(i -> send("w" + i, put("k", "")));
+
+    assertThat(responses.filter(ErrorCode.class::isInstance).findFirst())
+        .contains(ErrorCode.TIMEOUT);
+    assertThat(reports).isNotEmpty();
   }
 
   @Test
