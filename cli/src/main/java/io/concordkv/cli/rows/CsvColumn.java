@@ -190,6 +190,11 @@ final class CsvColumn {
     return example == null ? null : "Changed in the column " + name + ": " + example;
   }
 
+  /// Whether the column has numbers only because most of its cells are.
+  boolean isPresumedNumeric() {
+    return type == Type.NUMBER && !declaredNumber && !measurement;
+  }
+
   private <T> T require(@Nullable T value, String cell) {
     if (value == null) {
       throw new RefusedRow(

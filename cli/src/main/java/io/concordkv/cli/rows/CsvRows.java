@@ -195,6 +195,12 @@ final class CsvRows {
       return column.value(cell);
     } catch (RefusedRow e) {
       file.markUntyped(row);
+      if (column.isPresumedNumeric()) {
+        file.markDoubt(
+            row.number(),
+            "%s. With --number=%s, only such rows are rejected"
+                .formatted(e.getMessage(), column.name()));
+      }
       throw e;
     }
   }

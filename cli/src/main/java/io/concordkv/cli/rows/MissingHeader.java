@@ -1,5 +1,6 @@
 package io.concordkv.cli.rows;
 
+import java.util.BitSet;
 import java.util.List;
 import java.util.regex.Pattern;
 
@@ -20,6 +21,9 @@ final class MissingHeader {
   /// The number of rows in which each year of the header stands above a year.
   private long rowsWithYears;
 
+  /// The columns in which a cell has the letter case of the header's cell.
+  private final BitSet similar = new BitSet();
+
   MissingHeader(CsvHeader header) {
     this.header = header;
   }
@@ -32,6 +36,9 @@ final class MissingHeader {
       var name = names.get(i);
       var cell = RowFields.trimmed(row.cells().get(i));
       repeatsName |= names.size() > 1 && cell.equals(name) && isPlainWord(name);
+      if (letterCase(cell) == letterCase(name) && !CsvLine.isValue(cell)) {
+        similar.set(i);
+      }
       years &= !isYear(name) || isYear(cell);
     }
     rows++;
@@ -42,6 +49,11 @@ final class MissingHeader {
     return !name.isEmpty()
         && !CsvLine.isValue(name)
         && !CsvHeader.USUAL_NAME.matcher(name).matches();
+  }
+
+  /// The Unicode category of the first character, or -1 without one.
+  private static int letterCase(String cell) {
+    return cell.isEmpty() ? -1 : Character.getType(cell.codePointAt(0));
   }
 
   private static boolean isYear(String cell) {
@@ -55,7 +67,12 @@ final class MissingHeader {
         2 * rowsWithYears < rows
             && (names.stream().filter(MissingHeader::isYear).count() > 1
                 || names.stream().anyMatch(CsvHeader.USUAL_NAME.asMatchPredicate()));
-    boolean data = repeatsName;
+    boolean likeRows =
+        names.size() > 1
+            && !names.stream().allMatch(name -> letterCase(name) == Character.LOWERCASE_LETTER)
+            && similar.cardinality() == names.size()
+            && names.stream().allMatch(MissingHeader::isPlainWord);
+    boolean data = repeatsName || likeRows;
     for (int i = 0; i < names.size(); i++) {
       var name = names.get(i);
       // Tables often have a column of numbers for each year or day.

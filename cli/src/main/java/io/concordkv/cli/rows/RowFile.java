@@ -74,6 +74,9 @@ public final class RowFile implements AutoCloseable {
   /// The latest row whose cells lack the types of their columns.
   private @Nullable UntypedRow untyped;
 
+  /// The first doubt of a pass about the type of a column. A totals row may explain it.
+  private @Nullable CommandFailure firstDoubt;
+
   /// A row of a CSV file that is refused because of the type of a cell.
   public record UntypedRow(long line, long number, List<String> cells) {}
 
@@ -130,8 +133,9 @@ public final class RowFile implements AutoCloseable {
     if (options.format == RowOptions.Format.CSV || (detectsFormat() && other)) {
       table = new CsvRows(this, options, needed, exact, measurements);
       err.println("Columns: " + ShownText.of(table.describe()));
-    } else if (!options.missing.isEmpty() && !start.isEmpty()) {
-      throw invalid("--missing applies only to CSV, but the file is JSON");
+    } else if (!(options.missing.isEmpty() && options.numbers.isEmpty()) && !start.isEmpty()) {
+      var option = options.missing.isEmpty() ? "--number" : "--missing";
+      throw invalid(option + " applies only to CSV, but the file is JSON");
     }
   }
 
@@ -178,6 +182,7 @@ public final class RowFile implements AutoCloseable {
 
   private void scan(BiConsumer<Long, FileRow> receiver) throws IOException {
     rows = 0;
+    firstDoubt = null;
     inDump = false;
     var progress = new ProgressBar(err, checking ? "lines checked" : "lines");
     BiConsumer<Long, Supplier<FileRow>> reporting =
@@ -255,6 +260,17 @@ public final class RowFile implements AutoCloseable {
   /// The last such row of a [#check], or null.
   public @Nullable UntypedRow lastUntypedRow() {
     return untyped;
+  }
+
+  void markDoubt(long line, String text) {
+    firstDoubt = firstDoubt == null ? doubt(line, text) : firstDoubt;
+  }
+
+  /// Stops the import if the last [#check] has met a cell that contradicts its column's type.
+  public void requireClearTypes() {
+    if (firstDoubt != null) {
+      throw firstDoubt;
+    }
   }
 
   void markUntyped(CsvLine row) {

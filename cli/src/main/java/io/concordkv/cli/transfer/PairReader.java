@@ -102,6 +102,7 @@ final class PairReader {
         totals.stopIfFound(file.lastUntypedRow());
       }
     });
+    file.requireClearTypes();
     if (file.isPartial() && !choices.partial) {
       throw RowFile.invalid(
           "the export is incomplete, since it has \"more\":true. Repeat it without --limit, or add --partial to import this part");

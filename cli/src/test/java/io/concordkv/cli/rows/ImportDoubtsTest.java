@@ -66,6 +66,7 @@ final class ImportDoubtsTest {
           id,day&1,2/3/2026 => {id} => --date-order=mdy => '2026-02-03'}}
           id,day&1,2/3/2026 => {id} => --text=day => '2/3/2026'}}
           id;tags&1;5&2;3,7 => {id} => --text=tags => '3,7'}}
+          id,zip&1,10115&2,75001&3,SW1A => {id} => --text=zip => 'zip':'SW1A'}}
           id;n&1;3,7 => {id} => --decimal=comma => 'n':3.7}}
           id;n&1;1.234 => {id} => --decimal=point => 'n':1.234}}
           name,n&a,1&b,2&Total,3 => {name} => --totals=skip => {'name':'b','n':2}}
@@ -84,6 +85,9 @@ final class ImportDoubtsTest {
       strings = {
         "1,Heat&2,Up",
         "1,Heat",
+        "ann,Paris&bob,Rome&cid,Oslo",
+        "Ann,Paris&Bob,Rome",
+        "Report,Staff&name,city&Ann,Rome&Bob,Oslo",
         "Heat,1995&Up,2009",
         "Ann,2000&Bob,1500",
         "Ann,2026-01-31&Bob,2026-02-01",

@@ -306,7 +306,8 @@ final class ImportedPairsTest {
 
   @Test
   void all_content_that_is_not_stored_is_named() {
-    var ran = run("Sales,\n\nid,n\n1,5\nid,n\n2,NA\n2,6\nOther,11", "{id}", "--last-wins");
+    var ran =
+        run("Sales,\n\nid,n\n1,5\nid,n\n2,NA\n2,6\nOther,11", "{id}", "--last-wins", "--number=id");
     assertThat(ran.exit()).isEqualTo(3);
     assertThat(ran.err())
         .contains(
