@@ -73,6 +73,9 @@ final class QuerySyntax {
     var field = parts.group(1).strip();
     var values = list(parts.group(3));
     var single = values.size() == 1 ? values.getFirst() : parts.group(3).strip();
+    if (single.isEmpty() && List.of("^=", ">=", "<=", ">", "<").contains(parts.group(2))) {
+      throw bad(text, "a condition with a value. For all keys with the field, use --has");
+    }
     return switch (parts.group(2)) {
       case "!=", "<>" -> FieldConditions.not(FieldConditions.isAnyOf(field, values));
       case "^=" -> FieldConditions.startsWith(field, single);

@@ -83,7 +83,7 @@ public final class ValidatorCommand {
               .setPrefix(ByteText.encode(prefix));
       for (var setting : settings) {
         var parts = setting.split("=", 2);
-        if (parts.length < 2) {
+        if (parts.length < 2 || parts[1].isEmpty()) {
           throw badArguments("--set needs NAME=VALUE, as in --set=schema=@shop.json");
         }
         definition

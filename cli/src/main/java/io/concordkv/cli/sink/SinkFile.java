@@ -88,7 +88,10 @@ record SinkFile(
   /// An absent prefix or keyspace selects more data or other data, so a mistake must not pass as
   /// one.
   private static void requireValue(String key, Node node) {
-    if (YamlFile.isNull(node)) {
+    if (YamlFile.isNull(node)
+        || (key.equals("keyspace")
+            && node instanceof ScalarNode name
+            && name.getValue().isEmpty())) {
       throw new ConfigException(key + " has no value. Give it one, or remove its line");
     } else if (key.equals("prefix")
         && node instanceof ScalarNode scalar

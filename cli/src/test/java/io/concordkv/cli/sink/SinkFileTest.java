@@ -33,6 +33,9 @@ final class SinkFileTest {
           keyspace: ~                  | keyspace has no value
           prefix: ${ORDERS:-order/}    | of the form
           prefix: $ORDERS              | needs braces
+          keyspace: ""                 | keyspace has no value
+          prefix: a;prefix: ""         | prefix twice
+          settings:;  url: a;  url: b  | url twice
           prefix: order/*              | no wildcards
           prefix: a;---;name: second   | second document
           """)

@@ -301,6 +301,12 @@ public final class Node {
     return 2 * heard > voters.size() || host.hears(hosted.replica().status().leader());
   }
 
+  /// Whether this member has applied all entries of `default` that it knows to be committed. On the
+  /// loop.
+  public boolean hasAppliedCommits() {
+    return hosted.replica().applyLag() == 0;
+  }
+
   /// The members that have connected to this node, but cannot be dialed. On the loop.
   public List<UndialedMember> undialedMembers() {
     var found = new ArrayList<UndialedMember>();

@@ -50,10 +50,12 @@ record ConfigFile(Map<String, String> values, List<String> unknown) {
           "allowed-hostname", "cert-allowed-hostname",
           "skip-client-san-verification", "skip-client-san-verification");
 
+  /// @param likeEtcd whether repeated keys and further documents are ignored, instead of refused
   /// @throws ConfigException if the file is missing or a known key has an unusable value
-  static ConfigFile read(String path) {
+  static ConfigFile read(String path, boolean likeEtcd) {
     var file = new ConfigFile(new LinkedHashMap<>(), new ArrayList<>());
-    YamlFile.read(path).forEach((key, node) -> file.add(path, plain(key), key, node));
+    var entries = likeEtcd ? YamlFile.read(path) : YamlFile.readWhole(path);
+    entries.forEach((key, node) -> file.add(path, plain(key), key, node));
     return file;
   }
 

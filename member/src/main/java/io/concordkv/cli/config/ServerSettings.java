@@ -84,7 +84,7 @@ public final class ServerSettings {
     }
     var file = path.text();
     var all = new LinkedHashMap<String, Value>();
-    var read = ConfigFile.read(file);
+    var read = ConfigFile.read(file, fileAlone);
     read.values().forEach((key, text) -> all.put(key, new Value(text, key + " in " + file)));
     for (var key : read.unknown()) {
       if (!fileAlone) {

@@ -1,8 +1,10 @@
 package io.concordkv.cli.config;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import org.snakeyaml.engine.v2.api.DumpSettings;
 import org.snakeyaml.engine.v2.api.LoadSettings;
@@ -26,6 +28,9 @@ public final class YamlFile {
   private static final int MAX_TABS = 1000;
 
   private static final int MAX_MERGES = 10;
+
+  /// No setting is nested more deeply. An alias can make a map contain itself.
+  private static final int MAX_CHECKED_DEPTH = 3;
 
   private final String path;
 
@@ -56,14 +61,31 @@ public final class YamlFile {
     return values;
   }
 
-  /// As [#read], but refuses a file in which a further document has content.
+  /// As [#read], but refuses content that would have no effect: a further document, and a repeated
+  /// key in any map.
   public static Map<String, Node> readWhole(String path) {
     var file = new YamlFile(path);
     var documents = file.compose(ConfigText.read(path), Integer.MAX_VALUE);
     if (documents.stream().skip(1).anyMatch(each -> !isNull(each))) {
       throw file.refused(path + " has a second document after ---. Move it to a file of its own");
     }
+    documents.forEach(each -> file.refuseRepeatedKeys(each, MAX_CHECKED_DEPTH));
     return file.topLevel(documents);
+  }
+
+  private void refuseRepeatedKeys(Node node, int depth) {
+    if (depth == 0 || !(node instanceof MappingNode map)) {
+      return;
+    }
+    var seen = new HashSet<String>();
+    for (var entry : map.getValue()) {
+      if (entry.getKeyNode() instanceof ScalarNode key
+          && !key.getValue().equals("<<")
+          && !seen.add(key.getValue().toLowerCase(Locale.ROOT))) {
+        throw refused(path + " has the key " + key.getValue() + " twice. Remove one of them");
+      }
+      refuseRepeatedKeys(entry.getValueNode(), depth - 1);
+    }
   }
 
   /// Returns the entries of an inner map.

@@ -94,9 +94,9 @@ final class ConfigFileTest {
   @Test
   void windows_text_is_read_by_its_byte_order_mark() {
     var path = file("\uFEFFname: n1\r\n", StandardCharsets.UTF_16LE).toString();
-    assertThat(ConfigFile.read(path).values()).isEqualTo(Map.of("name", "n1"));
-    assertThatThrownBy(
-            () -> ConfigFile.read(file("name: \u00fc", StandardCharsets.ISO_8859_1).toString()))
+    assertThat(ConfigFile.read(path, true).values()).isEqualTo(Map.of("name", "n1"));
+    assertThatThrownBy(() ->
+            ConfigFile.read(file("name: \u00fc", StandardCharsets.ISO_8859_1).toString(), true))
         .hasMessageEndingWith("config.yaml: it is not UTF-8 text: save it as UTF-8");
   }
 
@@ -242,13 +242,14 @@ final class ConfigFileTest {
 
   @Test
   void a_file_that_cannot_be_read_is_named_with_the_cause() {
-    assertThatThrownBy(() -> ConfigFile.read("none.yaml"))
+    assertThatThrownBy(() -> ConfigFile.read("none.yaml", true))
         .hasMessage(
             "cannot read the configuration file none.yaml: there is no such file in "
                 + Path.of("").toAbsolutePath());
-    assertThatThrownBy(() -> ConfigFile.read(directory.toString()))
+    assertThatThrownBy(() -> ConfigFile.read(directory.toString(), true))
         .hasMessageEndingWith("it is a directory");
-    assertThatThrownBy(() -> ConfigFile.read(file("#".repeat(ConfigText.MAX_BYTES + 1)).toString()))
+    assertThatThrownBy(
+            () -> ConfigFile.read(file("#".repeat(ConfigText.MAX_BYTES + 1)).toString(), true))
         .hasMessageContaining("it is larger than");
   }
 

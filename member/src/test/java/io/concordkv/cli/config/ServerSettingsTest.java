@@ -101,11 +101,16 @@ final class ServerSettingsTest {
     assertThat(likeEtcd.given(ServerSetting.of(key).orElseThrow())).isFalse();
   }
 
-  @Test
-  void an_empty_data_directory_in_a_file_is_refused(@TempDir Path directory) throws IOException {
-    var file = Files.writeString(directory.resolve("config.yaml"), "data-dir:\n");
-    assertThatThrownBy(() -> options(Map.of(), "--config=" + file))
-        .hasMessageContaining("is empty");
+  @ParameterizedTest
+  @CsvSource({
+    "data-dir:, is empty",
+    "data-dir: a;Data-Dir: b, twice",
+    "name: a;---;data-dir: b, second document"
+  })
+  void a_file_that_could_select_other_data_is_refused(
+      String lines, String cause, @TempDir Path directory) throws IOException {
+    var file = Files.writeString(directory.resolve("config.yaml"), lines.replace(';', '\n'));
+    assertThatThrownBy(() -> options(Map.of(), "--config=" + file)).hasMessageContaining(cause);
   }
 
   @Test

@@ -36,6 +36,7 @@ import io.concordkv.server.spec.ServingMembers;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.ServerServiceDefinition;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.IntConsumer;
@@ -137,6 +138,12 @@ public record ValidatorService(
       CreateValidatorRequest request,
       UnaryCall<ChangeValidatorResponse> call) {
     var definition = request.getValidator();
+    var names = new HashSet<String>();
+    for (var setting : definition.getSettingsList()) {
+      if (!names.add(setting.getSetting())) {
+        throw refusal("the setting " + setting.getSetting() + " is given twice: remove one");
+      }
+    }
     var declaration =
         new Declaration(
             id,

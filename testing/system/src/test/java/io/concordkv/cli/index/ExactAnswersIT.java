@@ -94,6 +94,10 @@ final class ExactAnswersIT {
           .as(use)
           .contains("\"n\" has values that could not be indexed", "--skip-invalid");
     }
+    for (var open : List.of("k^=", "n>=")) {
+      assertThat(server.concord("--keyspace=parts index search bad --where=" + open).err())
+          .contains("with a value");
+    }
     assertThat(run("aggregate bad --count --sum=n --skip-invalid -w csv")).endsWith(" 3,40");
     assertThat(run("aggregate bad --where=k=a --sum=n -w csv")).endsWith(" 40");
     assertThat(run("aggregate bad --group-by=k -w csv")).endsWith(" a,2 b,1");

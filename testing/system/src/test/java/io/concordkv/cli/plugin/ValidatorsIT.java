@@ -333,6 +333,13 @@ class ValidatorsIT {
     }
   }
 
+  @Test
+  void a_setting_without_effect_is_refused() {
+    var create = "validator create unused --prefix=unused/" + NUMBERS;
+    assertThat(members.run(create + NUMBERS).err()).contains("schema is given twice");
+    assertThat(members.run(create + " --set=check-formats=").err()).contains("needs NAME=VALUE");
+  }
+
   /// The write waits at the member while it has no leader, and so cannot know the validator.
   @Test
   @Tag("long")
