@@ -422,6 +422,8 @@ public enum ErrorCode {
       Kind.FAILED_PRECONDITION, "concordkv: a key of a time series was not written by an append"),
   /// The message names the shard that prevented the snapshot. The member has already retried.
   SNAPSHOT_UNAVAILABLE(Kind.ABORTED, "concordkv: cannot take a snapshot of all shards"),
+  /// The cursor is from another range or keyspace, or from before the keyspace was restored or
+  /// created again. Scan a new snapshot, and watch after its cursor.
   FOREIGN_SNAPSHOT(
       Kind.OUT_OF_RANGE,
       "concordkv: the cursor does not belong to the shards of this range: take a new snapshot"),
@@ -460,7 +462,8 @@ public enum ErrorCode {
       "concordkv: cannot add to a value that is not a decimal 64-bit integer"),
   /// The message names the key. Nothing was written. Add a smaller number, or reset the key.
   INTEGER_OVERFLOW(Kind.FAILED_PRECONDITION, "concordkv: the sum does not fit into 64 bits"),
-  /// The message names the key and the bounds of the add. Nothing was written.
+  /// The message names the key and the bounds of the add. The trailers `concord-key-bin` and
+  /// `concord-ttl` have the key and its remaining TTL. Nothing was written.
   OUT_OF_BOUNDS(Kind.FAILED_PRECONDITION, "concordkv: the sum would be out of bounds"),
   BAD_EXPIRY(
       Kind.INVALID_ARGUMENT, "concordkv: an add takes a positive TTL or a lease, but not both"),
@@ -469,6 +472,8 @@ public enum ErrorCode {
       "concordkv: a validator cannot check the sum of an add: read and put the key in a transaction"),
   /// The message includes the reason. Nothing was written.
   INVALID_IDEMPOTENCY_KEY(Kind.INVALID_ARGUMENT, "concordkv: the idempotency key is invalid"),
+  /// A concurrent write can hold the key until it is rejected. You can then repeat this write with
+  /// the same key.
   IDEMPOTENCY_KEY_REUSED(
       Kind.FAILED_PRECONDITION,
       "concordkv: another request has used this idempotency key, so nothing was written: use a new"

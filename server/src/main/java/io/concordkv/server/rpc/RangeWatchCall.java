@@ -7,6 +7,7 @@ import io.concordkv.base.budget.MemoryReservation;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.etcdserverpb.WatchResponse;
+import io.concordkv.proto.v1.KeyRange;
 import io.concordkv.proto.v1.WatchPosition;
 import io.concordkv.proto.v1.WatchRangeRequest;
 import io.concordkv.proto.v1.WatchRangeResponse;
@@ -19,6 +20,7 @@ import io.concordkv.server.sharded.ShardOutages;
 import io.concordkv.server.sharded.ShardRequests;
 import io.concordkv.server.sharded.ShardWatches;
 import io.concordkv.server.store.KeyspaceCalls;
+import io.concordkv.server.store.NeededPermission;
 import io.concordkv.server.store.StoreGateway;
 import io.concordkv.server.wire.ByteStrings;
 import io.concordkv.server.wire.ErrorStatuses;
@@ -148,7 +150,7 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
       parts.add(one);
       silent.add(shard.id());
       works.add(one::run);
-      one.add(1, watch.setStartRevision(start).build(), new Part(shard.cursorId(), shard));
+      one.add(1, watch.setStartRevision(start).build(), new Part(shard.cursorId(), shard, range));
     }
     if (works.isEmpty()) {
       end(EMPTY_RANGE);
@@ -174,8 +176,10 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
   private final class Part implements ShardWatches.Sink {
     private final int keyspace;
     private final ShardDescriptor shard;
+    private final KeyRange range;
 
-    Part(int keyspace, ShardDescriptor shard) {
+    Part(int keyspace, ShardDescriptor shard, KeyRange range) {
+      this.range = range;
       this.keyspace = keyspace;
       this.shard = shard;
     }
@@ -184,7 +188,10 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
     public void accept(WatchResponse response, long revision) throws StatusException {
       var position = position(keyspace, shard, revision);
       if (response.getCanceled()) {
-        throw canceled(response).asException();
+        throw gateway
+            .explain(canceled(response), () -> List.of(NeededPermission.read(range)), calls)
+            .join()
+            .asException();
       } else if (response.getCreated()) {
         silent.remove(shard.id());
         begun(position);
@@ -214,7 +221,9 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
         var cursor = halves.stream().map(half -> position(keyspace, half, revision)).toList();
         sendPaced(WatchRangeResponse.newBuilder().addAllCursor(cursor).build());
       }
-      return halves.stream().<ShardWatches.Sink>map(half -> new Part(keyspace, half)).toList();
+      return halves.stream()
+          .<ShardWatches.Sink>map(half -> new Part(keyspace, half, range))
+          .toList();
     }
   }
 

@@ -48,6 +48,7 @@ import io.concordkv.server.sharded.SplitRetries;
 import io.concordkv.server.spec.MethodSpec;
 import io.concordkv.server.store.KeyspaceCalls;
 import io.concordkv.server.store.LockedRead;
+import io.concordkv.server.store.NeededPermission;
 import io.concordkv.server.store.PointRead;
 import io.concordkv.server.store.StoreGateway;
 import io.concordkv.server.wire.IdempotencyHeaders;
@@ -57,8 +58,10 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /// Reads and commits over several keyspaces.
 final class StoreService {
@@ -160,7 +163,20 @@ final class StoreService {
         gateway.methods(), keyspace, call.headers(), call.attributes(), call::fail);
   }
 
+  private void explainDenial(UnaryCall<?> call, Supplier<List<NeededPermission>> needed) {
+    var context = Context.current();
+    call.explainDenial(denial -> {
+      var previous = context.attach();
+      try {
+        return gateway.explain(denial, needed, calls(call));
+      } finally {
+        context.detach(previous);
+      }
+    });
+  }
+
   private void read(ReadRequest request, UnaryCall<ReadResponse> call) {
+    explainDenial(call, () -> NeededPermission.of(request));
     read(request, call, call.assemble(), new SplitRetries(call));
   }
 
@@ -223,6 +239,9 @@ final class StoreService {
       // The reads pass the same check again, in which a certificate may prove the cluster's root.
       CallCredentials.undoWithoutCertificates(call.headers());
     }
+    var range = request.getRange();
+    explainDenial(
+        call, () -> List.of(NeededPermission.read("", range.getKey(), range.getRangeEnd())));
     var requests = new ShardedCalls(gateway.methods(), keyspace).of(call);
     var read =
         new SnapshotRead(
@@ -246,6 +265,7 @@ final class StoreService {
 
   private void commit(CommitRequest request, UnaryCall<CommitResponse> call) {
     var key = IdempotencyHeaders.of(call.serverCall().getMethodDescriptor(), call.headers());
+    explainDenial(call, () -> NeededPermission.of(request));
     validation.admit(
         request,
         failed ->
@@ -264,6 +284,7 @@ final class StoreService {
   }
 
   private void lock(LockRequest request, UnaryCall<LockResponse> call) {
+    explainDenial(call, () -> NeededPermission.of(request));
     // The locks remain if the read fails, so this must not fail the call.
     var reading =
         new LockedRead(

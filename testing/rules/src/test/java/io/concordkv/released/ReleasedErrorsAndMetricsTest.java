@@ -6,6 +6,7 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.server.memory.LimitTrailer;
 import io.concordkv.server.wire.ErrorStatuses;
+import io.concordkv.server.wire.RejectedCounter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,6 +42,8 @@ final class ReleasedErrorsAndMetricsTest {
     }
     lines.add("trailer " + LimitTrailer.ERROR_NAME);
     lines.add("trailer " + LimitTrailer.NAME);
+    lines.add("trailer " + RejectedCounter.KEY_NAME);
+    lines.add("trailer " + RejectedCounter.TTL_NAME);
     compare("errors.txt", lines);
   }
 

@@ -26,6 +26,7 @@ import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +55,9 @@ public final class UnaryCall<A> extends Caller {
 
   /// Null unless [RateRule] has counted the call.
   private volatile @Nullable Consumer<Status> chargedEnd;
+
+  /// Null unless the handler has called [#explainDenial].
+  private volatile @Nullable Function<Status, CompletionStage<Status>> explainer;
 
   UnaryCall(
       ServerCall<?, A> call,
@@ -270,7 +274,21 @@ public final class UnaryCall<A> extends Caller {
     fail(ErrorStatuses.of(code));
   }
 
+  /// Lets `explainer` add details to a status with the code `PERMISSION_DENIED` before it is sent.
+  public void explainDenial(Function<Status, CompletionStage<Status>> explainer) {
+    this.explainer = explainer;
+  }
+
   public void fail(Status status) {
+    var explain = explainer;
+    if (explain != null && status.getCode() == Status.Code.PERMISSION_DENIED) {
+      var _ = explain.apply(status).thenAccept(this::close);
+    } else {
+      close(status);
+    }
+  }
+
+  private void close(Status status) {
     if (faulted) {
       return;
     }

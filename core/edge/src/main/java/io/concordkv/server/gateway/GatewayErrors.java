@@ -3,6 +3,7 @@ package io.concordkv.server.gateway;
 import io.concordkv.base.json.JsonQuoting;
 import io.concordkv.server.memory.LimitTrailer;
 import io.concordkv.server.wire.ErrorStatuses;
+import io.concordkv.server.wire.RejectedCounter;
 import io.grpc.Status;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -38,6 +39,9 @@ final class GatewayErrors {
     var code = ErrorStatuses.codeOf(status);
     if (code != null) {
       headers.put("Grpc-Trailer-" + LimitTrailer.ERROR_NAME, code.name());
+    }
+    if (status.getCause() instanceof RejectedCounter counter) {
+      counter.forEachHeader((name, value) -> headers.put("Grpc-Trailer-" + name, value));
     }
     return headers;
   }

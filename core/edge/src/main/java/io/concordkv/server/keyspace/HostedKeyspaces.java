@@ -7,6 +7,8 @@ import io.concordkv.node.EtcdStore;
 import io.concordkv.node.HostedShard;
 import io.concordkv.node.Node;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.auth.AuthRole;
+import io.concordkv.node.auth.KeyspaceRights;
 import io.concordkv.node.cluster.ClusterSites;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.ShardDescriptor;
@@ -34,6 +36,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The keyspaces in the shard map of a node, and the shards of the sharded ones by their
@@ -425,6 +428,25 @@ public final class HostedKeyspaces implements MetricSource {
   public @Nullable LongSupplier localLeader(String name) {
     var replica = replicas.get(name);
     return replica == null ? null : replica.leader::get;
+  }
+
+  /// Returns the permissions in a keyspace, or null if this member has no copy of its roles. On the
+  /// loop.
+  public @Nullable KeyspaceRights rights(String name) {
+    var keyspace = map.keyspace(name);
+    if (keyspace == null) {
+      return null;
+    } else if (keyspace.isSharded()) {
+      return node.defaultShard().access().rightsIn(name);
+    }
+    var shard =
+        map.shardsOf(keyspace.id()).stream().findFirst().map(only -> node.hosted(only.id()));
+    return shard.map(hosted -> hosted.access().rightsIn(AuthRole.OWN_KEYSPACE)).orElse(null);
+  }
+
+  /// As [Node#inspect].
+  public <T> void inspect(Supplier<T> read, Reply<T> reply) {
+    node.inspect(read, reply);
   }
 
   /// Returns null if this node knows no keyspace of this name, or if it is being dropped.

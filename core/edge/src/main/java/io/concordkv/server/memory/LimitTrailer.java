@@ -3,6 +3,7 @@ package io.concordkv.server.memory;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.server.wire.ErrorStatuses;
+import io.concordkv.server.wire.RejectedCounter;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -20,7 +21,7 @@ import org.slf4j.LoggerFactory;
 /// `etcdserver: too many requests` in the trailer `concord-limit` and in the log. The text of the
 /// status has to stay, since the clients of etcd compare it.
 ///
-/// Inside the process, the cause of the status has the explanation.
+/// Inside the process, the cause of the status has the explanation, or a [RejectedCounter].
 public final class LimitTrailer implements ServerInterceptor {
   public static final String NAME = "concord-limit";
   public static final String ERROR_NAME = "concord-error";
@@ -48,6 +49,10 @@ public final class LimitTrailer implements ServerInterceptor {
 
   /// The status of another member, with the explanation in its trailers.
   public static Status received(Status status, Metadata trailers) {
+    var counter = RejectedCounter.in(trailers);
+    if (counter != null) {
+      return status.withCause(counter);
+    }
     var limit = trailers.get(KEY);
     return limit == null
         ? status
@@ -59,6 +64,9 @@ public final class LimitTrailer implements ServerInterceptor {
     var limit = of(status);
     if (limit != null && !trailers.containsKey(KEY)) {
       trailers.put(KEY, limit);
+    }
+    if (status.getCause() instanceof RejectedCounter counter) {
+      counter.addTo(trailers);
     }
     var code = ErrorStatuses.codeOf(status);
     if (code != null) {

@@ -1,8 +1,10 @@
 package io.concordkv.server.store;
 
+import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Addition;
+import io.concordkv.server.wire.RejectedCounter;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -13,11 +15,16 @@ final class AddErrors {
 
   private AddErrors() {}
 
-  static ConcordException outOfBounds(Addition add) {
+  /// @param ttlSeconds the counter's remaining TTL, or 0 if it has none or it is unknown
+  static ConcordException outOfBounds(Addition add, long ttlSeconds) {
     var min = add.min() == Long.MIN_VALUE ? "" : ", min " + add.min();
     var max = add.max() == Long.MAX_VALUE ? "" : ", max " + add.max();
     var bounds = min + max + (add.min() > add.max() ? ", and min is greater than max" : "");
-    return error(ErrorCode.OUT_OF_BOUNDS, "key " + key(add) + ", delta " + add.delta() + bounds);
+    var error =
+        error(
+            ErrorCode.OUT_OF_BOUNDS, "key " + shown(add.key()) + ", delta " + add.delta() + bounds);
+    error.initCause(new RejectedCounter(add.key(), ttlSeconds));
+    return error;
   }
 
   /// Names the keys in the error of a bad value. A shard does not tell which one it is.
@@ -26,7 +33,10 @@ final class AddErrors {
       return error;
     }
     var keys =
-        adds.stream().limit(NAMED_KEYS).map(AddErrors::key).collect(Collectors.joining(", "));
+        adds.stream()
+            .limit(NAMED_KEYS)
+            .map(add -> shown(add.key()))
+            .collect(Collectors.joining(", "));
     return error(
         error.code(),
         (adds.size() == 1 ? "key " : "one of the keys ")
@@ -38,8 +48,8 @@ final class AddErrors {
     return new ConcordException(code, code.message() + ": " + details + ". Nothing was written");
   }
 
-  private static String key(Addition add) {
-    var key = add.key();
+  /// Returns a key as text for a message.
+  static String shown(Bytes key) {
     return key.length() <= NAMED_KEY_BYTES ? key.toString() : key.slice(0, NAMED_KEY_BYTES) + "...";
   }
 }

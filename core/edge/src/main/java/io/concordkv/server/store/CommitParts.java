@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -37,6 +38,8 @@ final class CommitParts {
 
   private final Map<String, Part> parts = new LinkedHashMap<>();
   private final int requestBytes;
+  private final CommitRequest request;
+  private final UnaryOperator<String> names;
 
   private static final class Part {
     final List<ReadVersion> reads = new ArrayList<>();
@@ -76,6 +79,8 @@ final class CommitParts {
   /// @param limits those of the part of one keyspace
   /// @throws ConcordException if the request is invalid or exceeds a limit
   CommitParts(CommitRequest request, UnaryOperator<String> names, RequestLimits limits) {
+    this.request = request;
+    this.names = names;
     requestBytes = limits.requestBytes();
     int place = 0;
     for (var read : request.getValidateList()) {
@@ -155,12 +160,34 @@ final class CommitParts {
       throw limit("at most " + Transactions.MAX_PARTS + " keyspaces");
     }
     if (part.size() >= MAX_OPERATIONS) {
-      throw limit("at most " + MAX_OPERATIONS + " reads, conditions and writes in a keyspace");
+      throw limit(
+          "at most "
+              + MAX_OPERATIONS
+              + " reads, conditions and writes in a keyspace, where an add counts twice. "
+              + contents(keyspace));
     }
     if (part.bytes > requestBytes) {
-      throw limit("at most " + requestBytes + " bytes in a keyspace (--max-request-bytes)");
+      throw limit(
+          "at most "
+              + requestBytes
+              + " bytes in a keyspace (--max-request-bytes), for all keys and written values. "
+              + contents(keyspace));
     }
     return part;
+  }
+
+  private String contents(String keyspace) {
+    Predicate<String> here = name -> names.apply(name).equals(keyspace);
+    return "It has %d reads, %d conditions and %d writes in keyspace %s"
+        .formatted(
+            request.getValidateList().stream()
+                .filter(each -> here.test(each.getRange().getKeyspace()))
+                .count(),
+            request.getConditionsList().stream()
+                .filter(each -> here.test(each.getKeyspace()))
+                .count(),
+            request.getWritesList().stream().filter(each -> here.test(each.getKeyspace())).count(),
+            keyspace);
   }
 
   private static ConcordException limit(String text) {

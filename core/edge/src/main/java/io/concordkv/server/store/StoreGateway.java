@@ -26,18 +26,23 @@ import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.keyspace.KeyspaceShards;
 import io.concordkv.server.wire.ByteStrings;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.concordkv.server.wire.RequestLimits;
 import io.concordkv.txn.CommitAttempt;
 import io.concordkv.txn.TransactionRank;
+import io.grpc.Status;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -53,6 +58,9 @@ public final class StoreGateway {
 
   /// Time limit for the locks of a read.
   private static final long LOCK_MILLIS = 5000;
+
+  /// Time limit for the details of `permission denied`.
+  private static final long EXPLAIN_MILLIS = 1000;
 
   private static final SecureRandom RANDOM = new SecureRandom();
 
@@ -158,7 +166,7 @@ public final class StoreGateway {
       Reply<CommitOutcome> reply) {
     var host = new CommitHost(keyspaces, calls);
     var ttls = parts.ttls(keyspaces::id);
-    new ExpiringCommit(transactions, host, commit, ttls, withAddErrors(commit, parts, reply))
+    new ExpiringCommit(transactions, host, commit, ttls, withAddErrors(commit, parts, calls, reply))
         .start();
   }
 
@@ -166,18 +174,49 @@ public final class StoreGateway {
   private Reply<CommitOutcome> withAddErrors(
       io.concordkv.node.transaction.CommitRequest commit,
       CommitParts parts,
+      KeyspaceCalls calls,
       Reply<CommitOutcome> reply) {
     return new RequestStep<>(
         reply,
         outcome -> {
           var add = commit.outOfBounds(outcome);
-          if (add == null) {
-            reply.done(outcome);
+          if (add != null && outcome instanceof CommitOutcome.Failed failed) {
+            // The client's deadline leaves a quarter of the commit's time limit.
+            CounterTtl.read(
+                calls,
+                keyspaces.name(failed.keyspace()),
+                add.key(),
+                commit.timeoutMillis() / 8,
+                seconds -> reply.failed(AddErrors.outOfBounds(add, seconds)));
           } else {
-            reply.failed(AddErrors.outOfBounds(add));
+            reply.done(outcome);
           }
         },
         error -> reply.failed(AddErrors.withKeys(error, parts.adds())));
+  }
+
+  /// Returns `failure`, with [DenialDetails] if it is `permission denied`. The result never fails,
+  /// and lacks the details if they take longer than [#EXPLAIN_MILLIS].
+  public CompletableFuture<Status> explain(
+      Status failure, Supplier<List<NeededPermission>> permissions, KeyspaceCalls request) {
+    if (ErrorStatuses.codeOf(failure) != ErrorCode.PERMISSION_DENIED) {
+      return CompletableFuture.completedFuture(failure);
+    }
+    var explained = new CompletableFuture<Status>();
+    var needed =
+        permissions.get().stream()
+            .map(each ->
+                new NeededPermission(
+                    request.keyspace(each.keyspace()), each.span(), each.write(), each.lease()))
+            .toList();
+    identify(
+        needed.stream().map(NeededPermission::keyspace).distinct().toList(),
+        request.separate(_ -> explained.complete(failure)),
+        users ->
+            keyspaces.inspect(
+                () -> new DenialDetails(keyspaces, users).addTo(failure, needed),
+                Reply.from(explained::complete, _ -> explained.complete(failure))));
+    return explained.completeOnTimeout(failure, EXPLAIN_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   /// Locks keys for a transaction. `calls` ends with the user's call.

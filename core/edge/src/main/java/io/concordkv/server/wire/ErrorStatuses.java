@@ -22,7 +22,7 @@ public final class ErrorStatuses {
 
   static {
     for (var code : ErrorCode.values()) {
-      BY_CODE.put(code, family(code.kind()).withDescription(code.message()));
+      BY_CODE.put(code, family(code.kind()).withDescription(code.message() + advice(code)));
     }
   }
 
@@ -41,6 +41,9 @@ public final class ErrorStatuses {
         && error.code() == ErrorCode.TOO_MANY_REQUESTS
         && message.startsWith("concordkv: ")) {
       return status.withCause(error);
+    }
+    if (error.getCause() instanceof RejectedCounter counter) {
+      status = status.withCause(counter);
     }
     return message != null && message.startsWith(error.code().message() + ": ")
         ? status.withDescription(message)
@@ -104,6 +107,21 @@ public final class ErrorStatuses {
   /// Whether `status` is one of ConcordKV's errors that etcd does not have.
   public static boolean isOwn(Status status) {
     return String.valueOf(status.getDescription()).startsWith("concordkv: ");
+  }
+
+  /// Returns a sentence that follows the code's message. The message itself has to stay, because
+  /// members of different releases recognize each other's errors by it.
+  private static String advice(ErrorCode code) {
+    return switch (code) {
+      case FOREIGN_SNAPSHOT ->
+          ". The cursor is from another range or keyspace, or from before the keyspace was restored or created again. Scan the new snapshot, and watch after its cursor";
+      case IDEMPOTENCY_KEY_REUSED ->
+          ". If the other request was concurrent and is rejected, the key is free again, and you can repeat this write with it";
+      case TRANSACTION_TOO_LARGE -> ". The read of a key counts once, and a scan or an add twice";
+      case TRANSACTION_RANGE_TOO_LARGE ->
+          ". The keys of scanned and deleted ranges count. The stored values that it compares or keeps may have 64 MiB";
+      default -> "";
+    };
   }
 
   private static Status family(ErrorCode.Kind kind) {
