@@ -174,6 +174,27 @@ def add_two(client, form):
     }[form]
 
 
+@only_concordkv
+def test_a_sum_out_of_bounds_has_its_key_and_ttl(do, client, keyspace, keys, name):
+    rate, quota = keys
+    do("add", client, rate, 1, "-", "-", "ttl/600")
+    keyspace.put(quota, 1)
+
+    def counter(*words):
+        assert do.failure(*words).code == "OUT_OF_BOUNDS"
+        return do("last_counter")
+
+    for words in (("add", client, rate, 1, "-", 1), ("transact", client, f"sum:{quota}=1", f"sum:{rate}=1,-,1")):
+        key, ttl = counter(*words)
+        assert key == rate
+        assert 0 < int(ttl) <= 600
+    assert counter("transact", client, f"sum:{rate}=1", f"sum:{quota}=1,-,1") == [quota, "-"]
+    assert counter("transact", client, f"get:{quota}", f"sum:{quota}=1,-,1") == [quota, "-"]
+    keyspace.put(f"{name}/text", "five")
+    assert do.failure("add", client, f"{name}/text", 1).code == "NOT_AN_INTEGER"
+    assert do("last_counter") == ["-", "-"]
+
+
 def test_the_ttl_of_an_add_applies_only_to_a_key_that_it_creates(do, keyspace, keys, name, add_two):
     new, old = keys
     do(*add_two(new, "ttl/600"))

@@ -45,6 +45,8 @@ def test_a_transaction_reads_and_writes_more_keys_than_a_txn(do, transact, serve
 def test_a_transaction_above_the_limit_names_it(do, transact, server, name):
     error = do.failure(*transact(*puts(name, 1025)))
     assert (error.kind, error.code, server.pairs(f"{name}/")) == ("refused", "TRANSACTION_LIMIT", []), error
+    assert "at most 1024" in error.message
+    assert "0 reads, 0 conditions and 1025 writes" in error.message
 
 
 @pytest.mark.parametrize("change", ["put", "create", "delete"])
@@ -113,3 +115,16 @@ def test_a_raised_limit_of_txn_holds_for_transactions(do, tmp_path, name):
         do("transact", do.open(node.endpoint), *puts(name, 1500))
         assert len(node.pairs(f"{name}/")) == 1500
         do.close_handles()
+
+
+def test_too_many_operations_of_a_txn_names_what_counts(do, member, server, name):
+    def as_etcd(method, context):
+        if method.endswith("Commit"):
+            context.abort(grpc.StatusCode.UNIMPLEMENTED, "unknown service concordkv.v1.Store")
+
+    member.on_request = as_etcd
+    server.put_all({f"{name}/{number}": 1 for number in range(100)})
+    server.put_all({f"{name}/{number}": 1 for number in range(100, 200)})
+    error = do.failure("transact", do.open(member.endpoint), f"scan:{name}/", f"put:{name}=1")
+    assert error.code == "TOO_MANY_OPERATIONS", error
+    assert "reads or scans is a condition, and --max-txn-ops allows 128" in error.message

@@ -70,7 +70,8 @@ Result<std::int64_t> Addition::sum(std::string_view value) const {
               .call = "add",
               .cause = "concordkv: " + text + ": key " + printable_key(key) + details + ". Nothing was written",
               .code = Code::failed_precondition,
-              .name = name});
+              .name = name,
+              .key = std::string_view(name) == "OUT_OF_BOUNDS" ? key : std::string()});
   };
   const std::size_t max_length = value.starts_with('-') ? 20 : 19;
   std::int64_t old = 0;

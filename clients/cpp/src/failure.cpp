@@ -83,7 +83,9 @@ Error describe(ErrorKind kind, const std::string& call, const Member& member, co
               .cause = status.text,
               .code = status.code,
               .name = status.name,
-              .limit = status.limit};
+              .limit = status.limit,
+              .key = status.key,
+              .ttl = status.ttl};
   if (status.answered) {
     const auto* remedy = std::ranges::find_if(remedies, [&](const Remedy& each) { return each.name == status.name; });
     error.next_step = remedy == remedies.end() ? "correct the call, or see the log of the server" : remedy->next_step;

@@ -648,6 +648,11 @@ Result<bool> TransactLoop::send() {
       is_one_of(result.error().name, {"TOO_MANY_OPERATIONS", "REQUEST_TOO_LARGE"})) {
     return unexpected(*store_refusal_);
   }
+  if (!result && result.error().name == "TOO_MANY_OPERATIONS") {
+    result.error().next_step =
+        "each key that the transaction reads or scans is a condition, "
+        "and --max-txn-ops allows 128 conditions and 128 writes by default";
+  }
   if (!result && (result.error().name != "KEYSPACE_IS_SHARDED" ||
                   result.error().may_be_applied())) {  // else the next run spans shards
     return unexpected(std::move(result).error());

@@ -115,13 +115,16 @@ Status convert(const grpc::Status& status, const grpc::ClientContext& context) {
   if (trailer.empty() && is_made_up_refusal(status)) {
     return {.code = Code::unavailable, .text = text};
   }
-  return {.code = status.error_code(),
-          .text = text,
-          .name = error_name(trailer, text),
-          .limit = value_in(context.GetServerTrailingMetadata(), "concord-limit"),
-          .named = !trailer.empty(),
-          .answered = !trailer.empty() || sent_by_server(status),
-          .unsent = trailer.empty() && status.error_code() == grpc::UNAVAILABLE && is_unprocessed(text)};
+  return {
+      .code = status.error_code(),
+      .text = text,
+      .name = error_name(trailer, text),
+      .limit = value_in(context.GetServerTrailingMetadata(), "concord-limit"),
+      .key = value_in(context.GetServerTrailingMetadata(), "concord-key-bin"),
+      .ttl = std::chrono::seconds(parse_id(value_in(context.GetServerTrailingMetadata(), "concord-ttl")).value_or(0)),
+      .named = !trailer.empty(),
+      .answered = !trailer.empty() || sent_by_server(status),
+      .unsent = trailer.empty() && status.error_code() == grpc::UNAVAILABLE && is_unprocessed(text)};
 }
 
 /// What happens when an operation of gRPC ends. Its address is the tag of the operation.

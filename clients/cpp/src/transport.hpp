@@ -47,6 +47,9 @@ struct Status {
   std::string name = {};
   /// The trailer `concord-limit`.
   std::string limit = {};
+  /// The trailers `concord-key-bin` and `concord-ttl`.
+  std::string key = {};
+  std::chrono::seconds ttl = {};
   /// Whether the server sent the name.
   bool named = false;
   /// Whether the server sent this status. Otherwise, the connection failed.

@@ -305,6 +305,9 @@ class Driver {
     if (command == "last_key") {
       return {last_key_.empty() ? "-" : last_key_};
     }
+    if (command == "last_counter") {
+      return {last_counter_};
+    }
     if (command == "last_result") {
       return {last_result_};
     }
@@ -356,6 +359,8 @@ class Driver {
   void note(const Error& error) {
     last_key_ = error.may_be_applied() ? error.idempotency_key : last_key_;
     last_result_ = error.earlier_result;
+    last_counter_ = (error.key.empty() ? "-" : error.key) + " " +
+                    (error.ttl.count() == 0 ? "-" : std::to_string(error.ttl.count()));
   }
 
  private:
@@ -612,6 +617,7 @@ class Driver {
 
   std::string last_key_;
   std::string last_result_;
+  std::string last_counter_;
   std::map<std::string, Client> clients_;
   std::map<std::string, concordkv::Watch> watches_;
   std::map<std::string, CountedCopy> copies_;

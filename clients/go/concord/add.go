@@ -137,7 +137,11 @@ func (a addition) refusal(name, text, details string) error {
 		key += "..."
 	}
 	cause := status.Errorf(codes.FailedPrecondition, "concordkv: %s: key %s%s. Nothing was written", text, key, details)
-	return &Error{Op: a.op(), Name: name, Err: cause}
+	e := &Error{Op: a.op(), Name: name, Err: cause}
+	if name == "OUT_OF_BOUNDS" {
+		e.Key = a.key
+	}
+	return e
 }
 
 // Add atomically adds delta to the value of a key, and returns the sum. The value is a signed 64-bit integer as decimal

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -112,6 +113,9 @@ type trace struct {
 	// name and limit are the trailers concord-error and concord-limit.
 	name, limit atomic.Pointer[string]
 
+	// counter has the trailers concord-key-bin and concord-ttl.
+	counter atomic.Pointer[rejectedCounter]
+
 	// leader is the header concord-leader.
 	leader atomic.Pointer[uint64]
 
@@ -124,15 +128,32 @@ func (t *trace) reset() {
 	t.sent.Store(false)
 	t.answered.Store(false)
 	t.name.Store(nil)
+	t.counter.Store(nil)
 }
 
-// idIn returns the member ID in a header, or 0.
+// idIn returns the number in a header, such as a member ID, or 0.
 func idIn(headers metadata.MD, name string) (id uint64, found bool) {
 	for _, value := range headers[name] {
 		id, err := strconv.ParseUint(value, 10, 64)
 		return id, err == nil
 	}
 	return 0, false
+}
+
+// rejectedCounter holds [Error.Key] and [Error.TTL].
+type rejectedCounter struct {
+	key string
+	ttl time.Duration
+}
+
+// counterIn returns nil if the trailers describe no counter.
+func counterIn(trailers metadata.MD) *rejectedCounter {
+	key := strings.Join(trailers["concord-key-bin"], "")
+	seconds, found := idIn(trailers, "concord-ttl")
+	if key == "" && !found {
+		return nil
+	}
+	return &rejectedCounter{key, time.Duration(seconds) * time.Second}
 }
 
 type traceKey struct{}
@@ -179,6 +200,7 @@ func (h traceHandler) HandleRPC(ctx context.Context, event stats.RPCStats) {
 		if limits := event.Trailer["concord-limit"]; len(limits) > 0 {
 			t.limit.Store(&limits[0])
 		}
+		t.counter.Store(counterIn(event.Trailer))
 		h.answered(ctx, t, event.Trailer)
 	}
 }
@@ -523,8 +545,9 @@ func judge(r request, t *trace, err error) verdict {
 // failure describes the end of a call. The context is that of the call, which also ends with the client.
 func (c *Client) failure(ctx context.Context, r request, m *member, cause error, unclear bool) error {
 	name, limit, earlierResult := nameOf(cause), "", ""
+	var counter rejectedCounter
 	if e, ok := cause.(*statusError); ok {
-		cause, limit, earlierResult = e.err, e.limit, e.earlierResult
+		cause, limit, earlierResult, counter = e.err, e.limit, e.earlierResult, e.counter
 	}
 	switch {
 	case c.ctx.Err() != nil:
@@ -539,6 +562,7 @@ func (c *Client) failure(ctx context.Context, r request, m *member, cause error,
 		cause = fmt.Errorf("%w: %w", ctx.Err(), plainError{cause})
 	}
 	e := &Error{Op: r.op, Name: name, Limit: limit, MayHaveApplied: unclear, Err: cause, Next: nextStep(cause), earlierResult: earlierResult}
+	e.Key, e.TTL = counter.key, counter.ttl
 	if m != nil {
 		e.Endpoint = m.endpoint
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"google.golang.org/grpc/status"
 
@@ -98,6 +99,12 @@ type Error struct {
 
 	// Limit describes the limit of the member that has caused "too many requests", or is empty.
 	Limit string
+
+	// Key is the key of the add if the name is "OUT_OF_BOUNDS". It is empty for other errors.
+	Key string
+
+	// TTL is the time until Key expires, or 0 if the member has reported none.
+	TTL time.Duration
 
 	// IdempotencyKey is the key of a write with an unknown outcome, for [WithIdempotencyKey]. It is empty for other
 	// errors, and for a transaction without a chosen key.

@@ -206,6 +206,9 @@ func (k *Keyspaces) send() (bool, error) {
 		done, err := k.In("").commit()
 		if isNamed(err, "TOO_MANY_OPERATIONS", "REQUEST_TOO_LARGE") && exceedsCommit(k.fallback.txn) {
 			err = k.fallback.txn
+		} else if e, ok := errors.AsType[*Error](err); ok && e.Name == "TOO_MANY_OPERATIONS" {
+			e.Next = "each key that the transaction reads or scans is a condition, " +
+				"and --max-txn-ops allows 128 conditions and 128 writes by default"
 		}
 		return done, err
 	}

@@ -95,6 +95,8 @@ type statusError struct {
 	// earlierResult is that of [Error.EarlierResult].
 	earlierResult string
 
+	counter rejectedCounter
+
 	// err matches the errors of package rpctypes. That package derives the code from the text.
 	err error
 }
@@ -102,6 +104,15 @@ type statusError struct {
 func (e *statusError) Error() string { return plain(e.err) }
 
 func (e *statusError) Unwrap() error { return e.err }
+
+// detailedDenial is a "permission denied" with details. Package rpctypes recognizes only the text without them.
+type detailedDenial struct{ status *status.Status }
+
+func (d detailedDenial) Error() string { return d.status.Message() }
+
+func (d detailedDenial) GRPCStatus() *status.Status { return d.status }
+
+func (detailedDenial) Is(target error) bool { return target == rpctypes.ErrPermissionDenied }
 
 // named adds the name to the error of a call with a trace in ctx. It leaves other errors as they are.
 func named(ctx context.Context, err error) error {
@@ -147,7 +158,13 @@ func (t *trace) named(err error) error {
 	if limit := t.limit.Load(); limit != nil {
 		e.limit = *limit
 	}
+	if counter := t.counter.Load(); counter != nil {
+		e.counter = *counter
+	}
 	if name := t.name.Load(); name != nil {
+		if _, converted := e.err.(rpctypes.EtcdError); !converted && *name == "PERMISSION_DENIED" {
+			e.err = detailedDenial{status.Convert(original)}
+		}
 		e.name, e.trailer = *name, true
 		return e
 	}

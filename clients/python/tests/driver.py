@@ -78,6 +78,7 @@ class Commands:
         """The option for the idempotency key, while `keyed` runs its command."""
         self.unknown_key: str | None = None
         self.earlier_result = b""
+        self.counter: tuple[bytes, int | None] = (b"", None)
 
     def keyed(self, key: str, command: str, *words: str) -> object:
         self.chosen = {"idempotency_key": "" if key == "-" else key}
@@ -88,6 +89,9 @@ class Commands:
 
     def last_key(self) -> str:
         return self.unknown_key or "-"
+
+    def last_counter(self) -> list[str]:
+        return [self.counter[0].decode() or "-", str(self.counter[1] or "-")]
 
     def last_result(self) -> str:
         return self.earlier_result.decode()
@@ -402,6 +406,7 @@ def main() -> None:
                 commands.unknown_key = error.idempotency_key
             elif isinstance(error, kv.RejectedError):
                 commands.earlier_result = error.earlier_result
+                commands.counter = (error.key, error.ttl)
             name = error.name if isinstance(error, kv.ConcordError) else ""
             print("error", kind_of(error), name or "-", *str(error).split(), flush=True)
         else:

@@ -92,5 +92,7 @@ function addError(name: keyof typeof ADD_ERRORS, key: Buffer, details = ""): Rej
   const text = UNPRINTABLE.test(start.toString()) ? `0x${start.toString("hex")}` : start.toString();
   const named = start.length < key.length ? `${text}...` : text;
   const reason = `concordkv: ${ADD_ERRORS[name]}: key ${named}${details}. Nothing was written`;
-  return new RejectedError(reason, status.FAILED_PRECONDITION, "", "", name);
+  const error = new RejectedError(reason, status.FAILED_PRECONDITION, "", "", name);
+  if (name === "OUT_OF_BOUNDS") error.key = key;
+  return error;
 }

@@ -23,6 +23,10 @@ export class ConcordError extends Error {
 /** A member refused the call, which has changed nothing. */
 export class RejectedError extends ConcordError {
   override readonly temporary: boolean;
+  /** For `OUT_OF_BOUNDS`, the key of the add. Otherwise it is empty. */
+  key: Buffer = Buffer.alloc(0);
+  /** For `OUT_OF_BOUNDS`, the seconds until that key expires, if the member has reported them. */
+  ttlSeconds: number | undefined;
 
   constructor(
     /** The text of the server. */

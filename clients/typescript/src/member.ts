@@ -218,7 +218,10 @@ export class Member {
     const code = refusal && !sent ? grpc.status.UNAVAILABLE : error.code;
     // gRPC keeps no reason for a failure of the proxy.
     if (this.via && !name && !isOfMember(reason)) reason = reason.replace(/\. Last error: undefined.*/s, "") + this.via;
-    return new RejectedError(reason, code, this.endpoint.text, limit, name);
+    const rejected = new RejectedError(reason, code, this.endpoint.text, limit, name);
+    rejected.key = Buffer.from(error.metadata.get("concord-key-bin")[0] ?? "");
+    rejected.ttlSeconds = Number(error.metadata.get("concord-ttl")[0]) || undefined;
+    return rejected;
   }
 
   /** Returns why the member cannot serve. Concurrent callers share one check. */

@@ -462,7 +462,12 @@ export class RevisionProtocol implements Protocol {
     }));
     const request = { compare: this.#conditions, success };
     const answer = await this.calls.send("write", KV.method.txn, request, this.options).catch((error) => {
-      throw isNamed(error, "TOO_MANY_OPERATIONS", "REQUEST_TOO_LARGE") ? (this.#exceeded ?? error) : error;
+      if (this.#exceeded && isNamed(error, "TOO_MANY_OPERATIONS", "REQUEST_TOO_LARGE")) throw this.#exceeded;
+      if (!(error instanceof RejectedError && isNamed(error, "TOO_MANY_OPERATIONS"))) throw error;
+      const limit =
+        "each key that the transaction reads or scans is a condition, " +
+        "and --max-txn-ops allows 128 conditions and 128 writes by default";
+      throw new RejectedError(`${error.reason}: ${limit}`, error.code, error.endpoint, "", error.trailer);
     });
     return answer.succeeded;
   }

@@ -32,6 +32,7 @@ const changes = new Map<string, number>();
 let chosen: { idempotencyKey?: string } = {};
 let unknownKey: string | undefined;
 let earlierResult = "";
+let lastCounter = "- -";
 
 function handle<T = Client>(name: string): T {
   if (!handles.has(name)) throw new Error(`there is no handle ${name}`);
@@ -97,6 +98,7 @@ const commands: Record<string, (...words: string[]) => unknown> = {
     }
   },
   last_key: () => unknownKey ?? "-",
+  last_counter: () => lastCounter,
   last_result: () => earlierResult,
   async close(name) {
     await handle<Lock>(name).close();
@@ -277,7 +279,10 @@ for await (const line of createInterface(process.stdin)) {
     console.log(["ok", (await command(...words)) ?? []].flat().join(" "));
   } catch (error) {
     if (error instanceof concord.OutcomeUnknownError) unknownKey = error.idempotencyKey;
-    if (error instanceof concord.RejectedError) earlierResult = error.earlierResult.toString();
+    if (error instanceof concord.RejectedError) {
+      earlierResult = error.earlierResult.toString();
+      lastCounter = `${error.key.toString() || "-"} ${error.ttlSeconds ?? "-"}`;
+    }
     const code = (error instanceof concord.ConcordError && error.errorName) || "-";
     console.log(`error ${kindOf(error)} ${code} ${String(error).replaceAll("\n", " ")}`);
   }

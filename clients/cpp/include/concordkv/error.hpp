@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <string>
 
@@ -51,6 +52,10 @@ struct [[nodiscard]] Error {
   std::string idempotency_key = {};
   /// For `ALREADY_COMMITTED`, what the committed run has passed to `Transaction::set_result`. Otherwise it is empty.
   std::string earlier_result = {};
+  /// For `OUT_OF_BOUNDS`, the key of the add. Otherwise it is empty.
+  std::string key = {};
+  /// For `OUT_OF_BOUNDS`, the time until that key expires; 0 if the member has reported none.
+  std::chrono::seconds ttl = {};
 
   /// Whether the cluster may have executed a change. If not, the change can be repeated safely.
   [[nodiscard]] bool may_be_applied() const noexcept { return kind == ErrorKind::outcome_unknown; }

@@ -35,7 +35,7 @@ var (
 	// chosen has the idempotency key of the current command, if it has one.
 	chosen []concord.KeyOption
 
-	lastKey, lastResult string
+	lastKey, lastResult, lastCounter string
 )
 
 func main() {
@@ -48,6 +48,10 @@ func main() {
 			lastKey = e.IdempotencyKey
 		} else if e != nil {
 			lastResult = string(e.EarlierResult())
+			lastCounter = cmp.Or(e.Key, "-") + " -"
+			if e.TTL > 0 {
+				lastCounter = fmt.Sprint(cmp.Or(e.Key, "-"), " ", int(e.TTL.Seconds()))
+			}
 		}
 		if err != nil {
 			fmt.Println("error", kindOf(err), codeOf(err), strings.ReplaceAll(err.Error(), "\n", " "))
@@ -100,6 +104,8 @@ func run(command string, words []string) ([]string, error) {
 		return run(words[1], words[2:])
 	case "last_key":
 		return one(cmp.Or(lastKey, "-")), nil
+	case "last_counter":
+		return one(lastCounter), nil
 	case "last_result":
 		return one(lastResult), nil
 	case "open":

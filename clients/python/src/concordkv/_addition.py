@@ -74,4 +74,6 @@ class Addition:
             key = f"0x{start.hex()}"
         key += "" if start == self.key else "..."
         reason = f"concordkv: {ADD_ERRORS[name]}: key {key}{details}. Nothing was written"
-        return RejectedError(reason, StatusCode.FAILED_PRECONDITION, name=name)
+        error = RejectedError(reason, StatusCode.FAILED_PRECONDITION, name=name)
+        error.key = self.key if name == "OUT_OF_BOUNDS" else b""
+        return error

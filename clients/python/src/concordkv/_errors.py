@@ -66,6 +66,10 @@ class RejectedError(ConcordError):
 
     earlier_result: bytes = b""
     """For `ALREADY_COMMITTED`, what the committed run has passed to `set_result`. Otherwise it is empty."""
+    key: bytes = b""
+    """For `OUT_OF_BOUNDS`, the key of the add. Otherwise it is empty."""
+    ttl: int | None = None
+    """For `OUT_OF_BOUNDS`, the seconds until that key expires, if the member has reported them."""
 
     def __init__(
         self, reason: str, code: StatusCode = StatusCode.UNKNOWN, endpoint: str = "", limit: str = "", name: str = ""

@@ -10,6 +10,7 @@ import asyncio
 import math
 import struct
 import time
+from base64 import b64decode
 from collections import deque
 from collections.abc import Callable, Sequence
 from contextlib import suppress
@@ -331,6 +332,9 @@ class Connection(asyncio.Protocol):
                 reason = unquote(fields.get("grpc-message", "")) or code.name
                 limit, name = fields.get("concord-limit", ""), fields.get("concord-error", "")
                 failure = RejectedError(reason, code, self.endpoint, limit, name)
+                # gRPC may omit the padding, and the decoder ignores an excess.
+                failure.key = b64decode(fields.get("concord-key-bin", "") + "==")
+                failure.ttl = int(ttl) if (ttl := fields.get("concord-ttl", "")).isdecimal() else None
             self.end(call, failure, call.sending)
         elif status == "413":
             self.end(call, self.error(_TOO_LARGE, StatusCode.RESOURCE_EXHAUSTED), True)

@@ -33,6 +33,10 @@ _MAX_RESULT_BYTES = 1024
 # The default of `--max-txn-ops`.
 _MAX_BATCHED_READS = 128
 # The time for which transactions avoid `Store` after etcd or an older member has rejected it.
+_TXN_LIMIT = (
+    "each key that the transaction reads or scans is a condition, "
+    "and --max-txn-ops allows 128 conditions and 128 writes by default"
+)
 _TXN_SECONDS = 60
 
 type Change = tuple[str, Addition | Put | Delete]
@@ -382,6 +386,9 @@ class RevisionRuns(Runs):
         except RejectedError as error:
             if self._exceeded and error.name in ("TOO_MANY_OPERATIONS", "REQUEST_TOO_LARGE"):
                 raise self._exceeded from None
+            if error.name == "TOO_MANY_OPERATIONS":
+                reason = f"{error.reason}: {_TXN_LIMIT}"
+                raise RejectedError(reason, error.code, error.endpoint, name=error.name) from None
             raise
 
     async def _commit_in_store(self, changes: list[Change]) -> bool:

@@ -1,6 +1,7 @@
 package io.concordkv.client;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.client.failure.CounterTrailers;
 import io.concordkv.client.failure.ErrorNames;
 import io.concordkv.client.failure.FailureText;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
@@ -102,6 +103,16 @@ public abstract sealed class ClientException extends RuntimeException {
     /// has committed. Empty if that run has set none, and for other errors.
     public ByteString earlierResult() {
       return earlierResult;
+    }
+
+    /// For `OUT_OF_BOUNDS`, the key of the add. Empty for other errors.
+    public Optional<ByteString> key() {
+      return CounterTrailers.key(getCause());
+    }
+
+    /// For `OUT_OF_BOUNDS`, the time until [#key()] expires, if the member has reported it.
+    public Optional<Duration> ttl() {
+      return CounterTrailers.ttl(getCause());
     }
 
     /// The message with the limit. [#getMessage()] is the text of etcd, which programs compare.

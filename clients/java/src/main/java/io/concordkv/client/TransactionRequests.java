@@ -160,6 +160,10 @@ record TransactionRequests(
       boolean large = name.equals("TOO_MANY_OPERATIONS") || name.equals("REQUEST_TOO_LARGE");
       if ((large && calls.shards().sharded()) || name.equals("KEYSPACE_IS_SHARDED")) {
         return Optional.empty();
+      } else if (name.equals("TOO_MANY_OPERATIONS")) {
+        throw refused.withAdvice(
+            "each key that the transaction reads or scans is a condition, "
+                + "and --max-txn-ops allows 128 conditions and 128 writes by default");
       }
       throw refused;
     }

@@ -1,6 +1,7 @@
 package io.concordkv.client.kv;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.client.failure.CounterTrailers;
 import io.concordkv.client.failure.ErrorNames;
 import io.concordkv.client.text.Utf8Text;
 import io.concordkv.proto.etcdserverpb.Compare;
@@ -33,7 +34,9 @@ public final class AtomicAdds {
                   + shown(add.getKey())
                   + details
                   + ". Nothing was written"),
-          ErrorNames.trailers(name));
+          name.equals("OUT_OF_BOUNDS")
+              ? CounterTrailers.withKey(ErrorNames.trailers(name), add.getKey())
+              : ErrorNames.trailers(name));
     }
   }
 

@@ -60,6 +60,8 @@ public final class ContractDriver {
   /// The earlier result of the last rejection.
   private String lastResult = "";
 
+  private String lastCounter = "- -";
+
   /// A lock or a leadership.
   private record Hold(
       BooleanSupplier held,
@@ -105,6 +107,9 @@ public final class ContractDriver {
           driver.lastKey = unknown.idempotencyKey().orElse("-");
         } else if (failure instanceof ClientException.Rejected rejected) {
           driver.lastResult = rejected.earlierResult().toStringUtf8();
+          driver.lastCounter =
+              rejected.key().map(key -> key.toStringUtf8()).orElse("-")
+                  + rejected.ttl().map(ttl -> " " + ttl.toSeconds()).orElse(" -");
         }
         System.out.println("error " + describe(failure).replace('\n', ' '));
       }
@@ -146,6 +151,8 @@ public final class ContractDriver {
       return "java " + String.join(" ", PublicCalls.names());
     } else if (words[0].equals("last_key")) {
       return lastKey;
+    } else if (words[0].equals("last_counter")) {
+      return lastCounter;
     } else if (words[0].equals("last_result")) {
       return lastResult;
     } else if (words[0].equals("keyed")) {
