@@ -475,9 +475,9 @@ final class KeyspacesTest {
     nodes.simulation.runFor(Duration.ofSeconds(3));
     var by = Partitioning.hashed(HashInput.KEY, 0);
     var keyspaces = nodes.one("n0").node().keyspaces();
-    refused(
-        ErrorCode.MEMBERS_TOO_OLD,
-        reply -> keyspaces.create("s", KeyspaceSettings.DEFAULT, by, 2, reply));
+    assertThatThrownBy(
+            () -> change(reply -> keyspaces.create("s", KeyspaceSettings.DEFAULT, by, 2, reply)))
+        .hasMessage(ErrorCode.MEMBERS_TOO_OLD.message() + ": member n2 did not respond");
     nodes.start("n2");
     change(reply -> keyspaces.create("s", KeyspaceSettings.DEFAULT, by, 2, reply));
     nodes.kill("n2");

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Holds back the commands of a [ClusterFeature] until every member has confirmed that it knows the
@@ -29,7 +30,9 @@ public final class FeatureLevels {
   /// A confirmation is valid for this time: the member may restart with another release.
   private static final Duration VALID = Duration.ofSeconds(2);
 
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  /// Time limit for the confirmations. The error must arrive before a client's default deadline of
+  /// 5 s.
+  private static final Duration PATIENCE = Duration.ofSeconds(3);
 
   /// Time for which a change waits that can do without the level.
   private static final Duration SHORT_PATIENCE = Duration.ofSeconds(1);
@@ -222,7 +225,24 @@ public final class FeatureLevels {
     long now = clock.nanos();
     var late = waiting.stream().filter(each -> now - each.endNanos > 0).toList();
     waiting.removeAll(late);
-    late.forEach(each -> each.failed.accept(new ConcordException(ErrorCode.MEMBERS_TOO_OLD)));
+    late.forEach(each -> each.failed.accept(refusal(each.feature)));
+  }
+
+  /// Returns the error that names the members which have not confirmed `feature`.
+  private ConcordException refusal(ClusterFeature feature) {
+    var missing = unconfirmed(feature);
+    var names =
+        shard.get().members().stream()
+            .filter(member -> missing.contains(member.id()))
+            .map(member ->
+                "member "
+                    + (member.started() ? member.name() : Long.toHexString(member.id()))
+                    + (confirmed.containsKey(member.id())
+                        ? " runs an older release"
+                        : " did not respond"))
+            .collect(Collectors.joining(", and "));
+    var code = ErrorCode.MEMBERS_TOO_OLD;
+    return new ConcordException(code, code.message() + (names.isEmpty() ? "" : ": " + names));
   }
 
   /// Fails everything that waits, because this node stops.
