@@ -85,7 +85,11 @@ public final class StandbyCommand {
     }
 
     void print(PairStatus status) {
-      pairPrinter().status(status);
+      print(status, 0);
+    }
+
+    void print(PairStatus status, long requestedFenceMillis) {
+      pairPrinter().status(status, requestedFenceMillis);
       out().flush();
       status
           .getWarningsList()
@@ -159,7 +163,7 @@ public final class StandbyCommand {
     @Override
     public void run() {
       var fence = GlobalOptions.duration("--fence-after", fenceAfter);
-      print(
+      var status =
           standby()
               .follow(
                   FollowRequest.newBuilder()
@@ -168,7 +172,8 @@ public final class StandbyCommand {
                       .setDiscard(discard)
                       .setPlain(plain)
                       .setAllowOpen(allowOpen)
-                      .build()));
+                      .build());
+      print(status, fence.toMillis());
     }
   }
 

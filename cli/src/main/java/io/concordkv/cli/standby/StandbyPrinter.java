@@ -30,20 +30,21 @@ record StandbyPrinter(ResultOutput out, OutputFormat format) {
     }
   }
 
-  void status(PairStatus status) {
+  /// @param requestedFenceMillis the fence that this standby has just asked for, or 0
+  void status(PairStatus status, long requestedFenceMillis) {
     print(
         status,
         () -> {
           out.line("Role: " + status.getRole().name().toLowerCase(Locale.ROOT));
           if (status.getRole() != PairStatus.Role.ALONE) {
-            pair(status);
+            pair(status, requestedFenceMillis);
           } else if (status.getWaiting()) {
             out.line("Problem: " + ShownText.of(status.getProblem()));
           }
         });
   }
 
-  private void pair(PairStatus status) {
+  private void pair(PairStatus status, long requestedFenceMillis) {
     out.line("Generation: " + status.getGeneration());
     out.line(
         "Peer: "
@@ -51,11 +52,16 @@ record StandbyPrinter(ResultOutput out, OutputFormat format) {
             + (status.hasSilentMillis()
                 ? ", responded " + seconds(status.getSilentMillis()) + " ago"
                 : ", no response yet"));
-    out.line(
-        "Fence: "
-            + (status.getFenceMillis() == 0
-                ? "none"
-                : "after " + seconds(status.getFenceMillis())));
+    if (status.getFenceMillis() > 0) {
+      out.line("Fence: after " + seconds(status.getFenceMillis()));
+    } else if (requestedFenceMillis > 0) {
+      out.line(
+          "Fence: after "
+              + seconds(requestedFenceMillis)
+              + " requested; `concord standby status` shows when the primary has confirmed it");
+    } else {
+      out.line("Fence: none");
+    }
     if (status.getRole() == PairStatus.Role.STANDBY) {
       out.line("First copy: " + (status.getComplete() ? "complete" : "in progress"));
     }
