@@ -1,7 +1,18 @@
 import { type Input, useCall, type v1 } from "../../api";
 import { escapeText, formatCount, plural } from "../../formats";
-import { Checkbox,
-  Command, Empty, Panel, Segmented, Select, Table, TextInput, Toolbar, useParam, useSetParams } from "../../ui";
+import {
+  Checkbox,
+  Command,
+  Empty,
+  Panel,
+  Segmented,
+  Select,
+  Table,
+  TextInput,
+  Toolbar,
+  useParam,
+  useSetParams,
+} from "../../ui";
 import { choices } from "./Conditions";
 import { CsvButton, numberCell } from "./CsvButton";
 import { IndexResult } from "./IndexResult";
