@@ -43,6 +43,7 @@ type backend struct {
 	client      *kubernetes.Client
 	reads       *storagetesting.KVRecorder
 	lists       *storagetesting.KubernetesRecorder
+	watches     *storagetesting.WatchRecorder
 	codec       *breakableCodec
 	prefixer    *storagetesting.PrefixTransformer
 	transformer *replaceableTransformer
@@ -68,7 +69,8 @@ func openBackend(t *testing.T, endpoint, prefix string) *backend {
 	}
 	b.transformer.replace(b.prefixer)
 	b.reads = storagetesting.NewKVRecorder(client.KV, b.lists)
-	client.KV, client.Kubernetes = b.reads, b.lists
+	b.watches = storagetesting.NewWatchRecorder(client.Watcher)
+	client.KV, client.Kubernetes, client.Watcher = b.reads, b.lists, b.watches
 
 	compactor := etcd3.NewCompactor(client.Client, 0, clock.RealClock{}, nil)
 	t.Cleanup(compactor.Stop)
@@ -78,7 +80,7 @@ func openBackend(t *testing.T, endpoint, prefix string) *backend {
 	versioner := storage.APIObjectVersioner{}
 	store, err := etcd3.New(client, compactor, b.codec,
 		func() runtime.Object { return &example.Pod{} }, func() runtime.Object { return &example.PodList{} },
-		nil, prefix, podPrefix, pods, b.transformer, leases, etcd3.NewDefaultDecoder(b.codec, versioner), versioner)
+		storagetesting.PodReverseKeyFunc(podPrefix, true), prefix, podPrefix, pods, b.transformer, leases, etcd3.NewDefaultDecoder(b.codec, versioner), versioner)
 	must(t, err)
 	t.Cleanup(store.Close)
 	b.Interface = store

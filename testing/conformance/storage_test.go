@@ -99,6 +99,7 @@ var storageTests = []any{
 // omittedStorageTests has the reason for each other exported Run function.
 var omittedStorageTests = map[string]string{
 	"RunTestOptionalWatchBookmarksWithCorrectResourceVersion": "tests the watch cache; the etcd3 backend sends no such bookmarks",
+	"RunTestWatchWithoutPrevKVReverseError":                   "tests a failing function of the API server",
 	"RunBenchmarkWriteThroughput":                             "a benchmark",
 	"RunBenchmarkStoreList":                                   "a benchmark",
 	"RunBenchmarkStoreStats":                                  "a benchmark",
@@ -107,7 +108,7 @@ var omittedStorageTests = map[string]string{
 // timedStorageTests have fixed time limits from 150 ms to 5 s. After a failure with only this message, they are repeated.
 var timedStorageTests = map[string]string{
 	"RunWatchSemantics":                  "cannot receive enough events within specific time",
-	"RunTestDelayedWatchDelivery":        "Unexpected number of events",
+	"RunTestDelayedWatchDelivery":        "is not greater than or equal to",
 	"RunTestWatchDispatchBookmarkEvents": "context deadline exceeded",
 	"RunTestWatchInitializationSignal":   "context deadline exceeded",
 }
@@ -162,7 +163,7 @@ func TestKubernetesStorageCatchesPlantedBugs(t *testing.T) {
 	}{
 		{"StaleRead", staleRead(), st.RunTestConsistentList, "Not equal"},
 		{"LostWrite", lostWrite, st.RunTestCreateWithKeyExist, "expecting key exists error"},
-		{"DroppedEvent", droppedEvent, st.RunTestDelayedWatchDelivery, "Unexpected object watched"},
+		{"DroppedEvent", droppedEvent, st.RunTestDelayedWatchDelivery, "incorrect event"},
 		{"IncompleteHistory", incompleteHistory, st.RunTestListResourceVersionMatch, "no results were found"},
 	} {
 		t.Run(planted.name, func(t *testing.T) {
@@ -258,6 +259,9 @@ func runStorageTest(t *testing.T, endpoint string, test any) {
 		run(ctx, t, b, b.codec, b.prefixer, true)
 	case func(C, T, S, string, runtime.Codec):
 		run(ctx, t, b, prefix, b.codec)
+	case func(C, T, S, bool, bool, *st.WatchRecorder):
+		const namespaced, withoutPrevKV = true, true
+		run(ctx, t, b, namespaced, withoutPrevKV, b.watches)
 	case func(C, T, S, *clientv3.Client):
 		run(ctx, t, b, b.client.Client)
 	case func(C, T, S, bool, bool, st.Compaction, func(), func()):
@@ -292,7 +296,7 @@ func runTimed(t *testing.T, endpoint string, tooSlow string) {
 	}
 }
 
-var testMessage = regexp.MustCompile(`(?m)^ +(\w+_tests?|utils)\.go:\d+: .*`)
+var testMessage = regexp.MustCompile(`(?m)^ +(\w+_tests?|utils)\.go:\d+: .*(\n +\t.*)*`)
 
 // onlyFailure reports whether the output has messages of a test, and all contain the given text.
 func onlyFailure(output, text string) bool {
