@@ -100,7 +100,7 @@
     <assertj.version>3.27.7</assertj.version>
     <guava-testlib.version>33.8.0-jre</guava-testlib.version>
     <archunit.version>1.5.1</archunit.version>
-    <!-- 0.8.8 needs vertx-grpc 4.5.32, whose jar could not be downloaded. -->
+    <!-- 0.8.8 depends on vertx-grpc 4.5.32, which is not available. -->
     <jetcd.version>0.8.7</jetcd.version>
     <!-- The BOM of Spring Boot would be loaded by each build of any module. `make test-spring` runs with its versions. -->
     <boot.version>4.2.1</boot.version>
