@@ -69,6 +69,7 @@ final class StaleRoutesProperty {
 
   @Test
   void a_put_goes_to_its_listed_shard_and_after_a_refusal_to_any_member() {
+    member.server.withHistory();
     member.sharded = true;
     member.on(KVGrpc.getPutMethod(), this::serve);
     member.on(

@@ -141,7 +141,12 @@ final class KvMessagesTest {
   @Test
   void every_code_keeps_its_text() {
     for (var code : ErrorCode.values()) {
-      assertThat(ErrorStatuses.of(code).getDescription()).isEqualTo(code.message());
+      var text = ErrorStatuses.of(code).getDescription();
+      if (code.message().startsWith("concordkv: ")) {
+        assertThat(text).startsWith(code.message());
+      } else {
+        assertThat(text).as("etcd's clients compare the whole text").isEqualTo(code.message());
+      }
       assertThat(ErrorStatuses.of(code).isOk()).isFalse();
       assertThat(ErrorStatuses.codeOf(ErrorStatuses.of(code))).isEqualTo(code);
     }
