@@ -107,6 +107,15 @@ final class IndexSafetyIT {
                     "{\"t\":\"plan\",\"k\":\"k%d\",\"n\":%1$d,\"at\":{\"lat\":%1$d,\"lon\":0}}"
                         .formatted(n));
     IntStream.of(5, 6, 7).forEach(n -> put.accept("doc/a" + n, n));
+    // The earlier values are not JSON. Only a readable one may fail the reader's sum.
+    var sum = IndexAggregation.ofAll().sum("n");
+    assertThatThrownBy(() -> reader.index("rich").aggregate(sum))
+        .hasMessageContaining("could not be indexed");
+    root.kv().delete("doc/a1");
+    assertThat(reader.index("rich").aggregate(sum))
+        .isEqualTo(reader.index("rich").aggregate(sum.skipInvalid()));
+    assertThatThrownBy(() -> root.index("rich").aggregate(sum))
+        .hasMessageContaining("could not be indexed");
     var before = answersToEachOption(reader);
     var all = answersToEachOption(root);
     Map.of("doc/0", 0, "doc/b0", 0, "doc/c0", 6, "doc/z", 9).forEach(put);
@@ -127,8 +136,13 @@ final class IndexSafetyIT {
               matches, matches.prefix("doc/"), matches.prefix("doc/b"), matches.serializable())) {
         answers.add(
             index.aggregate(
-                IndexAggregation.of(query).count().sum("n").min("n").percentile("n", 50)));
-        answers.add(index.aggregate(IndexAggregation.of(query).groupBy("k").top(1)));
+                IndexAggregation.of(query)
+                    .count()
+                    .sum("n")
+                    .min("n")
+                    .percentile("n", 50)
+                    .skipInvalid()));
+        answers.add(index.aggregate(IndexAggregation.of(query).groupBy("k").top(1).skipInvalid()));
         for (var order :
             List.of(
                 query.highlight(),
