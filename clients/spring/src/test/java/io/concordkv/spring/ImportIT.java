@@ -30,6 +30,10 @@ class ImportIT {
     return TestApplication.configure(options, properties).resolvePlaceholders(text);
   }
 
+  private static ClientOptions withoutKeyspace(ClientOptions options) {
+    return new ClientOptions(options.endpoints(), options.dialTimeout(), options.callTimeout());
+  }
+
   @Test
   void an_import_follows_profiles_changes_and_deletions(
       ClientOptions options, ConcordClient client) {
@@ -167,7 +171,7 @@ class ImportIT {
         directory.resolve("application-prod.yaml"), "concord.keyspace: " + options.keyspace());
     assertThat(
             resolved(
-                options.withKeyspace(""),
+                withoutKeyspace(options),
                 "${tax}",
                 "spring.config.import=concord:shop/",
                 "spring.config.location=" + directory.toUri(),
@@ -194,7 +198,7 @@ class ImportIT {
               directory.resolve("local.yaml"),
               "spring.config.import: concord:shop/\nconcord.keyspace: " + options.keyspace());
       assertThat(
-              resolved(options.withKeyspace(""), "${tax}", "spring.config.import=" + file.toUri()))
+              resolved(withoutKeyspace(options), "${tax}", "spring.config.import=" + file.toUri()))
           .isEqualTo("7");
       admin.keyspaces().dropByForce(name);
     }
