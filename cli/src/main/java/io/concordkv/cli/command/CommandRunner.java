@@ -18,14 +18,6 @@ import picocli.CommandLine;
 public final class CommandRunner {
   private CommandRunner() {}
 
-  /// @param others further commands, which other packages have
-  /// @deprecated use [#add] and [#commands]
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public static CommandLine line(RootCommand root, Object... others) {
-    return add(new CommandLine(root), commands(others));
-  }
-
   /// Returns the commands of this package, followed by `others`.
   public static List<Object> commands(Object... others) {
     var own =

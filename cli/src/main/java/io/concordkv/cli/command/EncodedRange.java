@@ -37,15 +37,6 @@ public record EncodedRange(ByteString key, ByteString end) {
     return new EncodedRange(key, end);
   }
 
-  /// Returns the smallest key that is greater than all keys with this prefix.
-  ///
-  /// @deprecated use [PrefixRange#end]
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public static ByteString afterPrefix(ByteString prefix) {
-    return PrefixRange.of(prefix).end();
-  }
-
   private static CommandFailure bad(String message) {
     return new CommandFailure(ExitCode.BAD_ARGUMENTS, message);
   }

@@ -397,11 +397,4 @@ public final class LocalCluster {
       Files.delete(folder);
     }
   }
-
-  /// @deprecated use [RealDirectories#deleteTree]
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public static void deleteTree(Path root) throws IOException {
-    RealDirectories.deleteTree(root);
-  }
 }

@@ -6,9 +6,7 @@ import io.concordkv.cli.print.GoText;
 import io.concordkv.cli.print.ShownText;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
-import io.concordkv.client.Endpoint;
 import io.concordkv.proto.etcdserverpb.Member;
-import java.net.InetAddress;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -50,27 +48,11 @@ public record ClusterShrink(ConcordClient client, Consumer<String> progress) {
     return sorted.stream().filter(each -> !kept.contains(each.getName())).toList();
   }
 
-  /// Whether any address of `name` accepts a connection. It needs no certificate.
-  ///
-  /// @deprecated use [ClusterContact#isRunning], which does not mistake a network failure for a
-  ///   stopped cluster
-  @Deprecated
-  public static boolean isRunning(Endpoint name, Duration timeout) {
-    return new MemberProbe(name, timeout, InetAddress::getAllByName).run()
-        instanceof MemberProbe.Running;
-  }
-
   /// Orders `n9` before `n10`.
   private static String sortKey(String name) {
     return NUMBER
         .matcher(name)
         .replaceAll(digits -> "0".repeat(18 - digits.group().length()) + digits.group());
-  }
-
-  /// @deprecated use [#removeOne]
-  @Deprecated
-  public void remove(Member member) throws InterruptedException {
-    var _ = removeOne(List.of(member));
   }
 
   /// Removes one of the `surplus` members, and returns it.

@@ -70,15 +70,4 @@ public final class TrainingCertificates {
             directory.resolve("rsa.pem").toString(), directory.resolve("rsa.key").toString())
         .withAuthorities(directory.resolve("ca.pem").toString());
   }
-
-  /// The flags of a command.
-  ///
-  /// @deprecated [TrainingLoad] reads the files itself
-  @Deprecated
-  public List<String> clientFlags() {
-    return List.of(
-        "--cert=" + directory.resolve("ec.pem"),
-        "--key=" + directory.resolve("ec.key"),
-        "--cacert=" + directory.resolve("ca.pem"));
-  }
 }

@@ -1,11 +1,9 @@
 package io.concordkv.cli.training;
 
 import io.concordkv.cli.command.CommandSession;
-import io.concordkv.cli.command.RootCommand;
 import io.concordkv.cli.envfile.ClientDefaults;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.ResultOutput;
-import io.concordkv.cli.shell.SharedCommands;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -23,17 +21,6 @@ public final class TrainingCommands {
 
   private TrainingCommands(ToIntBiFunction<CommandSession, String[]> program) {
     this.program = program;
-  }
-
-  /// Runs common commands with the servers at `endpoints`.
-  ///
-  /// @deprecated use the overload with a program
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public static int run(List<String> endpoints) {
-    return run(
-        endpoints,
-        (session, words) -> SharedCommands.line(new RootCommand(session)).execute(words));
   }
 
   /// Runs common commands of `program` with the servers at `endpoints`.

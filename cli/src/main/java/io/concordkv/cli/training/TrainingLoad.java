@@ -61,15 +61,6 @@ public final class TrainingLoad {
 
   /// Sends the load to the servers at `endpoints`.
   ///
-  /// @deprecated use the overload with certificates
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public static int run(List<String> endpoints) {
-    return run(endpoints, "");
-  }
-
-  /// Sends the load to the servers at `endpoints`.
-  ///
   /// @param certificates the directory of the [TrainingCertificates], for `https` endpoints
   /// @return an error code if an endpoint has served no client
   public static int run(List<String> endpoints, String certificates) {

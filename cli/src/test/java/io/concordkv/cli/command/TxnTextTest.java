@@ -94,12 +94,7 @@ final class TxnTextTest {
   }
 
   @Test
-  @SuppressWarnings("deprecation")
-  void the_end_of_a_prefix_skips_bytes_with_the_maximum_value() {
-    var prefix = ByteString.copyFrom(new byte[] {'a', (byte) 0xff});
-    assertThat(EncodedRange.afterPrefix(prefix).toStringUtf8()).isEqualTo("b");
-    assertThat(EncodedRange.afterPrefix(ByteString.copyFrom(new byte[] {(byte) 0xff})))
-        .isEqualTo(ByteString.copyFrom(new byte[1]));
+  void the_empty_prefix_starts_at_the_first_key() {
     assertThat(EncodedRange.of(List.of(""), true, false, "").key())
         .isEqualTo(ByteString.copyFrom(new byte[1]));
   }

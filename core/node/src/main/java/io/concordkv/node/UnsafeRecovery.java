@@ -56,13 +56,6 @@ public final class UnsafeRecovery {
     public Done(long cluster, long member, long index, List<Long> shards, List<Long> unusable) {
       this(cluster, member, index, shards, unusable, List.of());
     }
-
-    /// @deprecated use the canonical constructor
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester")
-    public Done(long cluster, long member, long index) {
-      this(cluster, member, index, List.of(), List.of());
-    }
   }
 
   /// @param only the shards to recover; null: the default shard and all others

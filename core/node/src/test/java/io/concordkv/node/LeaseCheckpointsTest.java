@@ -2,8 +2,6 @@ package io.concordkv.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.base.ConcordException;
-import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Result;
 import io.concordkv.node.api.Header;
@@ -150,19 +148,6 @@ final class LeaseCheckpointsTest {
     run(2);
     nodes.leader().node().defaultShard().stateMachine().restartLeases();
     assertThat(remainingSeconds()).isBetween(1079L, 1115L);
-  }
-
-  @Test
-  @SuppressWarnings("deprecation")
-  void the_time_without_service_is_not_recorded() {
-    grant();
-    var state = nodes.leader().node().defaultShard().stateMachine();
-    state.obey(() -> new ConcordException(ErrorCode.NOT_PRIMARY));
-    run(2);
-    state.obey(() -> null);
-    nodes.simulation.runFor(Duration.ofSeconds(2));
-    replaceLeader();
-    assertThat(remainingSeconds()).isGreaterThan(1190);
   }
 
   @Test

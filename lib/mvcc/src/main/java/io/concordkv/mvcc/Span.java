@@ -1,7 +1,6 @@
 package io.concordkv.mvcc;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.storage.engine.KeyRange;
 import org.jspecify.annotations.Nullable;
 
 /// A set of keys in etcd's notation. Without an `end` it is the single `key`. With the end `\0` it
@@ -41,12 +40,5 @@ public record Span(Bytes key, Bytes end) {
   /// The first key after the span; null if it is unbounded.
   public @Nullable Bytes upper() {
     return single() ? key.successor() : end.equals(ZERO) ? null : end;
-  }
-
-  /// @deprecated build a [KeyRange] from [#key] and [#upper]
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public KeyRange range() {
-    return new KeyRange(key, upper());
   }
 }

@@ -70,16 +70,7 @@ public sealed interface Message {
   /// reads.
   ///
   /// @param term the term in which the follower confirms its leader by this request; 0: none
-  record ReadIndex(long from, long to, long term, long token) implements Message {
-    /// A request that confirms no leader.
-    ///
-    /// @deprecated use the canonical constructor
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester")
-    public ReadIndex(long from, long to, long token) {
-      this(from, to, 0, token);
-    }
-  }
+  record ReadIndex(long from, long to, long term, long token) implements Message {}
 
   /// `index` 0: the member cannot answer now.
   record ReadIndexReply(long from, long to, long term, long token, long index) implements Message {}

@@ -83,20 +83,6 @@ public record RaftConfig(
         0);
   }
 
-  /// @deprecated use [#of(long)]
-  @Deprecated
-  public RaftConfig withId(long id) {
-    return with(id, electionTicks, suspect, priority, promotionMargin, leaseNanos);
-  }
-
-  /// Also disables leases, because their length depends on the election timeout.
-  ///
-  /// @deprecated use [#of(long, int, RaftOptions)]
-  @Deprecated
-  public RaftConfig withElectionTicks(int electionTicks) {
-    return with(id, electionTicks, suspect, priority, promotionMargin, 0);
-  }
-
   public RaftConfig withSuspect(boolean suspect) {
     return suspect == this.suspect
         ? this

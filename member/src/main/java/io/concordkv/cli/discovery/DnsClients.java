@@ -39,15 +39,6 @@ public final class DnsClients {
         .toList();
   }
 
-  /// As [#find(String, String, boolean)], with records of both kinds.
-  ///
-  /// @deprecated use [#find(String, String, boolean)]
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public static List<InetSocketAddress> find(String domain, String service) {
-    return find(domain, service, true);
-  }
-
   private static boolean isSecure(NetworkUrl url) {
     return url.scheme().equals("https");
   }

@@ -71,13 +71,6 @@ public final class JoinPort {
     }
   }
 
-  /// @deprecated use the method with the peer URLs
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public void connect(Node node) {
-    connect(node, List.of());
-  }
-
   /// Lets `node` answer from now on.
   ///
   /// @param peerUrls the advertised ones; empty: the stored ones

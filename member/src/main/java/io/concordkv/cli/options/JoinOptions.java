@@ -26,13 +26,6 @@ public record JoinOptions(
   private static final int MAX_SECRET_BYTES = 4096;
   private static final String NEW_SECRET = "Create one with: openssl rand -hex 32 > FILE";
 
-  /// @deprecated use the canonical constructor
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public JoinOptions(List<String> urls, String secret, PeerWire wire, TlsSettings dialing) {
-    this(urls, secret, wire, dialing, Duration.ZERO);
-  }
-
   public boolean rejoin() {
     return !rejoinAfter.isZero();
   }

@@ -45,13 +45,6 @@ public final class HeaderBlocks extends ChannelInboundHandlerAdapter {
   /// Whether the current read has a part of such a payload.
   private boolean large;
 
-  /// @deprecated use the overload with the last stream, so that clients can retry later calls
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public HeaderBlocks(ConnectionArrivals connection) {
-    this(connection, () -> Integer.MAX_VALUE);
-  }
-
   /// @param lastStream the highest stream that the next handlers have started. A client sends the
   ///   calls of higher streams again, even writes
   public HeaderBlocks(ConnectionArrivals connection, IntSupplier lastStream) {

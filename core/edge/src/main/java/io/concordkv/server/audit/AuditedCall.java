@@ -69,14 +69,6 @@ public final class AuditedCall {
   private record Request(Map<String, AuditedRequest> parts, boolean writes) {}
 
   /// @param keyspace empty: the default one
-  /// @deprecated use the constructor with `passedOn` set to false
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public AuditedCall(AuditLog log, ServerCall<?, ?> call, String keyspace) {
-    this(log, call, keyspace, false);
-  }
-
-  /// @param keyspace empty: the default one
   /// @param passedOn whether another member serves the call
   public AuditedCall(AuditLog log, ServerCall<?, ?> call, String keyspace, boolean passedOn) {
     this.log = log;

@@ -7,14 +7,7 @@ public sealed interface ReceivedMessage<Q> {
   /// @param bytes size on the wire
   /// @param memoryBytes estimated size in the heap, which the service must reserve; 0 if the
   ///   transport holds it for the whole call
-  record Message<Q>(Q value, int bytes, long memoryBytes) implements ReceivedMessage<Q> {
-    /// @deprecated use the canonical constructor
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester")
-    public Message(Q value, int bytes) {
-      this(value, bytes, bytes);
-    }
-  }
+  record Message<Q>(Q value, int bytes, long memoryBytes) implements ReceivedMessage<Q> {}
 
   record Refused<Q>(Status why) implements ReceivedMessage<Q> {}
 }

@@ -4,7 +4,6 @@ import io.concordkv.base.budget.MemoryAccount;
 import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryReservation;
 import io.concordkv.base.budget.MemoryUse;
-import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.grpc.Grpc;
 import io.grpc.ServerCall;
 import java.net.SocketAddress;
@@ -78,15 +77,6 @@ public final class UnsentAnswers {
     return Math.clamp(limitBytes / (calls + 1), least, most);
   }
 
-  /// For a call to the default keyspace.
-  ///
-  /// @deprecated use the overload with a keyspace
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public void add(ServerCall<?, ?> call, long size) {
-    add(KeyspaceDescriptor.DEFAULT.name(), call, size);
-  }
-
   /// Adds an answer of `size` bytes to the unread ones of `call`.
   public void add(String keyspace, ServerCall<?, ?> call, long size) {
     replace(keyspace, call, 0, size);
@@ -101,15 +91,6 @@ public final class UnsentAnswers {
     backlog.calls.put(call, new Unsent(before.bytes - freed + size, before.sinceNanos));
     backlog.memory.charge(size);
     backlog.memory.release(freed);
-  }
-
-  /// For a call to the default keyspace.
-  ///
-  /// @deprecated use the overload with a keyspace
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public void remove(ServerCall<?, ?> call) {
-    remove(KeyspaceDescriptor.DEFAULT.name(), call);
   }
 
   /// Removes all answers of `call`: its client has read them, or the call has ended.
@@ -133,15 +114,6 @@ public final class UnsentAnswers {
       }
     }
     resumed.forEach(Runnable::run);
-  }
-
-  /// For a call to the default keyspace.
-  ///
-  /// @deprecated use the overload with a keyspace
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public boolean full(ServerCall<?, ?> call, Runnable resume) {
-    return full(KeyspaceDescriptor.DEFAULT.name(), call, resume);
   }
 
   /// Returns whether `call` must pause. If so, `resume` runs on any thread when there is room

@@ -2,12 +2,9 @@ package io.concordkv.server.call;
 
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryAccount;
-import io.concordkv.base.budget.MemoryBudget;
-import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.server.coordination.CallerRequests;
 import io.concordkv.server.coordination.CandidateRegistry;
 import io.concordkv.server.coordination.CoordinatedKeyspace;
-import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Attributes;
 import io.grpc.Context;
@@ -28,25 +25,6 @@ public final class WaitingCalls {
   private final CandidateRegistry registry;
   private final OpenStreams streams;
   private final MemoryAccount memory;
-
-  /// With a budget of its own, for the whole heap.
-  ///
-  /// @deprecated use the constructor with a memory account
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public WaitingCalls(LocalMethods methods, OpenStreams streams) {
-    this(
-        methods,
-        streams,
-        MemoryBudget.ofHeap(Runtime.getRuntime().maxMemory()).account(MemoryUse.WATCHES, ""));
-  }
-
-  /// @deprecated use the constructor with a keyspace
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public WaitingCalls(LocalMethods methods, OpenStreams streams, MemoryAccount memory) {
-    this(_ -> methods, streams, memory);
-  }
 
   public WaitingCalls(CoordinatedKeyspace keyspace, OpenStreams streams, MemoryAccount memory) {
     this.memory = memory;

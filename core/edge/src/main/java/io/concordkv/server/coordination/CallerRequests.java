@@ -3,8 +3,6 @@ package io.concordkv.server.coordination;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.base.budget.MemoryBudget;
-import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
 import io.concordkv.proto.etcdserverpb.DeleteRangeResponse;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
@@ -19,7 +17,6 @@ import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.server.local.AdmittedCalls;
 import io.concordkv.server.local.CallGroup;
 import io.concordkv.server.local.LocalAnswers;
-import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Attributes;
@@ -58,18 +55,6 @@ public final class CallerRequests {
   private boolean admitted;
   private boolean watched;
   private RetryPauses watchPauses = new RetryPauses();
-
-  /// @deprecated use the constructor with a registry
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public CallerRequests(LocalMethods methods, Metadata headers, Attributes attributes) {
-    this(
-        new CandidateRegistry(
-            _ -> methods, MemoryBudget.unlimited().account(MemoryUse.WATCHES, "")),
-        headers,
-        attributes,
-        Context.ROOT);
-  }
 
   /// @param context has the deadline of the caller
   public CallerRequests(

@@ -5,7 +5,6 @@ import io.concordkv.server.gateway.GatewayResponse;
 import io.concordkv.server.gateway.JsonGateway;
 import io.concordkv.server.metrics.MetricSamples;
 import io.concordkv.server.metrics.MetricSource;
-import io.grpc.ServerInterceptor;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
 
@@ -29,12 +28,6 @@ public interface ServerFeature extends MetricSource {
 
   /// It runs once for each keyspace, so the result may keep its logins.
   default List<HttpCalls> httpCalls() {
-    return List.of();
-  }
-
-  /// @deprecated the server names its interceptors itself, and does not call this method
-  @Deprecated
-  default List<ServerInterceptor> interceptors() {
     return List.of();
   }
 

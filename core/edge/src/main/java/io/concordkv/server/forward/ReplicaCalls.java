@@ -41,13 +41,6 @@ public final class ReplicaCalls {
 
   private final LongFunction<@Nullable Channel> channels;
 
-  /// @deprecated use the constructor with `members`
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public ReplicaCalls(MemberLiveness liveness, LongFunction<@Nullable Channel> channels) {
-    this(liveness, channels, null);
-  }
-
   /// @param channels returns the channel to a member; null: it has no address
   /// @param members carries small calls; null: gRPC carries all
   public ReplicaCalls(

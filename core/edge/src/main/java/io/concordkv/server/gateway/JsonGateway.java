@@ -5,9 +5,7 @@ import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.Message;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.budget.MemoryAccount;
-import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryReservation;
-import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.server.clients.ClientConnection;
 import io.concordkv.server.local.LocalAnswers;
 import io.concordkv.server.local.LocalMethods;
@@ -70,19 +68,6 @@ public final class JsonGateway {
     public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
       return new ServerStreamTracer() {};
     }
-  }
-
-  /// With a budget of its own, for the whole heap.
-  ///
-  /// @deprecated use the constructor with a memory account
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public JsonGateway(LocalMethods methods, int messageBytes, BiConsumer<Duration, Runnable> timer) {
-    this(
-        methods,
-        messageBytes,
-        MemoryBudget.ofHeap(Runtime.getRuntime().maxMemory()).account(MemoryUse.REQUESTS, ""),
-        timer);
   }
 
   /// @param messageBytes limit of a message of the methods

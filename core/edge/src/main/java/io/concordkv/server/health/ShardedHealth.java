@@ -17,13 +17,6 @@ public final class ShardedHealth implements KeyspaceHealth {
   private final Supplier<List<String>> names;
   private final SharedRuns<String> runs;
 
-  /// @deprecated use the constructor with a supplier of the shards
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public ShardedHealth(KeyspaceMethods methods, String keyspace, List<Long> shards) {
-    this(methods, keyspace, () -> shards);
-  }
-
   /// @param shards returns the present shards
   public ShardedHealth(KeyspaceMethods methods, String keyspace, Supplier<List<Long>> shards) {
     this.methods = methods;

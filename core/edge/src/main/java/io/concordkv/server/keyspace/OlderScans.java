@@ -3,9 +3,6 @@ package io.concordkv.server.keyspace;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.grpc.Metadata;
-import io.grpc.ServerCall;
-import io.grpc.ServerCallHandler;
-import io.grpc.ServerInterceptor;
 import io.grpc.ServerMethodDefinition;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The shard itself would refuse them after its split. Such a client then repeats its call without
 /// the shard, and its scan would return the keys of the other shards twice.
-public record OlderScans(Supplier<ShardMap> map) implements ServerInterceptor {
+public record OlderScans(Supplier<ShardMap> map) {
   private static final Metadata.Key<String> KNOWS_SPLITS = header("concord-splits");
   private static final Metadata.Key<String> AGENT = header("user-agent");
 
@@ -56,15 +53,6 @@ public record OlderScans(Supplier<ShardMap> map) implements ServerInterceptor {
   /// The shard that a call to the whole keyspace has selected; 0: none.
   public static long shard(Metadata headers) {
     return id(headers.get(SCANNED));
-  }
-
-  /// @deprecated the routes of a server lead these reads, so it only passes the call on
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  @Override
-  public <Q, A> ServerCall.Listener<Q> interceptCall(
-      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    return next.startCall(call, headers);
   }
 
   private static long id(@Nullable String shard) {

@@ -46,15 +46,6 @@ public final class RequestProxy implements MetricSource {
   private final BiFunction<ServerServiceDefinition, String, ServerServiceDefinition> audited;
   private final LongAdder calls = new LongAdder();
 
-  /// With a budget of its own, for the whole heap.
-  ///
-  /// @deprecated use the constructor with a memory budget
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public RequestProxy(NodeChannels channels) {
-    this(channels, MemoryBudget.ofHeap(Runtime.getRuntime().maxMemory()));
-  }
-
   public RequestProxy(NodeChannels channels, MemoryBudget budget) {
     this(channels, budget, (_, _) -> {}, (service, _) -> service);
   }

@@ -4,12 +4,8 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.concordkv.server.wire.RejectedCounter;
-import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
-import io.grpc.ServerCall;
-import io.grpc.ServerCallHandler;
-import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
@@ -22,7 +18,7 @@ import org.slf4j.LoggerFactory;
 /// status has to stay, since the clients of etcd compare it.
 ///
 /// Inside the process, the cause of the status has the explanation, or a [RejectedCounter].
-public final class LimitTrailer implements ServerInterceptor {
+public final class LimitTrailer {
   public static final String NAME = "concord-limit";
   public static final String ERROR_NAME = "concord-error";
 
@@ -37,10 +33,7 @@ public final class LimitTrailer implements ServerInterceptor {
 
   private static final AtomicLong NEXT_LOG_NANOS = new AtomicLong(System.nanoTime());
 
-  /// @deprecated the ports of a server call [#report] themselves
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public LimitTrailer() {}
+  private LimitTrailer() {}
 
   /// The explanation of a refusal; null for other errors.
   public static @Nullable String of(Status status) {
@@ -80,19 +73,6 @@ public final class LimitTrailer implements ServerInterceptor {
   public static Metadata report(MethodDescriptor<?, ?> method, Status status, Metadata trailers) {
     log(method, of(status));
     return trailers(status, trailers);
-  }
-
-  @Override
-  public <Q, A> ServerCall.Listener<Q> interceptCall(
-      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    return next.startCall(
-        new SimpleForwardingServerCall<>(call) {
-          @Override
-          public void close(Status status, Metadata trailers) {
-            super.close(status, report(getMethodDescriptor(), status, trailers));
-          }
-        },
-        headers);
   }
 
   private static void log(MethodDescriptor<?, ?> method, @Nullable String limit) {

@@ -52,17 +52,6 @@ public final class MergedRange {
     this.request = request;
   }
 
-  /// With a budget of its own, for the whole heap. Blocks.
-  ///
-  /// @deprecated use the overload with an [AssembledAnswer]
-  @Deprecated
-  public static RangeResponse read(ShardRequests requests, List<Long> shards, RangeRequest request)
-      throws StatusException {
-    try (var memory = AssembledAnswer.ofHeap()) {
-      return read(requests, shards, request, memory);
-    }
-  }
-
   /// Blocks, so use it on a virtual thread.
   ///
   /// @param request has passed [ShardedRules#check(RangeRequest)]

@@ -47,18 +47,6 @@ public final class RangeChunks {
     }
   }
 
-  /// With a budget of its own, for the whole heap. Blocks.
-  ///
-  /// @deprecated use the overload with an [AssembledAnswer]
-  @Deprecated
-  public static void read(
-      ShardRequests requests, List<Long> shards, RangeRequest request, Sink sink)
-      throws StatusException {
-    try (var memory = AssembledAnswer.ofHeap()) {
-      read(requests, shards, request, memory, sink);
-    }
-  }
-
   /// Blocks, so use it on a virtual thread.
   public static void read(
       ShardRequests requests,

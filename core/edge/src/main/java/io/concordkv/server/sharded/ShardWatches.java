@@ -102,15 +102,6 @@ public final class ShardWatches {
 
   private final CompletableFuture<Boolean> finished = new CompletableFuture<>();
 
-  /// A split ends `requests`.
-  ///
-  /// @deprecated use the constructor with a handler of splits
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public ShardWatches(ShardRequests requests, long shard) {
-    this(requests, shard, _ -> requests.end(SplitRetries.INTERRUPTED));
-  }
-
   /// @param starter calls [#run] of its argument on another thread, after a split
   public ShardWatches(ShardRequests requests, long shard, Consumer<ShardWatches> starter) {
     this.starter = starter;

@@ -2,9 +2,7 @@ package io.concordkv.server.sharded;
 
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryAccount;
-import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryReservation;
-import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
@@ -67,26 +65,6 @@ public final class ShardedWatchCall extends PacedCall<WatchRequest, WatchRespons
 
   /// The id of the latest watch in the shards. A client may use its own ids again.
   private long serial;
-
-  /// With a budget of its own, for the whole heap.
-  ///
-  /// @deprecated use the constructor with a memory account
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public ShardedWatchCall(
-      ServerCall<ReceivedMessage<WatchRequest>, WatchResponse> call,
-      Metadata headers,
-      OpenStreams streams,
-      ShardedRules rules,
-      ShardedCalls calls) {
-    this(
-        call,
-        headers,
-        streams,
-        rules,
-        calls,
-        MemoryBudget.ofHeap(Runtime.getRuntime().maxMemory()).account(MemoryUse.WATCHES, ""));
-  }
 
   public ShardedWatchCall(
       ServerCall<ReceivedMessage<WatchRequest>, WatchResponse> call,

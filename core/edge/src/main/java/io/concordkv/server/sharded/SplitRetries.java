@@ -33,14 +33,6 @@ public final class SplitRetries {
   /// The time of the first failure; 0: there was none.
   private long startNanos;
 
-  /// @param ended whether the client has ended its call
-  /// @deprecated use a constructor that knows the client's deadline
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public SplitRetries(BooleanSupplier ended) {
-    this(ended, () -> Long.MAX_VALUE);
-  }
-
   public SplitRetries(UnaryCall<?> call) {
     this(call::ended, call::remainingNanos);
   }

@@ -13,7 +13,6 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 
 /// Reports the datacenter of this member to clients, and to operators the shards whose latest
 /// writes exist only there. Any thread may call it.
@@ -32,13 +31,6 @@ public final class LocalSite implements ServerInterceptor, ServerFeature {
       map = next;
       name = next.sites().of(node.id());
     });
-  }
-
-  @Deprecated
-  @Override
-  @SuppressWarnings("InlineMeSuggester")
-  public List<ServerInterceptor> interceptors() {
-    return List.of(this);
   }
 
   /// Names the datacenter in the answers to health checks, with which clients choose a member.

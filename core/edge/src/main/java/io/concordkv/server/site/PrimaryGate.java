@@ -28,7 +28,6 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
-import java.util.List;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -105,13 +104,6 @@ public final class PrimaryGate implements ServerInterceptor, ServerFeature {
 
   private static boolean isPassive(PairRole role) {
     return role.follows() || role == PairRole.FENCED;
-  }
-
-  @Deprecated
-  @Override
-  @SuppressWarnings("InlineMeSuggester")
-  public List<ServerInterceptor> interceptors() {
-    return List.of(this);
   }
 
   @Override

@@ -54,14 +54,7 @@ public final class UserAccounts {
   /// @param revision the revision to name in [#login]
   /// @param header for the answer to a login without a session
   /// @param scope for a signed token
-  public record Login(AuthUser user, long revision, Header header, TokenScope scope) {
-    /// @deprecated use the canonical constructor
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester")
-    public Login(AuthUser user, long revision, Header header) {
-      this(user, revision, header, TokenScope.UNKNOWN);
-    }
-  }
+  public record Login(AuthUser user, long revision, Header header, TokenScope scope) {}
 
   /// @param header makes the header of an answer
   public UserAccounts(
@@ -80,21 +73,6 @@ public final class UserAccounts {
     this.writes = writes;
     this.quota = quota;
     this.header = header;
-  }
-
-  /// Without a quota for users and roles.
-  ///
-  /// @deprecated use the constructor with a quota
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public UserAccounts(
-      RequestDispatcher requests,
-      AccessControl access,
-      ShardStateMachine shard,
-      LinearizableReads reads,
-      PendingWrites writes,
-      Supplier<Header> header) {
-    this(requests, access, shard, reads, writes, (_, _) -> true, header);
   }
 
   /// Changes users or roles. Needs the role `root` once permissions are enforced.
@@ -257,15 +235,6 @@ public final class UserAccounts {
                   var user = found(auth.user(name), ErrorCode.LOGIN_FAILED);
                   return new Login(user, auth.revision(), header.get(), access.scope());
                 }));
-  }
-
-  /// As [#enroll(String, List, long, Reply)], for a password that was checked just now.
-  ///
-  /// @deprecated use [#enroll(String, List, long, Reply)]
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public void enroll(String name, List<String> roles, Reply<Login> reply) {
-    enroll(name, roles, AuthChange.Enroll.PRESENT, reply);
   }
 
   /// Creates a user whom another system has authenticated, and gives its login exactly those of

@@ -231,13 +231,6 @@ public record NodeConfig(
       return this;
     }
 
-    /// @deprecated the server does not use it
-    @Deprecated
-    public Builder maxEntryBytes(int maxEntryBytes) {
-      this.maxEntryBytes = maxEntryBytes;
-      return this;
-    }
-
     public Builder maxApplyLag(long maxApplyLag) {
       this.maxApplyLag = maxApplyLag;
       return this;

@@ -92,34 +92,4 @@ public record NodeStatus(
         loading,
         next);
   }
-
-  /// @deprecated use the canonical constructor
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public NodeStatus(
-      long databaseBytes,
-      long liveBytes,
-      List<Alarm> alarms,
-      String downgradeTarget,
-      long leader,
-      long committedIndex,
-      long appliedIndex,
-      long term,
-      MemberType memberType,
-      List<String> errors,
-      List<String> damages) {
-    this(
-        databaseBytes,
-        liveBytes,
-        alarms,
-        downgradeTarget,
-        leader,
-        committedIndex,
-        appliedIndex,
-        term,
-        memberType,
-        errors,
-        damages,
-        false);
-  }
 }

@@ -81,27 +81,6 @@ public final class ClusterPlacement {
     public ShardState {
       members = List.copyOf(members);
     }
-
-    /// @deprecated use the canonical constructor
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester")
-    public ShardState(
-        ShardDescriptor shard,
-        String keyspace,
-        long leader,
-        boolean leaderless,
-        long bytes,
-        List<Long> members) {
-      this(
-          shard,
-          keyspace,
-          leader,
-          leaderless,
-          bytes,
-          members,
-          ShardCopies.UNKNOWN,
-          ShardQuota.NONE);
-    }
   }
 
   /// The voters of a shard, including witnesses.

@@ -16,7 +16,6 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 import java.util.zip.CRC32C;
 
@@ -151,13 +150,6 @@ public final class EtcdSnapshotFile implements AutoCloseable {
   private long compaction(Bytes name) {
     var revision = meta(name);
     return revision.isEmpty() ? -1 : EtcdRows.Revision.read(revision).main();
-  }
-
-  /// @deprecated use [#eachLeaseWithTime]
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public void eachLease(Consumer<StoredLease> consumer) {
-    eachLeaseWithTime((lease, _) -> consumer.accept(lease));
   }
 
   /// Gives each lease to `consumer`, with the remaining seconds of its last checkpoint; 0: none.

@@ -31,13 +31,6 @@ public final class MemberAdmission {
 
   private String lastFailure = "";
 
-  /// @deprecated use the constructor with the peer URLs
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public MemberAdmission(Node node) {
-    this(node, List.of());
-  }
-
   /// @param peerUrls the advertised ones of `node`; empty: the stored ones
   public MemberAdmission(Node node, List<String> peerUrls) {
     this.node = node;

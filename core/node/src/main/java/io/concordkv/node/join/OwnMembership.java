@@ -29,13 +29,6 @@ public final class OwnMembership {
     this.problems = problems;
   }
 
-  /// @deprecated use the method with `stored`
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public static void complete(Node node, List<String> peerUrls, Consumer<String> problems) {
-    complete(node, peerUrls, problems, () -> {});
-  }
-
   /// Any thread may call it.
   ///
   /// @param problems gets each new reason for a delay

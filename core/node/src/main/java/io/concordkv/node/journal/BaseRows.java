@@ -112,15 +112,6 @@ public final class BaseRows {
     return sizes.getSum();
   }
 
-  /// Adds the rows to the batch of the log entry `index`. The first piece deletes the old ones.
-  ///
-  /// @deprecated use the overload with `withUsers` set to true
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public static void write(JournalItem.BasePiece piece, long index, WriteBatch batch) {
-    write(piece, index, true, batch);
-  }
-
   /// @param withUsers false: the shard keeps its users and roles
   public static void write(
       JournalItem.BasePiece piece, long index, boolean withUsers, WriteBatch batch) {

@@ -20,12 +20,6 @@ public final class SavedPermissions {
     keyspace = AuthRole.OWN_KEYSPACE;
   }
 
-  /// @deprecated use [#SavedPermissions()] and [#byRoleIn]
-  @Deprecated
-  public SavedPermissions(String keyspace) {
-    this.keyspace = keyspace;
-  }
-
   /// Takes the next item. Fails with a [io.concordkv.base.CorruptionError] if it is malformed.
   public void add(JournalItem item) {
     if (item instanceof JournalItem.BasePiece piece) {
@@ -56,12 +50,6 @@ public final class SavedPermissions {
         default -> {}
       }
     }
-  }
-
-  /// @deprecated use [#byRoleIn]
-  @Deprecated
-  public SortedMap<String, List<RolePermission>> byRole() {
-    return byRoleIn(keyspace);
   }
 
   /// The permissions in a keyspace after the last item, by the names of their roles.

@@ -53,14 +53,6 @@ public final class FeatureLevels {
   private record Waiting(
       ClusterFeature feature, long endNanos, Runnable task, Consumer<ConcordException> failed) {}
 
-  /// @deprecated use the constructor with `autoFinalize`
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public FeatureLevels(
-      Clock clock, long self, Supplier<ShardStateMachine> shard, Transport transport) {
-    this(clock, self, shard, transport, true, false);
-  }
-
   /// @param shard the default shard, whose members are all nodes
   /// @param autoFinalize false: this member holds upgrades
   /// @param founder see [MemberIdentity#isFounderSinceFinalization]

@@ -34,13 +34,6 @@ public record PlacementNode(
     this(id, zone, machine, state, ready, "");
   }
 
-  /// @deprecated use the constructor with a [State]
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public PlacementNode(long id, String zone, String machine, boolean keeps, boolean ready) {
-    this(id, zone, machine, keeps ? State.ACCEPTING : State.FORCED, ready);
-  }
-
   /// @param lost whether other nodes are to replace the node
   /// @param connected whether the node can receive a replica
   public static PlacementNode of(ShardMap map, long id, boolean lost, boolean connected) {

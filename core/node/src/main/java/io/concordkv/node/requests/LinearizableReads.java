@@ -96,15 +96,6 @@ public final class LinearizableReads implements ShardComponent {
     this(config, env.clock(), env::measure, replica);
   }
 
-  /// Reports no metrics.
-  ///
-  /// @deprecated use the constructor with a receiver of metrics
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public LinearizableReads(NodeConfig config, Clock clock, Replica replica) {
-    this(config, clock, (_, _) -> {}, replica);
-  }
-
   private LinearizableReads(
       NodeConfig config, Clock clock, ObjLongConsumer<Measure> measures, Replica replica) {
     this.config = config;

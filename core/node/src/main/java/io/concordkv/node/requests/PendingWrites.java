@@ -4,7 +4,6 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Clock;
-import io.concordkv.base.wiring.LateBound;
 import io.concordkv.mvcc.Outcome;
 import io.concordkv.mvcc.Result;
 import io.concordkv.node.api.KnownLeader;
@@ -69,9 +68,8 @@ public final class PendingWrites implements ShardComponent {
   /// are sent again when its locks have ended.
   private final LinkedHashSet<Long> locked = new LinkedHashSet<>();
 
-  private final LateBound<ShardStateMachine> shard = new LateBound<>("the shard of writes");
-  private final LateBound<Supplier<@Nullable ConcordException>> memberRefusal =
-      new LateBound<>("the member's guard of writes");
+  private final ShardStateMachine shard;
+  private final Supplier<@Nullable ConcordException> memberRefusal;
   private KnownLeader leadership = KnownLeader.UNKNOWN;
   private long leaderLostNanos;
   private long sequence;
@@ -128,20 +126,6 @@ public final class PendingWrites implements ShardComponent {
       Transport transport,
       ShardStateMachine shard,
       Supplier<@Nullable ConcordException> memberRefusal) {
-    this(config, clock, group, first, proposals, transport);
-    follow(shard);
-    obey(memberRefusal);
-  }
-
-  /// @deprecated use the constructor with the guards. This one requires [#follow] and [#obey]
-  @Deprecated
-  public PendingWrites(
-      NodeConfig config,
-      Clock clock,
-      long group,
-      RequestId first,
-      LeaderProposals proposals,
-      Transport transport) {
     this.config = config;
     this.clock = clock;
     this.group = group;
@@ -149,28 +133,19 @@ public final class PendingWrites implements ShardComponent {
     this.incarnation = first.incarnation();
     this.sequence = first.sequence();
     this.proposals = proposals;
+    this.shard = shard;
+    this.memberRefusal = memberRefusal;
     forwarding = new LeaderForwarding(group, transport, proposals);
     var firstStep = new RequestId(self, ~incarnation, sequence);
     steps = new TransactionSteps(config, clock, group, firstStep, proposals);
     leaderLostNanos = clock.nanos() - config.requestTimeout().toNanos();
-  }
-
-  /// Registers with `state`, to retry the writes that a lock has blocked or that were lost with
-  /// their leader.
-  public void follow(ShardStateMachine state) {
-    shard.set(state);
-    steps.follow(state);
-    state.transactions().observeReleases(this::retryLocked);
-  }
-
-  /// Sets the source of the reason why this member accepts no command at all.
-  public void obey(Supplier<@Nullable ConcordException> refusal) {
-    memberRefusal.set(refusal);
+    steps.follow(shard);
+    shard.transactions().observeReleases(this::retryLocked);
   }
 
   /// False while a split lets the shard refuse all changes of keys.
   boolean isServing() {
-    return shard.get().tables().split().serves();
+    return shard.tables().split().serves();
   }
 
   private void retryLocked() {
@@ -184,7 +159,7 @@ public final class PendingWrites implements ShardComponent {
   }
 
   private boolean isLocked(Waiter waiter) {
-    var transactions = shard.get().transactions();
+    var transactions = shard.transactions();
     return transactions.hasIntents()
         && EnvelopeCodec.decode(waiter.command).command() instanceof Command.Change(var change)
         && transactions.holder(change) != null;
@@ -245,8 +220,8 @@ public final class PendingWrites implements ShardComponent {
       Reply<Result> reply,
       Runnable settled,
       boolean here) {
-    var refusal = closed ? new ConcordException(ErrorCode.STOPPED) : memberRefusal.get().get();
-    refusal = refusal == null ? shard.get().clientRefusal(command) : refusal;
+    var refusal = closed ? new ConcordException(ErrorCode.STOPPED) : memberRefusal.get();
+    refusal = refusal == null ? shard.clientRefusal(command) : refusal;
     if (refusal != null) {
       reply.failed(refusal);
       return;
@@ -377,7 +352,7 @@ public final class PendingWrites implements ShardComponent {
         && awaits(request)) {
       locked.add(request.sequence());
       Objects.requireNonNull(waiters.get(request.sequence())).term = LeaderForwarding.NOT_SENT;
-      shard.get().transactions().hasten();
+      shard.transactions().hasten();
       return;
     }
     var waiter = isOwn(request) ? remove(request.sequence()) : null;
@@ -460,7 +435,7 @@ public final class PendingWrites implements ShardComponent {
   /// Takes back the commands whose leader has not committed them in its term. A change of members
   /// is not repeated: the members may have changed in the meantime.
   private void reclaimLost() {
-    long applied = shard.get().applied().last().term();
+    long applied = shard.applied().last().term();
     var lost =
         waiters.values().stream()
             .filter(waiter ->

@@ -11,7 +11,7 @@ public final class ReadAdmission {
   private final Replica replica;
   private final LinearizableReads linearizable;
   private final BooleanSupplier witness;
-  private BooleanSupplier serves;
+  private final BooleanSupplier serves;
 
   /// @param witness whether this member is a witness, which has no data
   /// @param serves false while a split forbids reads
@@ -23,19 +23,6 @@ public final class ReadAdmission {
     this.replica = replica;
     this.linearizable = linearizable;
     this.witness = witness;
-    this.serves = serves;
-  }
-
-  /// @deprecated use the constructor with the guard of splits
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public ReadAdmission(Replica replica, LinearizableReads linearizable, BooleanSupplier witness) {
-    this(replica, linearizable, witness, () -> true);
-  }
-
-  /// @deprecated pass the guard to the constructor
-  @Deprecated
-  public void admitWhile(BooleanSupplier serves) {
     this.serves = serves;
   }
 

@@ -27,16 +27,6 @@ public final class WatchStreams implements ShardComponent {
     this.hub = hub;
   }
 
-  /// Any thread may call it.
-  ///
-  /// @param refusal returns the reason why a span may not be watched, or null
-  /// @deprecated use the overload with `follow`
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public WatchHandle open(WatchSink sink, Function<Span, @Nullable String> refusal) {
-    return open(sink, refusal, _ -> null);
-  }
-
   /// @param follow as [RequestGuard#follow]. It is called once the stream has a watch
   public WatchHandle open(
       WatchSink sink,

@@ -42,7 +42,6 @@ import io.concordkv.storage.engine.lsm.LsmFootprint;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -74,41 +73,13 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
   private final Duration leaseGrace;
   private final ShardListener listener;
   private final ShardJournal journal = new ShardJournal();
-  private ClusterGuards guards;
+  private final ClusterGuards guards;
   private boolean installing;
 
   /// Whether the shadow was closed less than [#REDIRECT_TIME] ago.
   private boolean awaitsRedirect;
 
   private boolean closed;
-
-  /// Opens a shard outside of any cluster.
-  ///
-  /// @deprecated use the constructor with [ClusterGuards]
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public ShardStateMachine(
-      Env env,
-      LsmEngine engine,
-      FlushSchedule flushSchedule,
-      MvccOptions mvcc,
-      WatchOptions watch,
-      int snapshotChunkBytes,
-      Duration leaseGrace,
-      SnapshotMark start,
-      ShardListener listener) {
-    this(
-        env,
-        engine,
-        flushSchedule,
-        mvcc,
-        watch,
-        snapshotChunkBytes,
-        leaseGrace,
-        start,
-        listener,
-        new ClusterGuards(() -> null, () -> true));
-  }
 
   /// Opens the state in `engine`, which must be deterministic. An empty state begins at `start`.
   /// Blocks.
@@ -242,21 +213,9 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     return tables.copies();
   }
 
-  /// @deprecated pass [ClusterGuards] to the constructor
-  @Deprecated
-  public void sendFilesIf(BooleanSupplier upgraded) {
-    guards = new ClusterGuards(guards.refusal(), upgraded);
-  }
-
   /// Whether all members know [ClusterFeature#HISTORIES].
   public boolean areAllUpgraded() {
     return guards.allUpgraded().getAsBoolean();
-  }
-
-  /// @deprecated pass [ClusterGuards] to the constructor
-  @Deprecated
-  public void obey(Supplier<@Nullable ConcordException> refusal) {
-    guards = new ClusterGuards(refusal, guards.allUpgraded());
   }
 
   /// The reason why this member serves no shard as a primary; null: there is none.

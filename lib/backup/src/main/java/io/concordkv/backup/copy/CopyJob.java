@@ -68,16 +68,6 @@ public final class CopyJob {
   private @Nullable Long relaxedNanos;
   private boolean stopped;
 
-  /// Starts a job that commits as often as it can.
-  ///
-  /// @deprecated use the constructor with [Options]
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public CopyJob(
-      Env env, JournalSource source, JournalSink sink, Duration poll, Listener listener) {
-    this(env, source, sink, new Options(poll, Duration.ZERO, 8, List.of()), listener);
-  }
-
   /// Starts a job.
   public CopyJob(
       Env env, JournalSource source, JournalSink sink, Options options, Listener listener) {

@@ -91,27 +91,10 @@ public final class RepositorySink implements DatedSink {
     return millis;
   }
 
-  /// A destination for a new backup, in a new repository or in one of the cluster in its catalogs.
-  ///
-  /// @deprecated use the overload with a claim of the repository
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public static RepositorySink create(
-      RepositoryWorker worker, int objectBytes, long cluster, List<String> skipped) {
-    return create(worker, objectBytes, RepositoryClaim.first(worker.repository(), false), skipped);
-  }
-
   /// A destination for a new backup.
   public static RepositorySink create(
       RepositoryWorker worker, int objectBytes, RepositoryClaim claim, List<String> skipped) {
     return new RepositorySink(worker, claim, objectBytes, "", skipped);
-  }
-
-  /// @deprecated use the overload with a claim of the repository
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public static RepositorySink resume(RepositoryWorker worker, int objectBytes, String id) {
-    return resume(worker, objectBytes, RepositoryClaim.again(worker.repository(), 0), id);
   }
 
   /// A destination for further changes of a complete backup.

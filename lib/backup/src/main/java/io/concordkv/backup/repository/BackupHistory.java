@@ -10,7 +10,6 @@ import io.concordkv.backup.store.BlockSeal;
 import io.concordkv.base.ByteReader;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Objects;
@@ -219,14 +218,6 @@ public final class BackupHistory {
         throw explain(failed, Long.MAX_VALUE);
       }
     }
-  }
-
-  /// The objects, in the order of their items.
-  ///
-  /// @deprecated the server does not use it
-  @Deprecated
-  public List<Part> parts() {
-    return Collections.unmodifiableList(parts);
   }
 
   /// Reads the items of an object that belong to the backup.

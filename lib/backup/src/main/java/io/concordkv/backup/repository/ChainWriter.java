@@ -107,16 +107,6 @@ public final class ChainWriter {
     }
   }
 
-  /// Begins a single backup. Its first catalog names the cluster.
-  ///
-  /// @deprecated use the overload with a claim of the repository
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public static ChainWriter create(
-      Repository repository, long cluster, int objectBytes, List<String> skipped, long millis) {
-    return create(RepositoryClaim.first(repository, false), objectBytes, false, skipped, millis);
-  }
-
   /// Begins a new backup. It writes nothing before its first catalog.
   ///
   /// @param objectBytes an object ends when its content reaches this size

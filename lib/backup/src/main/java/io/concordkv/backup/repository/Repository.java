@@ -56,12 +56,6 @@ public final class Repository {
   /// @param savedMillis it has each write that was acknowledged before this time
   public record Summary(
       String id, BackupIndex first, BackupIndex last, int indexes, long savedMillis) {
-    /// @deprecated use the canonical constructor
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester")
-    public Summary(String id, BackupIndex first, BackupIndex last, int indexes) {
-      this(id, first, last, indexes, last.millis());
-    }
 
     public BackupCoverage coverage() {
       return new BackupCoverage(

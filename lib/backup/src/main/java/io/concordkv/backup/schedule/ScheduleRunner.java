@@ -202,25 +202,6 @@ public final class ScheduleRunner {
     return new BackupUpload(worker.env(), reader, sink, options, schedule.continuous());
   }
 
-  /// As the other method, for a cluster without ids and without proofs.
-  ///
-  /// @deprecated use the overload with the identity of the source
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public TargetState sweep(BackupSchedule wanted) {
-    return sweep(wanted, SourceIdentity.UNKNOWN, null, state());
-  }
-
-  /// As the other method, for a caller that stores each returned state at once.
-  ///
-  /// @deprecated use the overload with the replicated state
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public TargetState sweep(
-      BackupSchedule wanted, SourceIdentity identity, RestoreProof.@Nullable Prover prover) {
-    return sweep(wanted, identity, prover, state());
-  }
-
   /// Does the due work, and returns the present state. Call it several times a second.
   ///
   /// @param wanted the present rules

@@ -37,16 +37,6 @@ public final class BlockSeal {
   private final BlockCompression compression;
   private final ZstdJavaDecompressor decompressor = new ZstdJavaDecompressor();
 
-  /// @param keys null: blocks are not encrypted. Otherwise blocks without encryption are refused,
-  ///   because anybody could have written them
-  ///
-  /// @deprecated use the constructor with a compression
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public BlockSeal(@Nullable EncryptionKeys keys, IntFunction<byte[]> entropy) {
-    this(keys, entropy, BlockCompression.JAVA);
-  }
-
   public BlockSeal(
       @Nullable EncryptionKeys keys, IntFunction<byte[]> entropy, BlockCompression compression) {
     this.compression = compression;

@@ -54,14 +54,6 @@ public final class FileBudget {
     return limit(use);
   }
 
-  /// The limit of open files of the process.
-  ///
-  /// @deprecated the server does not use it
-  @Deprecated
-  public int processFiles() {
-    return processFiles;
-  }
-
   /// The number of files that `use` may keep open.
   public int limit(FileUse use) {
     return limits[index(use)];

@@ -7,8 +7,6 @@ import io.concordkv.embedded.lock.KeyRangeSet;
 import io.concordkv.storage.engine.Cursor;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.Order;
-import java.util.NavigableMap;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// A cursor over stored pairs with the uncommitted changes of a transaction on top. A change
@@ -36,25 +34,6 @@ public final class OverlayCursor implements Cursor {
     this.order = order;
     deleted = changes.deletedRanges;
     pending = changes.next(null, true);
-  }
-
-  /// @param changes in the range of `below`; later changes are not visible
-  /// @deprecated use [TransactionWrites#over]
-  @Deprecated
-  public OverlayCursor(
-      Cursor below,
-      NavigableMap<Bytes, Optional<Bytes>> changes,
-      KeyRangeSet deleted,
-      Order order) {
-    this(below, copy(changes, deleted).reader(KeyRange.ALL, order, false), order);
-  }
-
-  private static TransactionWrites copy(
-      NavigableMap<Bytes, Optional<Bytes>> changes, KeyRangeSet deleted) {
-    var writes = new TransactionWrites();
-    deleted.ranges().forEach(writes::deleteRange);
-    changes.forEach(writes::put);
-    return writes;
   }
 
   @Override

@@ -11,7 +11,6 @@ public final class CommitClock {
   private final Clock clock;
   private long lastMillis;
   private long lastNanos;
-  private long newest;
 
   public CommitClock(Clock clock) {
     this.clock = clock;
@@ -34,22 +33,5 @@ public final class CommitClock {
     } else {
       record.add(batch, now);
     }
-  }
-
-  /// Sets a lower bound for [#next].
-  ///
-  /// @deprecated use [#stamp]
-  @Deprecated
-  public void observe(long time) {
-    newest = Math.max(newest, time);
-  }
-
-  /// The latest time so far, in milliseconds since 1970.
-  ///
-  /// @deprecated it hides steps of the clock; use [#stamp]
-  @Deprecated
-  public long next() {
-    observe(clock.wall().toEpochMilli());
-    return newest;
   }
 }

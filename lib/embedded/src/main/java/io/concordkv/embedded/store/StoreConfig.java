@@ -33,36 +33,6 @@ public record StoreConfig(
     long memoryBytes) {
   private static final long MAX_BUFFERED_BYTES = 32 << 20;
 
-  /// A configuration without a memory limit of its own.
-  ///
-  /// @deprecated use the canonical constructor
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public StoreConfig(
-      String engine,
-      SortedMap<String, String> settings,
-      SyncPolicy sync,
-      long logBytes,
-      long segmentBytes,
-      int batchBytes,
-      int recentKeys,
-      LockConfig locks,
-      Duration segmentAge,
-      long archiveLagBytes) {
-    this(
-        engine,
-        settings,
-        sync,
-        logBytes,
-        segmentBytes,
-        batchBytes,
-        recentKeys,
-        locks,
-        segmentAge,
-        archiveLagBytes,
-        SharedMemory.NO_LIMIT);
-  }
-
   /// When commits are synced.
   ///
   /// @param eachCommit whether each commit has a sync of its own

@@ -50,9 +50,10 @@ final class OverlayCursorProperty {
     }
     var order = gen.oneOf(Order.values());
     var expected = order == Order.ASCENDING ? model : model.descendingMap();
-    @SuppressWarnings("deprecation")
-    var overlay = new OverlayCursor(engine.scan(KeyRange.ALL, order), changes, deleted, order);
-    try (var cursor = overlay) {
+    var writes = new TransactionWrites();
+    deleted.ranges().forEach(writes::deleteRange);
+    changes.forEach(writes::put);
+    try (var cursor = writes.over(engine.scan(KeyRange.ALL, order), KeyRange.ALL, order, false)) {
       var rest = expected;
       Bytes at = null;
       while (!rest.isEmpty()) {

@@ -6,17 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
-import io.concordkv.base.env.Clock;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.storage.wal.WalRecord;
 import io.concordkv.testkit.DecoderFuzzer;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 final class CommitRecordTest {
@@ -94,32 +91,6 @@ final class CommitRecordTest {
       assertThat(read.get(1).changes())
           .containsExactly(new WriteBatch.Change.Delete(Bytes.of("c")));
     }
-  }
-
-  @Test
-  @SuppressWarnings("deprecation") // The methods are released.
-  void the_time_of_a_group_never_goes_back() {
-    var wall = new AtomicLong(5000);
-    var clock =
-        new CommitClock(
-            new Clock() {
-              @Override
-              public long nanos() {
-                return 0;
-              }
-
-              @Override
-              public Instant wall() {
-                return Instant.ofEpochMilli(wall.get());
-              }
-            });
-    clock.observe(4000);
-    assertThat(clock.next()).isEqualTo(5000);
-    wall.set(3000);
-    assertThat(clock.next()).isEqualTo(5000);
-    clock.observe(0);
-    wall.set(6000);
-    assertThat(clock.next()).isEqualTo(6000);
   }
 
   @Test

@@ -31,12 +31,6 @@ public final class SpanTree<T> {
     }
   }
 
-  /// @deprecated the server does not use it
-  @Deprecated
-  public boolean isEmpty() {
-    return root == null;
-  }
-
   public void add(Span span, T value) {
     root = add(root, span, value);
   }

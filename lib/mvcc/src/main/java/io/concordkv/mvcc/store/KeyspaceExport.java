@@ -18,8 +18,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Read it on a worker, and close it.
 public final class KeyspaceExport implements AutoCloseable {
-  /// @deprecated an export has no chunks.
-  @Deprecated public static final int MAX_CHUNK = 250_000;
 
   /// The memory for each version during the sort.
   public static final int VERSION_BYTES = 16;

@@ -312,13 +312,6 @@ public final class MvccStore {
     return new KeyspaceExport(keyspace.live.freeze(), engine.view(), format, revision(), leases());
   }
 
-  /// @deprecated use [#export()].
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public KeyspaceExport export(int chunk) {
-    return export();
-  }
-
   /// All leases in order of id.
   public List<StoredLease> leases() {
     return keyspace.leases.all();

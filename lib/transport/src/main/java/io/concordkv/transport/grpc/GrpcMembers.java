@@ -23,17 +23,6 @@ public final class GrpcMembers extends ClientCall.Listener<Bytes> {
 
   private GrpcMembers() {}
 
-  /// Asks the node at `address`. Blocks for at most `patience`.
-  ///
-  /// @param tls null if the node expects a plain connection
-  /// @deprecated use the overload with a path
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public static Roster.Page ask(
-      InetSocketAddress address, Duration patience, @Nullable TlsContext tls) throws IOException {
-    return ask(address, patience, tls, "/members");
-  }
-
   /// As the other method, for any path of the peer port. An older release ignores the path.
   public static Roster.Page ask(
       InetSocketAddress address, Duration patience, @Nullable TlsContext tls, String path)

@@ -72,13 +72,6 @@ public final class Sockets implements PeerHost {
     return epoll ? EpollSocketChannel.class : NioSocketChannel.class;
   }
 
-  /// @deprecated use [Accepted#listeners]
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public Class<? extends ServerChannel> listening() {
-    return listenerType();
-  }
-
   static Class<? extends ServerChannel> listenerType() {
     return Epoll.isAvailable() ? EpollServerSocketChannel.class : NioServerSocketChannel.class;
   }

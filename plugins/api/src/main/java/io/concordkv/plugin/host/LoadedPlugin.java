@@ -82,12 +82,6 @@ public final class LoadedPlugin {
     return name;
   }
 
-  /// @deprecated the server does not use it
-  @Deprecated
-  public Path folder() {
-    return folder;
-  }
-
   /// Empty if the manifest has none.
   public String version() {
     return version;

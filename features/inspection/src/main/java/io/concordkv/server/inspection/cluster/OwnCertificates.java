@@ -31,12 +31,6 @@ public final class OwnCertificates {
     this(clients, member, List.of());
   }
 
-  /// @deprecated use the constructor with a [MemberTls]
-  @Deprecated
-  public OwnCertificates(@Nullable TlsContext clients, List<SettingValue> settings) {
-    this(clients, MemberTls.DEFAULT, settings);
-  }
-
   private OwnCertificates(
       @Nullable TlsContext clients, MemberTls member, List<SettingValue> settings) {
     this.clients = clients;
@@ -46,18 +40,6 @@ public final class OwnCertificates {
       files.add(new NamedFiles("cert-file", "trusted-ca-file", clients));
     }
     files.addAll(member.files());
-  }
-
-  /// @deprecated keep the argument of the constructor
-  @Deprecated
-  public @Nullable TlsContext clients() {
-    return clients;
-  }
-
-  /// @deprecated keep the argument of the constructor
-  @Deprecated
-  public List<SettingValue> settings() {
-    return settings;
   }
 
   List<CertificateExpiry> expiries() {

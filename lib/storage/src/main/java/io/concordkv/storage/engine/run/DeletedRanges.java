@@ -5,7 +5,6 @@ import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.storage.engine.KeyRange;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -95,14 +94,6 @@ public final class DeletedRanges implements RangeTombstones {
       }
     }
     return cut.isEmpty() ? NONE : new DeletedRanges(cut.toArray(KeyRange[]::new));
-  }
-
-  /// The approximate size in a table.
-  ///
-  /// @deprecated the server does not use it
-  @Deprecated
-  public long bytes() {
-    return Arrays.stream(ranges).mapToLong(DeletedRanges::bytes).sum();
   }
 
   /// The approximate size of `range` in a table.

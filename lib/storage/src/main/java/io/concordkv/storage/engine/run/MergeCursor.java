@@ -24,15 +24,6 @@ public final class MergeCursor implements Cursor {
   private boolean ended;
   private @Nullable Bytes value;
 
-  /// Creates a cursor that passes each tombstone.
-  ///
-  /// @deprecated use the constructor with a [TombstoneCache.Snapshot]
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public MergeCursor(MergingIterator merge, KeyRange range, Order order, @Nullable View owned) {
-    this(merge, range, order, owned, new TombstoneCache().snapshot());
-  }
-
   /// @param owned closed with the cursor
   /// @param known the empty ranges of the content that `merge` reads
   public MergeCursor(

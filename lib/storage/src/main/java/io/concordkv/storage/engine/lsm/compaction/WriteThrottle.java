@@ -57,15 +57,6 @@ public final class WriteThrottle {
     intervalPrice = price(ofInterval);
   }
 
-  /// Sets the pressure of an engine without late work in its flush interval.
-  ///
-  /// @deprecated use the overload with `ofInterval`
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public void setPressure(double pressure) {
-    setPressure(pressure, 0);
-  }
-
   private static double price(double pressure) {
     return pressure <= 0 ? 0 : NANOS * StrictMath.expm1(STEEPNESS * pressure);
   }

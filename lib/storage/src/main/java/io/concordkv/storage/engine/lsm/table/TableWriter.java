@@ -261,14 +261,6 @@ public final class TableWriter {
         FileCopies.NONE);
   }
 
-  /// Closes the file but leaves it. The next open of the store removes it.
-  ///
-  /// @deprecated the server does not use it
-  @Deprecated
-  public void close() {
-    file.close();
-  }
-
   /// Closes and deletes the file.
   public void abandon() {
     file.close();
