@@ -9,7 +9,7 @@ from charts import CHART, parent_chart
 from manual import blocks
 from standin.support import ROOT, run
 
-UNSUPPORTED_FLAGS = ROOT / "member/src/main/java/io/concordkv/cli/config/UnsupportedFlags.java"
+UNSUPPORTED_FLAGS = ROOT / "member/src/main/java/io/concordkv/member/config/UnsupportedFlags.java"
 FIRST_APPLY = {"bootstrap": {"enabled": True}}
 EVERYTHING = FIRST_APPLY | {
     "tls": {"source": "cert-manager", "dnsNames": ["kv.example.com"]},

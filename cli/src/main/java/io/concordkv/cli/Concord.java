@@ -2,8 +2,6 @@ package io.concordkv.cli;
 
 import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.command.RootCommand;
-import io.concordkv.cli.config.CommandEnvironment;
-import io.concordkv.cli.config.ConfigException;
 import io.concordkv.cli.join.InitCommand;
 import io.concordkv.cli.local.ClusterCommand;
 import io.concordkv.cli.logging.LogProvider;
@@ -21,6 +19,8 @@ import io.concordkv.cli.shell.ShellCommand;
 import io.concordkv.cli.text.ProgramArguments;
 import io.concordkv.cli.training.TrainingCommands;
 import io.concordkv.cli.training.TrainingLoad;
+import io.concordkv.member.config.CommandEnvironment;
+import io.concordkv.member.config.ConfigException;
 import io.concordkv.tls.TlsContext;
 import io.netty.util.internal.logging.InternalLoggerFactory;
 import io.netty.util.internal.logging.JdkLoggerFactory;

@@ -1,8 +1,8 @@
 package io.concordkv.server;
 
+import io.concordkv.edge.secure.ClientCertificate;
 import io.concordkv.node.access.AccessControl;
 import io.concordkv.server.http.HttpExchange;
-import io.concordkv.server.secure.ClientCertificate;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;

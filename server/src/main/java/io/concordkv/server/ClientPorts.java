@@ -1,9 +1,9 @@
 package io.concordkv.server;
 
-import io.concordkv.server.arrival.ConnectionGate;
-import io.concordkv.server.clients.ClientConnection;
+import io.concordkv.edge.arrival.ConnectionGate;
+import io.concordkv.edge.clients.ClientConnection;
+import io.concordkv.edge.wire.NetworkLimits;
 import io.concordkv.server.http.DrainingHandler;
-import io.concordkv.server.wire.NetworkLimits;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;

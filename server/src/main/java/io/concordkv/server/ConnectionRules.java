@@ -1,7 +1,7 @@
 package io.concordkv.server;
 
 import io.concordkv.base.Check;
-import io.concordkv.server.wire.NetworkLimits;
+import io.concordkv.edge.wire.NetworkLimits;
 import java.time.Duration;
 
 /// Limits of a client connection, and the pings that detect a dead one.

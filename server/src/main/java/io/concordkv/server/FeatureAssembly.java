@@ -1,29 +1,29 @@
 package io.concordkv.server;
 
+import io.concordkv.edge.feature.ServerContext;
+import io.concordkv.edge.feature.ServerFeature;
+import io.concordkv.edge.keyspace.RequestProxy;
+import io.concordkv.edge.metrics.CallCounts;
+import io.concordkv.edge.site.LocalSite;
+import io.concordkv.edge.site.PrimaryGate;
+import io.concordkv.edge.site.StandbyService;
+import io.concordkv.edge.trace.CallTracer;
+import io.concordkv.index.service.IndexService;
+import io.concordkv.index.service.LocalIndexes;
+import io.concordkv.inspection.cluster.CertificateMetrics;
+import io.concordkv.inspection.cluster.PeerRulesTimer;
+import io.concordkv.inspection.load.Hotspots;
+import io.concordkv.inspection.load.LoadRecorder;
+import io.concordkv.series.SeriesService;
 import io.concordkv.server.backup.BackupService;
 import io.concordkv.server.copy.JournalService;
 import io.concordkv.server.copy.ProtectedTenants;
-import io.concordkv.server.feature.ServerContext;
-import io.concordkv.server.feature.ServerFeature;
-import io.concordkv.server.index.IndexService;
-import io.concordkv.server.index.LocalIndexes;
-import io.concordkv.server.inspection.cluster.CertificateMetrics;
-import io.concordkv.server.inspection.cluster.PeerRulesTimer;
-import io.concordkv.server.inspection.load.Hotspots;
-import io.concordkv.server.inspection.load.LoadRecorder;
-import io.concordkv.server.keyspace.RequestProxy;
-import io.concordkv.server.metrics.CallCounts;
 import io.concordkv.server.otlp.OtlpTracing;
 import io.concordkv.server.plugin.KnownValidators;
 import io.concordkv.server.plugin.ValidatorNotices;
 import io.concordkv.server.plugin.ValidatorService;
-import io.concordkv.server.series.SeriesService;
 import io.concordkv.server.shadow.ShadowService;
-import io.concordkv.server.site.LocalSite;
-import io.concordkv.server.site.PrimaryGate;
-import io.concordkv.server.site.StandbyService;
 import io.concordkv.server.tenant.TenantService;
-import io.concordkv.server.trace.CallTracer;
 import java.util.List;
 
 /// The list of all features of a server, and their parts that the core of the server calls.

@@ -1,7 +1,7 @@
 package io.concordkv.server;
 
+import io.concordkv.edge.metrics.MemberMetrics;
 import io.concordkv.server.http.BrowserRules;
-import io.concordkv.server.metrics.MemberMetrics;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;

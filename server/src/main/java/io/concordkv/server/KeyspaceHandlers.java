@@ -1,7 +1,7 @@
 package io.concordkv.server;
 
+import io.concordkv.edge.local.LocalMethods;
 import io.concordkv.server.http.HttpFront;
-import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.rpc.KeyspaceStreams;
 import org.jspecify.annotations.Nullable;
 

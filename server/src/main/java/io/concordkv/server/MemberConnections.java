@@ -1,15 +1,15 @@
 package io.concordkv.server;
 
 import io.concordkv.base.NetworkUrl;
+import io.concordkv.edge.keyspace.KnownMembers;
+import io.concordkv.edge.keyspace.MemberResolver;
+import io.concordkv.edge.keyspace.MemberTrust;
+import io.concordkv.edge.keyspace.NodeChannels;
+import io.concordkv.edge.keyspace.PassedClients;
+import io.concordkv.edge.wire.NetworkLimits;
 import io.concordkv.node.Node;
 import io.concordkv.node.members.MemberCalls;
 import io.concordkv.node.table.Member;
-import io.concordkv.server.keyspace.KnownMembers;
-import io.concordkv.server.keyspace.MemberResolver;
-import io.concordkv.server.keyspace.MemberTrust;
-import io.concordkv.server.keyspace.NodeChannels;
-import io.concordkv.server.keyspace.PassedClients;
-import io.concordkv.server.wire.NetworkLimits;
 import io.concordkv.tls.TlsSettings;
 import io.grpc.ManagedChannel;
 import java.util.List;

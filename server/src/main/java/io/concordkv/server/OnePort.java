@@ -1,16 +1,16 @@
 package io.concordkv.server;
 
-import io.concordkv.server.arrival.HeaderBlocks;
-import io.concordkv.server.arrival.TlsRecordBytes;
-import io.concordkv.server.clients.ClientConnection;
+import io.concordkv.edge.arrival.HeaderBlocks;
+import io.concordkv.edge.arrival.TlsRecordBytes;
+import io.concordkv.edge.clients.ClientConnection;
+import io.concordkv.edge.secure.ClientCertificate;
+import io.concordkv.edge.secure.ServerTls;
+import io.concordkv.edge.wire.NetworkLimits;
 import io.concordkv.server.grpc.GrpcConnection;
 import io.concordkv.server.grpc.GrpcService;
 import io.concordkv.server.http.Http2Requests;
 import io.concordkv.server.http.HttpConnection;
 import io.concordkv.server.http.HttpService;
-import io.concordkv.server.secure.ClientCertificate;
-import io.concordkv.server.secure.ServerTls;
-import io.concordkv.server.wire.NetworkLimits;
 import io.concordkv.tls.TlsFailure;
 import io.grpc.Attributes;
 import io.netty.buffer.ByteBuf;

@@ -1,15 +1,15 @@
 package io.concordkv.server;
 
 import io.concordkv.base.Check;
+import io.concordkv.edge.auth.AuthOptions;
+import io.concordkv.edge.keyspace.KeyspaceRules;
+import io.concordkv.edge.secure.MemberTls;
+import io.concordkv.edge.secure.ServerTls;
+import io.concordkv.edge.trace.TracingRules;
+import io.concordkv.edge.wire.RequestLimits;
+import io.concordkv.edge.wire.SettingValue;
+import io.concordkv.edge.wire.SlowCallRules;
 import io.concordkv.plugin.host.PluginDirectory;
-import io.concordkv.server.auth.AuthOptions;
-import io.concordkv.server.keyspace.KeyspaceRules;
-import io.concordkv.server.secure.MemberTls;
-import io.concordkv.server.secure.ServerTls;
-import io.concordkv.server.trace.TracingRules;
-import io.concordkv.server.wire.RequestLimits;
-import io.concordkv.server.wire.SettingValue;
-import io.concordkv.server.wire.SlowCallRules;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.edge.auth.AuthOptions;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.proto.authpb.Permission;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;
@@ -33,7 +34,6 @@ import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.proto.v1.WatchPosition;
 import io.concordkv.proto.v1.WatchRangeRequest;
 import io.concordkv.proto.v1.Write;
-import io.concordkv.server.auth.AuthOptions;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;

@@ -4,15 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.edge.memory.KeyspaceMemory;
+import io.concordkv.edge.metrics.MemberMetrics;
+import io.concordkv.edge.wire.SlowCallRules;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.v1.InspectionGrpc;
 import io.concordkv.proto.v1.SlowRequestsRequest;
-import io.concordkv.server.memory.KeyspaceMemory;
-import io.concordkv.server.metrics.MemberMetrics;
 import io.concordkv.server.recorded.HttpConversation;
-import io.concordkv.server.wire.SlowCallRules;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

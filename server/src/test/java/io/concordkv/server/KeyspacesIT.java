@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.edge.keyspace.KeyspaceRules;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.proto.etcdserverpb.AlarmRequest;
 import io.concordkv.proto.etcdserverpb.AlarmRequest.AlarmAction;
@@ -37,7 +38,6 @@ import io.concordkv.proto.v1.Keyspace;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.KeyspacesGrpc;
 import io.concordkv.proto.v1.ListKeyspacesRequest;
-import io.concordkv.server.keyspace.KeyspaceRules;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;

@@ -13,6 +13,7 @@ import static io.concordkv.server.TenantCalls.with;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.concordkv.edge.auth.AuthOptions;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.protocol.FrameKind;
@@ -29,7 +30,6 @@ import io.concordkv.proto.v1.CreateKeyspaceRequest;
 import io.concordkv.proto.v1.DropKeyspaceRequest;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.KeyspacesGrpc;
-import io.concordkv.server.auth.AuthOptions;
 import io.concordkv.transport.Frame;
 import io.grpc.ManagedChannel;
 import java.nio.file.Path;

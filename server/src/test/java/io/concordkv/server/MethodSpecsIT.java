@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
+import io.concordkv.edge.audit.AuditLog;
+import io.concordkv.edge.audit.AuditRules;
+import io.concordkv.edge.spec.MethodSpec;
 import io.concordkv.node.api.NodeConfig;
-import io.concordkv.server.audit.AuditLog;
-import io.concordkv.server.audit.AuditRules;
-import io.concordkv.server.spec.MethodSpec;
 import io.concordkv.testkit.GoldenTranscript;
 import java.io.IOException;
 import java.net.URI;

@@ -2,8 +2,8 @@ package io.concordkv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.edge.metrics.MemberMetrics;
 import io.concordkv.node.api.NodeConfig;
-import io.concordkv.server.metrics.MemberMetrics;
 import io.concordkv.server.recorded.HttpConversation;
 import java.io.IOException;
 import java.net.URI;

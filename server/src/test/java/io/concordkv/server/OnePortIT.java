@@ -2,8 +2,8 @@ package io.concordkv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.edge.arrival.ArrivalMemory;
 import io.concordkv.node.api.NodeConfig;
-import io.concordkv.server.arrival.ArrivalMemory;
 import io.concordkv.server.http.HttpPaths;
 import io.concordkv.server.http.HttpService;
 import io.netty.buffer.ByteBuf;

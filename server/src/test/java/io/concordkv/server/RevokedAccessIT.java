@@ -11,6 +11,7 @@ import static io.concordkv.server.TenantCalls.with;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.concordkv.edge.auth.AuthOptions;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;
 import io.concordkv.proto.etcdserverpb.AuthRoleGrantPermissionRequest;
@@ -25,7 +26,6 @@ import io.concordkv.proto.v1.KeyspacesGrpc;
 import io.concordkv.proto.v1.LockRequest;
 import io.concordkv.proto.v1.ReleaseRequest;
 import io.concordkv.proto.v1.StoreGrpc;
-import io.concordkv.server.auth.AuthOptions;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import java.nio.file.Path;

@@ -8,6 +8,7 @@ import static io.concordkv.server.TenantCalls.with;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.edge.auth.AuthOptions;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;
 import io.concordkv.proto.etcdserverpb.AuthRoleAddRequest;
@@ -42,7 +43,6 @@ import io.concordkv.proto.v3electionpb.LeaderResponse;
 import io.concordkv.proto.v3lockpb.LockGrpc;
 import io.concordkv.proto.v3lockpb.LockRequest;
 import io.concordkv.proto.v3lockpb.LockResponse;
-import io.concordkv.server.auth.AuthOptions;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;

@@ -17,6 +17,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.edge.auth.AuthOptions;
+import io.concordkv.edge.keyspace.KeyspaceRules;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.proto.authpb.UserAddOptions;
 import io.concordkv.proto.etcdserverpb.AlarmRequest;
@@ -46,8 +48,6 @@ import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.proto.v1.WatchRangeRequest;
 import io.concordkv.proto.v3electionpb.ElectionGrpc;
 import io.concordkv.proto.v3lockpb.LockGrpc;
-import io.concordkv.server.auth.AuthOptions;
-import io.concordkv.server.keyspace.KeyspaceRules;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;

@@ -3,8 +3,8 @@ package io.concordkv.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.concordkv.edge.metrics.MemberMetrics;
 import io.concordkv.node.api.NodeConfig;
-import io.concordkv.server.metrics.MemberMetrics;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.WebSocket;

@@ -3,7 +3,7 @@ package io.concordkv.cli.access;
 import io.concordkv.cli.command.ClientCommand;
 import io.concordkv.cli.print.AnswerPrinter;
 import io.concordkv.cli.print.OutputFormat;
-import io.concordkv.cli.print.ShownText;
+import io.concordkv.member.print.ShownText;
 import java.util.List;
 import picocli.CommandLine.Parameters;
 

@@ -1,9 +1,9 @@
 package io.concordkv.cli.access;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.cli.print.ShownText;
-import io.concordkv.cli.text.ByteText;
 import io.concordkv.client.kv.PrefixRange;
+import io.concordkv.member.print.ShownText;
+import io.concordkv.member.text.ByteText;
 
 /// The keys of a permission.
 ///

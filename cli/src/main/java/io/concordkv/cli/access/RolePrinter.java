@@ -2,7 +2,7 @@ package io.concordkv.cli.access;
 
 import io.concordkv.cli.print.AnswerPrinter;
 import io.concordkv.cli.print.ResultOutput;
-import io.concordkv.cli.print.ShownText;
+import io.concordkv.member.print.ShownText;
 import io.concordkv.proto.authpb.Permission;
 import io.concordkv.proto.etcdserverpb.AuthRoleGetResponse;
 import java.util.List;

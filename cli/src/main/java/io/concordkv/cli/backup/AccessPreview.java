@@ -1,7 +1,6 @@
 package io.concordkv.cli.backup;
 
 import io.concordkv.backup.journal.ClusterCatalog;
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.RestoreRequest;
 import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.backup.journal.ShardPositions;
@@ -11,8 +10,9 @@ import io.concordkv.backup.store.BackupException;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.cli.copy.RemoteLink;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.client.ConcordClient;
+import io.concordkv.member.copy.RemoteLink;
 import io.concordkv.node.auth.AuthCopy;
 import io.concordkv.node.auth.AuthRole;
 import io.concordkv.node.auth.RolePermission;

@@ -2,10 +2,10 @@ package io.concordkv.cli.backup;
 
 import io.concordkv.backup.repository.ClockDoubts;
 import io.concordkv.backup.schedule.BackupSchedule;
-import io.concordkv.cli.print.GoText;
-import io.concordkv.cli.print.JsonText;
-import io.concordkv.cli.print.ShownText;
 import io.concordkv.cli.print.TerminalCheck;
+import io.concordkv.member.print.GoText;
+import io.concordkv.member.print.JsonText;
+import io.concordkv.member.print.ShownText;
 import io.concordkv.proto.v1.BackupStatusResponse;
 import io.concordkv.proto.v1.BackupTargetStatus;
 import io.concordkv.proto.v1.ScheduleBackupRequest;

@@ -3,7 +3,7 @@ package io.concordkv.cli.clients;
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.command.ClientCommand;
 import io.concordkv.cli.print.OutputFormat;
-import io.concordkv.cli.text.ByteText;
+import io.concordkv.member.text.ByteText;
 import io.concordkv.proto.v1.ListWatchersRequest;
 import io.concordkv.proto.v1.ListWatchersRequest.Grouping;
 import io.concordkv.proto.v1.ListWatchersRequest.Order;

@@ -1,8 +1,8 @@
 package io.concordkv.cli.command;
 
-import io.concordkv.cli.text.ByteText;
 import io.concordkv.cli.text.NumberArguments;
 import io.concordkv.client.kv.AtomicAdds;
+import io.concordkv.member.text.ByteText;
 import io.concordkv.proto.v1.Add;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

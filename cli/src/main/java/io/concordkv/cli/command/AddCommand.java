@@ -1,8 +1,8 @@
 package io.concordkv.cli.command;
 
 import io.concordkv.cli.print.FieldsText;
-import io.concordkv.cli.print.JsonText;
 import io.concordkv.cli.print.OutputFormat;
+import io.concordkv.member.print.JsonText;
 import java.time.Duration;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;

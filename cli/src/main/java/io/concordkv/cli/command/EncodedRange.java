@@ -3,8 +3,8 @@ package io.concordkv.cli.command;
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.text.ByteText;
 import io.concordkv.client.kv.PrefixRange;
+import io.concordkv.member.text.ByteText;
 import java.util.List;
 
 /// A key range as the API encodes it.

@@ -2,9 +2,9 @@ package io.concordkv.cli.command;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.NetworkUrl;
-import io.concordkv.cli.discovery.DnsClients;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.member.discovery.DnsClients;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

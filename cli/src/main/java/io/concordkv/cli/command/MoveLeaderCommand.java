@@ -2,10 +2,10 @@ package io.concordkv.cli.command;
 
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.GoText;
 import io.concordkv.cli.text.NumberArguments;
 import io.concordkv.client.Endpoint;
 import io.concordkv.client.MaintenanceClient;
+import io.concordkv.member.print.GoText;
 import io.concordkv.proto.etcdserverpb.StatusResponse;
 import java.util.List;
 import java.util.Optional;

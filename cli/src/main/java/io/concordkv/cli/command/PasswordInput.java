@@ -2,7 +2,7 @@ package io.concordkv.cli.command;
 
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.ShownText;
+import io.concordkv.member.print.ShownText;
 
 /// Reads passwords from the user without showing them.
 @FunctionalInterface

@@ -2,6 +2,7 @@ package io.concordkv.cli.dump;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import io.concordkv.edge.wire.ByteStrings;
 import io.concordkv.mvcc.Addition;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
@@ -16,7 +17,6 @@ import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RequestOp;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
-import io.concordkv.server.wire.ByteStrings;
 
 /// Converts replicated changes to requests of the etcd API.
 final class LoggedRequests {

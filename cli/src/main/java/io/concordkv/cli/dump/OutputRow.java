@@ -6,8 +6,8 @@ import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 import com.google.protobuf.util.JsonFormat;
 import io.concordkv.base.Bytes;
-import io.concordkv.cli.print.JsonText;
-import io.concordkv.server.wire.ByteStrings;
+import io.concordkv.edge.wire.ByteStrings;
+import io.concordkv.member.print.JsonText;
 import java.util.Collection;
 import java.util.List;
 

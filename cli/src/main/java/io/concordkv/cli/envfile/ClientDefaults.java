@@ -1,7 +1,7 @@
 package io.concordkv.cli.envfile;
 
-import io.concordkv.cli.config.ConfigException;
-import io.concordkv.cli.config.YamlFile;
+import io.concordkv.member.config.ConfigException;
+import io.concordkv.member.config.YamlFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;

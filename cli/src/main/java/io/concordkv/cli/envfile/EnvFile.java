@@ -1,8 +1,8 @@
 package io.concordkv.cli.envfile;
 
-import io.concordkv.cli.config.ConfigException;
-import io.concordkv.cli.config.ConfigText;
-import io.concordkv.cli.config.ServerSettings;
+import io.concordkv.member.config.ConfigException;
+import io.concordkv.member.config.ConfigText;
+import io.concordkv.member.config.ServerSettings;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;

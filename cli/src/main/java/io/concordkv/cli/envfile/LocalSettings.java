@@ -1,8 +1,8 @@
 package io.concordkv.cli.envfile;
 
-import io.concordkv.cli.config.ConfigException;
-import io.concordkv.cli.config.NameSuggestion;
-import io.concordkv.cli.config.ServerSettings;
+import io.concordkv.member.config.ConfigException;
+import io.concordkv.member.config.NameSuggestion;
+import io.concordkv.member.config.ServerSettings;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;

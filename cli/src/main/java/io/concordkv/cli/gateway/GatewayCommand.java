@@ -2,13 +2,13 @@ package io.concordkv.cli.gateway;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.NetworkUrl;
-import io.concordkv.cli.config.CommandWords;
-import io.concordkv.cli.config.ConfigException;
-import io.concordkv.cli.discovery.DnsClients;
 import io.concordkv.cli.help.CommandExamples;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.text.GoDurations;
+import io.concordkv.member.config.CommandWords;
+import io.concordkv.member.config.ConfigException;
+import io.concordkv.member.discovery.DnsClients;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;

@@ -2,11 +2,11 @@ package io.concordkv.cli.index;
 
 import io.concordkv.cli.command.ClientCommand;
 import io.concordkv.cli.print.ProgressBar;
-import io.concordkv.cli.print.ShownText;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.index.FieldConditions;
 import io.concordkv.client.index.IndexClient;
 import io.concordkv.client.index.IndexSearch;
+import io.concordkv.member.print.ShownText;
 import io.concordkv.proto.v1.IndexField;
 import java.util.HashMap;
 import java.util.Iterator;

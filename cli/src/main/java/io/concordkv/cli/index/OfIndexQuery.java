@@ -1,7 +1,7 @@
 package io.concordkv.cli.index;
 
-import io.concordkv.cli.text.ByteText;
 import io.concordkv.client.index.FieldConditions;
+import io.concordkv.member.text.ByteText;
 import io.concordkv.proto.v1.IndexField;
 import io.concordkv.proto.v1.IndexQuery;
 import java.util.ArrayList;

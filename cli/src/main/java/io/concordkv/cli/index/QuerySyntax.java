@@ -2,8 +2,8 @@ package io.concordkv.cli.index;
 
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.ShownText;
 import io.concordkv.client.index.FieldConditions;
+import io.concordkv.member.print.ShownText;
 import io.concordkv.proto.v1.FieldCondition;
 import io.concordkv.proto.v1.GeoPoint;
 import io.concordkv.proto.v1.HitOrder;

@@ -1,6 +1,6 @@
 package io.concordkv.cli.job;
 
-import io.concordkv.cli.text.ByteText;
+import io.concordkv.member.text.ByteText;
 import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -5,7 +5,7 @@ import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
-import io.concordkv.cli.text.ByteText;
+import io.concordkv.member.text.ByteText;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.util.Arrays;

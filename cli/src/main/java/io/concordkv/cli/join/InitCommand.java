@@ -3,12 +3,13 @@ package io.concordkv.cli.join;
 import static java.util.Objects.requireNonNullElse;
 
 import io.concordkv.base.ConcordException;
-import io.concordkv.cli.config.CommandWords;
-import io.concordkv.cli.config.ConfigException;
-import io.concordkv.cli.config.ServerSettings;
-import io.concordkv.cli.options.JoinOptions;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.ShownText;
+import io.concordkv.member.config.CommandWords;
+import io.concordkv.member.config.ConfigException;
+import io.concordkv.member.config.ServerSettings;
+import io.concordkv.member.join.JoinCalls;
+import io.concordkv.member.options.JoinOptions;
+import io.concordkv.member.print.ShownText;
 import io.concordkv.node.join.ClusterFounding;
 import io.concordkv.node.join.ClusterFounding.Outcome;
 import java.io.PrintStream;

@@ -1,8 +1,8 @@
 package io.concordkv.cli.keyspace;
 
 import io.concordkv.cli.print.FieldsText;
-import io.concordkv.cli.print.GoText;
 import io.concordkv.cli.print.TextTable;
+import io.concordkv.member.print.GoText;
 import io.concordkv.proto.v1.Datacenter;
 import io.concordkv.proto.v1.DatacenterMember;
 import io.concordkv.proto.v1.ListDatacentersResponse;

@@ -2,11 +2,11 @@ package io.concordkv.cli.keyspace;
 
 import io.concordkv.base.Periods;
 import io.concordkv.cli.print.FieldsText;
-import io.concordkv.cli.print.GoText;
-import io.concordkv.cli.print.JsonText;
 import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.cli.print.ResultOutput;
 import io.concordkv.cli.print.TextTable;
+import io.concordkv.member.print.GoText;
+import io.concordkv.member.print.JsonText;
 import io.concordkv.proto.v1.Keyspace;
 import io.concordkv.proto.v1.ListKeyspacesResponse;
 import io.concordkv.proto.v1.Shard;

@@ -2,7 +2,7 @@ package io.concordkv.cli.keyspace;
 
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.GoText;
+import io.concordkv.member.print.GoText;
 import io.concordkv.proto.v1.Node;
 import java.util.List;
 import java.util.stream.Collectors;

@@ -2,11 +2,11 @@ package io.concordkv.cli.keyspace;
 
 import com.google.protobuf.Message;
 import io.concordkv.cli.print.FieldsText;
-import io.concordkv.cli.print.GoText;
-import io.concordkv.cli.print.JsonText;
 import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.cli.print.ResultOutput;
 import io.concordkv.cli.print.TextTable;
+import io.concordkv.member.print.GoText;
+import io.concordkv.member.print.JsonText;
 import io.concordkv.proto.v1.BalanceResponse;
 import io.concordkv.proto.v1.ListNodesResponse;
 import io.concordkv.proto.v1.ListShardsResponse;

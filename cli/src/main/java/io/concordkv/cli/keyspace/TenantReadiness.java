@@ -1,11 +1,11 @@
 package io.concordkv.cli.keyspace;
 
 import io.concordkv.base.json.JsonQuoting;
-import io.concordkv.cli.config.ServerSetting;
-import io.concordkv.cli.config.ServerSettings;
-import io.concordkv.cli.print.JsonText;
-import io.concordkv.cli.print.ShownText;
 import io.concordkv.client.ConcordClient;
+import io.concordkv.member.config.ServerSetting;
+import io.concordkv.member.config.ServerSettings;
+import io.concordkv.member.print.JsonText;
+import io.concordkv.member.print.ShownText;
 import io.concordkv.node.command.ShadowMode;
 import io.concordkv.proto.v1.CertificateBinding;
 import io.concordkv.proto.v1.CheckBindingResponse;

@@ -3,7 +3,7 @@ package io.concordkv.cli.kubernetes;
 import io.concordkv.cli.command.ClientCommand;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.ShownText;
+import io.concordkv.member.print.ShownText;
 import io.concordkv.tls.TlsException;
 import java.io.IOException;
 import java.security.GeneralSecurityException;

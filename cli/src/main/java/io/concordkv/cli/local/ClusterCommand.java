@@ -1,12 +1,12 @@
 package io.concordkv.cli.local;
 
-import io.concordkv.cli.config.CommandWords;
-import io.concordkv.cli.config.ConfigException;
 import io.concordkv.cli.envfile.LocalSetting;
 import io.concordkv.cli.envfile.LocalSettings;
 import io.concordkv.cli.help.CommandExamples;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.member.config.CommandWords;
+import io.concordkv.member.config.ConfigException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.HashMap;

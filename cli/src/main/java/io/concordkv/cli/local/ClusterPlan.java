@@ -1,11 +1,11 @@
 package io.concordkv.cli.local;
 
-import io.concordkv.cli.config.DefaultHost;
-import io.concordkv.cli.config.ServerSetting;
-import io.concordkv.cli.config.ServerSettings;
 import io.concordkv.cli.envfile.LocalSetting;
 import io.concordkv.cli.envfile.LocalSettings;
 import io.concordkv.cli.text.ShellWord;
+import io.concordkv.member.config.DefaultHost;
+import io.concordkv.member.config.ServerSetting;
+import io.concordkv.member.config.ServerSettings;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;

@@ -1,7 +1,6 @@
 package io.concordkv.cli.local;
 
 import io.concordkv.base.env.RealDirectories;
-import io.concordkv.cli.config.CommandWords;
 import io.concordkv.cli.demo.SampleData;
 import io.concordkv.cli.demo.SampleLoad;
 import io.concordkv.cli.envfile.LocalSetting;
@@ -10,6 +9,7 @@ import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.Endpoint;
+import io.concordkv.member.config.CommandWords;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -9,7 +9,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.encoder.Encoder;
 import ch.qos.logback.core.spi.ContextAwareBase;
-import io.concordkv.cli.options.LogOptions;
+import io.concordkv.member.options.LogOptions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;

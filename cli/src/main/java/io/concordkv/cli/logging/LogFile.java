@@ -1,6 +1,6 @@
 package io.concordkv.cli.logging;
 
-import io.concordkv.cli.options.LogRotation;
+import io.concordkv.member.options.LogRotation;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,6 +1,6 @@
 package io.concordkv.cli.logging;
 
-import io.concordkv.server.metrics.LogMetrics;
+import io.concordkv.edge.metrics.LogMetrics;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;

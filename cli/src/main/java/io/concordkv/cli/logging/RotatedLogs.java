@@ -1,7 +1,7 @@
 package io.concordkv.cli.logging;
 
 import io.concordkv.base.env.SteadyClock;
-import io.concordkv.cli.options.LogRotation;
+import io.concordkv.member.options.LogRotation;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -1,10 +1,10 @@
 package io.concordkv.cli.maintenance;
 
-import io.concordkv.cli.config.ConfigException;
 import io.concordkv.cli.help.CommandExamples;
-import io.concordkv.cli.options.AuditSettings;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.server.audit.AuditVerifier;
+import io.concordkv.edge.audit.AuditVerifier;
+import io.concordkv.member.config.ConfigException;
+import io.concordkv.member.options.AuditSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package io.concordkv.cli.maintenance;
 import io.concordkv.cli.command.ClientCommand;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.GoText;
+import io.concordkv.member.print.GoText;
 import java.time.Duration;
 import java.util.List;
 import picocli.CommandLine.Command;

@@ -1,12 +1,12 @@
 package io.concordkv.cli.maintenance;
 
-import io.concordkv.cli.print.GoText;
-import io.concordkv.cli.print.JsonText;
 import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.cli.print.ResultOutput;
-import io.concordkv.cli.print.ShownText;
 import io.concordkv.cli.print.TextTable;
 import io.concordkv.cli.readiness.ProductionReport;
+import io.concordkv.member.print.GoText;
+import io.concordkv.member.print.JsonText;
+import io.concordkv.member.print.ShownText;
 import io.concordkv.proto.v1.DescribeResponse;
 import io.concordkv.proto.v1.DiagnoseResponse;
 import io.concordkv.proto.v1.Finding;

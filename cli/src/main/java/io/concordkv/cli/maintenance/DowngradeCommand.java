@@ -3,7 +3,7 @@ package io.concordkv.cli.maintenance;
 import io.concordkv.cli.command.ClientCommand;
 import io.concordkv.cli.print.AnswerPrinter;
 import io.concordkv.cli.print.OutputFormat;
-import io.concordkv.cli.print.ShownText;
+import io.concordkv.member.print.ShownText;
 import io.concordkv.proto.etcdserverpb.DowngradeRequest.DowngradeAction;
 import java.util.List;
 import java.util.Locale;

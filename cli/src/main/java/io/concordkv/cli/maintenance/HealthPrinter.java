@@ -1,11 +1,11 @@
 package io.concordkv.cli.maintenance;
 
 import io.concordkv.cli.print.FieldsText;
-import io.concordkv.cli.print.GoText;
-import io.concordkv.cli.print.JsonText;
 import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.cli.print.ResultOutput;
 import io.concordkv.cli.print.TextTable;
+import io.concordkv.member.print.GoText;
+import io.concordkv.member.print.JsonText;
 import io.concordkv.proto.etcdserverpb.HashKVResponse;
 import java.io.PrintStream;
 import java.util.List;

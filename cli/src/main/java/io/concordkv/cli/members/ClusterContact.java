@@ -2,10 +2,10 @@ package io.concordkv.cli.members;
 
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.outcome.TransientFailures;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.Endpoint;
 import io.concordkv.client.failure.RetryBackoff;
+import io.concordkv.member.outcome.TransientFailures;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.function.Consumer;

@@ -2,10 +2,10 @@ package io.concordkv.cli.members;
 
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.GoText;
-import io.concordkv.cli.print.ShownText;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
+import io.concordkv.member.print.GoText;
+import io.concordkv.member.print.ShownText;
 import io.concordkv.proto.etcdserverpb.Member;
 import java.time.Duration;
 import java.util.Comparator;

@@ -2,15 +2,15 @@ package io.concordkv.cli.members;
 
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.GoText;
-import io.concordkv.cli.print.ShownText;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
+import io.concordkv.edge.secure.MemberTls;
+import io.concordkv.member.print.GoText;
+import io.concordkv.member.print.ShownText;
 import io.concordkv.proto.etcdserverpb.Member;
 import io.concordkv.proto.v1.DescribeRequest;
 import io.concordkv.proto.v1.MemberDescription;
 import io.concordkv.proto.v1.ShardState;
-import io.concordkv.server.secure.MemberTls;
 import java.util.List;
 
 /// Checks whether each keyspace keeps its quorum without some members, and whether their

@@ -4,11 +4,11 @@ import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.migrate.MigrationReport.Obstacle;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.ShownText;
 import io.concordkv.cli.source.KeySpan;
 import io.concordkv.cli.source.UserListing;
-import io.concordkv.cli.text.ByteText;
 import io.concordkv.client.ClientException;
+import io.concordkv.member.print.ShownText;
+import io.concordkv.member.text.ByteText;
 import org.jspecify.annotations.Nullable;
 
 /// The steps of `--finish`. The last one looks at the source, so the verdict covers each write that

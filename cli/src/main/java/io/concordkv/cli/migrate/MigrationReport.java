@@ -1,10 +1,10 @@
 package io.concordkv.cli.migrate;
 
-import io.concordkv.cli.outcome.ServerErrors;
 import io.concordkv.cli.print.ResultOutput;
-import io.concordkv.cli.print.ShownText;
 import io.concordkv.cli.source.KeySpan;
 import io.concordkv.client.ClientException;
+import io.concordkv.member.outcome.ServerErrors;
+import io.concordkv.member.print.ShownText;
 import io.concordkv.proto.etcdserverpb.StatusResponse;
 import java.util.List;
 import java.util.Locale;

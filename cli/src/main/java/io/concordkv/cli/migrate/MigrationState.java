@@ -1,8 +1,8 @@
 package io.concordkv.cli.migrate;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.cli.print.JsonText;
 import io.concordkv.cli.source.KeySpan;
+import io.concordkv.member.print.JsonText;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import java.util.Base64;
 import java.util.Locale;

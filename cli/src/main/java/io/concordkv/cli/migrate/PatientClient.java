@@ -1,7 +1,6 @@
 package io.concordkv.cli.migrate;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.cli.outcome.ServerErrors;
 import io.concordkv.cli.source.MigrationLog;
 import io.concordkv.cli.source.SameStore;
 import io.concordkv.cli.source.UserListing;
@@ -10,6 +9,7 @@ import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Endpoint;
 import io.concordkv.client.history.HistoryGuard;
+import io.concordkv.member.outcome.ServerErrors;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import java.time.Duration;

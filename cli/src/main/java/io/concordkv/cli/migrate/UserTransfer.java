@@ -1,9 +1,9 @@
 package io.concordkv.cli.migrate;
 
 import io.concordkv.base.ErrorCode;
-import io.concordkv.cli.outcome.ServerErrors;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
+import io.concordkv.member.outcome.ServerErrors;
 import io.concordkv.proto.authpb.Permission;
 import java.security.SecureRandom;
 import java.util.ArrayList;

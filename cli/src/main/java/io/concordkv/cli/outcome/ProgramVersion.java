@@ -1,6 +1,6 @@
 package io.concordkv.cli.outcome;
 
-import io.concordkv.server.wire.ProgramBuild;
+import io.concordkv.edge.wire.ProgramBuild;
 import picocli.CommandLine.IVersionProvider;
 
 /// The version of the supported API and the version of this program.

@@ -1,15 +1,15 @@
 package io.concordkv.cli.plugin;
 
 import io.concordkv.cli.command.ClientCommand;
-import io.concordkv.cli.config.ConfigText;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.JsonText;
 import io.concordkv.cli.print.OutputFormat;
-import io.concordkv.cli.print.ShownText;
 import io.concordkv.cli.print.TextTable;
-import io.concordkv.cli.text.ByteText;
 import io.concordkv.client.kv.PrefixRange;
+import io.concordkv.member.config.ConfigText;
+import io.concordkv.member.print.JsonText;
+import io.concordkv.member.print.ShownText;
+import io.concordkv.member.text.ByteText;
 import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.proto.v1.ChangeValidatorResponse;
 import io.concordkv.proto.v1.ListValidatorsResponse;

@@ -1,6 +1,7 @@
 package io.concordkv.cli.print;
 
 import com.google.protobuf.Message;
+import io.concordkv.member.print.JsonText;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 
 /// Prints answers whose JSON form is the message itself.

@@ -1,6 +1,8 @@
 package io.concordkv.cli.print;
 
 import io.concordkv.client.Endpoint;
+import io.concordkv.member.print.GoText;
+import io.concordkv.member.print.JsonText;
 import io.concordkv.proto.etcdserverpb.Member;
 import io.concordkv.proto.etcdserverpb.MemberListResponse;
 import io.concordkv.proto.etcdserverpb.StatusResponse;

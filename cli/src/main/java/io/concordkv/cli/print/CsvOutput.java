@@ -1,6 +1,6 @@
 package io.concordkv.cli.print;
 
-import io.concordkv.cli.text.ByteText;
+import io.concordkv.member.text.ByteText;
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.StringJoiner;

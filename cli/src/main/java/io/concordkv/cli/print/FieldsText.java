@@ -1,6 +1,7 @@
 package io.concordkv.cli.print;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.member.print.GoText;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import io.concordkv.proto.mvccpb.KeyValue;
 

@@ -3,6 +3,8 @@ package io.concordkv.cli.print;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.concordkv.cli.outcome.CommandFailure;
+import io.concordkv.member.print.GoText;
+import io.concordkv.member.print.JsonText;
 import io.concordkv.proto.etcdserverpb.DeleteRangeResponse;
 import io.concordkv.proto.etcdserverpb.PutResponse;
 import io.concordkv.proto.etcdserverpb.RangeResponse;

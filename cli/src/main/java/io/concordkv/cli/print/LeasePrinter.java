@@ -1,5 +1,7 @@
 package io.concordkv.cli.print;
 
+import io.concordkv.member.print.GoText;
+import io.concordkv.member.print.JsonText;
 import io.concordkv.proto.etcdserverpb.LeaseGrantResponse;
 import io.concordkv.proto.etcdserverpb.LeaseKeepAliveResponse;
 import io.concordkv.proto.etcdserverpb.LeaseLeasesResponse;

@@ -1,5 +1,7 @@
 package io.concordkv.cli.print;
 
+import io.concordkv.member.print.GoText;
+import io.concordkv.member.print.ShownText;
 import io.concordkv.proto.etcdserverpb.StatusResponse;
 import java.util.List;
 import java.util.function.Function;

@@ -1,6 +1,8 @@
 package io.concordkv.cli.print;
 
 import com.google.protobuf.Message;
+import io.concordkv.member.print.GoText;
+import io.concordkv.member.print.JsonText;
 import io.concordkv.proto.etcdserverpb.Member;
 import io.concordkv.proto.etcdserverpb.MemberAddResponse;
 import io.concordkv.proto.etcdserverpb.MemberPromoteResponse;

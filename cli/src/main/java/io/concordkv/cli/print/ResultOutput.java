@@ -3,6 +3,7 @@ package io.concordkv.cli.print;
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.member.print.ShownText;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;

@@ -1,5 +1,7 @@
 package io.concordkv.cli.print;
 
+import io.concordkv.member.print.GoText;
+import io.concordkv.member.print.JsonText;
 import io.concordkv.node.etcdfile.EtcdSnapshotFile;
 
 /// Prints the status of a snapshot file as `etcdutl snapshot status` does.

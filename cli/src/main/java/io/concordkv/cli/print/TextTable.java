@@ -1,5 +1,6 @@
 package io.concordkv.cli.print;
 
+import io.concordkv.member.print.ShownText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

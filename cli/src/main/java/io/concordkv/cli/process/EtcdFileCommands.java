@@ -2,8 +2,8 @@ package io.concordkv.cli.process;
 
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.RealEnv;
-import io.concordkv.cli.restoration.OmissionWarnings;
-import io.concordkv.cli.restoration.OnLoop;
+import io.concordkv.member.restoration.OmissionWarnings;
+import io.concordkv.member.restoration.OnLoop;
 import io.concordkv.node.EtcdDirectoryImport;
 import io.concordkv.node.EtcdRestoration;
 import io.concordkv.node.SnapshotRestoration;

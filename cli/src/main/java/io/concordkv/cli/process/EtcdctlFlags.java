@@ -1,7 +1,7 @@
 package io.concordkv.cli.process;
 
-import io.concordkv.cli.config.CommandWords;
-import io.concordkv.cli.config.ConfigException;
+import io.concordkv.member.config.CommandWords;
+import io.concordkv.member.config.ConfigException;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,10 +1,10 @@
 package io.concordkv.cli.process;
 
-import io.concordkv.cli.config.ServerSettings;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.ShownText;
-import io.concordkv.cli.text.GoIntegers;
+import io.concordkv.member.config.ServerSettings;
+import io.concordkv.member.print.ShownText;
+import io.concordkv.member.text.GoIntegers;
 import io.concordkv.node.RestoredRevision;
 import io.concordkv.node.shard.OmittedData;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.concordkv.cli.process;
 
-import io.concordkv.cli.options.ListenUrl;
-import io.concordkv.cli.options.ServerOptions;
+import io.concordkv.member.options.ListenUrl;
+import io.concordkv.member.options.ServerOptions;
 import java.io.IOException;
 import java.net.BindException;
 import java.util.stream.Collectors;

@@ -4,6 +4,7 @@ import io.concordkv.base.env.RealDirectories;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.process.ServerCommand.Start;
 import io.concordkv.cli.training.TrainingCertificates;
+import io.concordkv.member.process.RunningServer;
 import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -4,7 +4,7 @@ import static io.concordkv.cli.readiness.CheckResult.failed;
 import static io.concordkv.cli.readiness.CheckResult.listed;
 import static io.concordkv.cli.readiness.CheckResult.passed;
 
-import io.concordkv.cli.config.ServerSetting;
+import io.concordkv.member.config.ServerSetting;
 import io.concordkv.proto.v1.Finding;
 import io.concordkv.proto.v1.Label;
 import io.concordkv.proto.v1.MemberDescription;

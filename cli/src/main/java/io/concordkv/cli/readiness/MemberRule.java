@@ -1,7 +1,7 @@
 package io.concordkv.cli.readiness;
 
-import io.concordkv.cli.config.ServerSetting;
-import io.concordkv.cli.config.ServerSettings;
+import io.concordkv.member.config.ServerSetting;
+import io.concordkv.member.config.ServerSettings;
 import io.concordkv.proto.v1.MemberDescription;
 import io.concordkv.proto.v1.MemberReport;
 import io.concordkv.proto.v1.MemberSetting;

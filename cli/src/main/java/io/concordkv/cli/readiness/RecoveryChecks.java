@@ -5,7 +5,7 @@ import static io.concordkv.cli.readiness.CheckResult.passed;
 import static io.concordkv.cli.readiness.CheckResult.unknown;
 
 import io.concordkv.base.Periods;
-import io.concordkv.cli.config.ServerSetting;
+import io.concordkv.member.config.ServerSetting;
 import io.concordkv.proto.v1.BackupStatusResponse;
 import io.concordkv.proto.v1.BackupTargetStatus;
 import io.concordkv.proto.v1.PairStatus;

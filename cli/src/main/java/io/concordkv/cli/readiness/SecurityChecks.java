@@ -1,17 +1,17 @@
 package io.concordkv.cli.readiness;
 
-import static io.concordkv.cli.config.ServerSetting.CERT_FILE;
-import static io.concordkv.cli.config.ServerSetting.KEYSPACE_LISTEN;
-import static io.concordkv.cli.config.ServerSetting.LISTEN_CLIENT_HTTP_URLS;
-import static io.concordkv.cli.config.ServerSetting.LISTEN_CLIENT_URLS;
-import static io.concordkv.cli.config.ServerSetting.LISTEN_PEER_URLS;
-import static io.concordkv.cli.config.ServerSetting.PEER_CERT_FILE;
-import static io.concordkv.cli.config.ServerSetting.PEER_TRUSTED_CA_FILE;
 import static io.concordkv.cli.readiness.CheckResult.failed;
 import static io.concordkv.cli.readiness.CheckResult.listed;
 import static io.concordkv.cli.readiness.CheckResult.passed;
 import static io.concordkv.cli.readiness.MemberRule.isSet;
 import static io.concordkv.cli.readiness.MemberRule.text;
+import static io.concordkv.member.config.ServerSetting.CERT_FILE;
+import static io.concordkv.member.config.ServerSetting.KEYSPACE_LISTEN;
+import static io.concordkv.member.config.ServerSetting.LISTEN_CLIENT_HTTP_URLS;
+import static io.concordkv.member.config.ServerSetting.LISTEN_CLIENT_URLS;
+import static io.concordkv.member.config.ServerSetting.LISTEN_PEER_URLS;
+import static io.concordkv.member.config.ServerSetting.PEER_CERT_FILE;
+import static io.concordkv.member.config.ServerSetting.PEER_TRUSTED_CA_FILE;
 
 import io.concordkv.proto.v1.MemberDescription;
 import java.util.Locale;

@@ -1,10 +1,10 @@
 package io.concordkv.cli.readiness;
 
-import io.concordkv.cli.config.ConfigException;
-import io.concordkv.cli.config.ServerSetting;
-import io.concordkv.cli.config.ServerSettings;
-import io.concordkv.cli.options.TargetOptions;
-import io.concordkv.cli.repository.TargetUrl;
+import io.concordkv.member.config.ConfigException;
+import io.concordkv.member.config.ServerSetting;
+import io.concordkv.member.config.ServerSettings;
+import io.concordkv.member.options.TargetOptions;
+import io.concordkv.member.repository.TargetUrl;
 import io.concordkv.proto.v1.MemberReport;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

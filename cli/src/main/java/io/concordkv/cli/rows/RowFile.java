@@ -4,7 +4,7 @@ import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.ProgressBar;
-import io.concordkv.cli.print.ShownText;
+import io.concordkv.member.print.ShownText;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

@@ -2,14 +2,14 @@ package io.concordkv.cli.series;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.cli.print.CsvOutput;
-import io.concordkv.cli.print.ShownText;
 import io.concordkv.cli.print.TextTable;
+import io.concordkv.member.print.ShownText;
 import io.concordkv.proto.v1.RangeSeriesRequest;
 import io.concordkv.proto.v1.SeriesColumn.Measure;
 import io.concordkv.proto.v1.SeriesPoints;
-import io.concordkv.server.points.SelectorText;
-import io.concordkv.server.points.SeriesName;
-import io.concordkv.server.points.StepGrid;
+import io.concordkv.series.points.SelectorText;
+import io.concordkv.series.points.SeriesName;
+import io.concordkv.series.points.StepGrid;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZoneOffset;

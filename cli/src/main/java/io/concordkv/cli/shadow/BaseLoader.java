@@ -2,8 +2,8 @@ package io.concordkv.cli.shadow;
 
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.cli.outcome.ServerErrors;
 import io.concordkv.client.ClientException;
+import io.concordkv.member.outcome.ServerErrors;
 import io.concordkv.mvcc.ImportedVersion;
 import io.concordkv.mvcc.lease.StoredLease;
 import io.concordkv.node.command.ShadowCommand;

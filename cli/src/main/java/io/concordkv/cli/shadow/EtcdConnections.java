@@ -1,13 +1,13 @@
 package io.concordkv.cli.shadow;
 
 import io.concordkv.base.ErrorCode;
-import io.concordkv.cli.outcome.ServerErrors;
 import io.concordkv.cli.source.EtcdCluster;
 import io.concordkv.cli.source.RevisionReads;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Endpoint;
+import io.concordkv.member.outcome.ServerErrors;
 import io.concordkv.proto.etcdserverpb.AlarmMember;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import io.concordkv.shadow.EtcdAccess;

@@ -1,10 +1,10 @@
 package io.concordkv.cli.shadow;
 
-import io.concordkv.cli.print.GoText;
 import io.concordkv.cli.source.ConcurrentCalls;
 import io.concordkv.cli.source.EtcdCluster;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.Endpoint;
+import io.concordkv.member.print.GoText;
 import io.concordkv.shadow.ShadowObstacle;
 import java.time.Duration;
 import java.util.HashSet;

@@ -1,12 +1,12 @@
 package io.concordkv.cli.shadow;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.cli.print.GoText;
 import io.concordkv.cli.source.ConcurrentCalls;
 import io.concordkv.cli.source.EtcdCluster;
 import io.concordkv.cli.source.RevisionQueue;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.Endpoint;
+import io.concordkv.member.print.GoText;
 import io.concordkv.shadow.ShadowDirection;
 import io.concordkv.shadow.ShadowObstacle;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.concordkv.cli.shadow;
 
 import io.concordkv.base.CorruptionError;
-import io.concordkv.cli.print.GoText;
 import io.concordkv.cli.source.EtcdCluster;
 import io.concordkv.cli.source.UnnamedFile;
 import io.concordkv.client.SnapshotOption;
+import io.concordkv.member.print.GoText;
 import io.concordkv.node.auth.AuthCopy;
 import io.concordkv.node.etcdfile.EtcdSnapshotFile;
 import io.concordkv.shadow.ShadowObstacle;

@@ -1,12 +1,12 @@
 package io.concordkv.cli.shadow;
 
-import io.concordkv.cli.outcome.ServerErrors;
-import io.concordkv.cli.print.GoText;
 import io.concordkv.cli.source.CopyProgress;
 import io.concordkv.cli.source.RevisionQueue;
 import io.concordkv.cli.source.RevisionReads;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
+import io.concordkv.member.outcome.ServerErrors;
+import io.concordkv.member.print.GoText;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.node.command.ShadowCommand;
 import io.concordkv.node.command.ShadowMode;

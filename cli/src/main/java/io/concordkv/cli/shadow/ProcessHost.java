@@ -2,11 +2,11 @@ package io.concordkv.cli.shadow;
 
 import io.concordkv.base.ErrorCode;
 import io.concordkv.cli.outcome.CommandFailure;
-import io.concordkv.cli.outcome.ServerErrors;
-import io.concordkv.cli.print.ShownText;
 import io.concordkv.cli.source.ConcurrentCalls;
 import io.concordkv.cli.source.MigrationLog;
 import io.concordkv.client.ClientException;
+import io.concordkv.member.outcome.ServerErrors;
+import io.concordkv.member.print.ShownText;
 import io.concordkv.shadow.ShadowHost;
 import io.concordkv.shadow.ShadowObstacle;
 import java.io.UncheckedIOException;

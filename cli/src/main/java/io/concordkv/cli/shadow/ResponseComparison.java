@@ -2,13 +2,13 @@ package io.concordkv.cli.shadow;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.cli.outcome.ServerErrors;
-import io.concordkv.cli.print.GoText;
 import io.concordkv.cli.source.EtcdCluster;
 import io.concordkv.cli.source.KeySpan;
 import io.concordkv.cli.source.PageSize;
 import io.concordkv.cli.source.RevisionReads;
 import io.concordkv.client.ClientException;
+import io.concordkv.member.outcome.ServerErrors;
+import io.concordkv.member.print.GoText;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
 import io.concordkv.proto.mvccpb.KeyValue;

@@ -2,10 +2,10 @@ package io.concordkv.cli.shadow;
 
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.ShownText;
 import io.concordkv.cli.source.EtcdCluster;
 import io.concordkv.cli.source.RevisionReads;
 import io.concordkv.client.ClientException;
+import io.concordkv.member.print.ShownText;
 import io.concordkv.shadow.ForcedRollback;
 import io.concordkv.shadow.ShadowOperator;
 import io.concordkv.shadow.ShadowStore;

@@ -1,14 +1,14 @@
 package io.concordkv.cli.shadow;
 
 import io.concordkv.cli.command.ClientCommand;
-import io.concordkv.cli.discovery.NameCaches;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.OutputFormat;
-import io.concordkv.cli.print.ShownText;
 import io.concordkv.cli.source.MigrationLog;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
+import io.concordkv.member.discovery.NameCaches;
+import io.concordkv.member.print.ShownText;
 import io.concordkv.shadow.ShadowObstacle;
 import io.concordkv.shadow.ShadowOperator;
 import java.io.IOException;

@@ -1,11 +1,11 @@
 package io.concordkv.cli.shadow;
 
-import io.concordkv.cli.print.GoText;
-import io.concordkv.cli.print.JsonText;
 import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.cli.print.ResultOutput;
-import io.concordkv.cli.print.ShownText;
 import io.concordkv.cli.print.TextTable;
+import io.concordkv.member.print.GoText;
+import io.concordkv.member.print.JsonText;
+import io.concordkv.member.print.ShownText;
 import io.concordkv.node.command.ShadowMode;
 import io.concordkv.proto.v1.ShadowLatency;
 import io.concordkv.proto.v1.ShadowNote;

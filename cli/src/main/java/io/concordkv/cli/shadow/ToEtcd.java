@@ -1,13 +1,13 @@
 package io.concordkv.cli.shadow;
 
 import io.concordkv.base.ErrorCode;
-import io.concordkv.cli.outcome.ServerErrors;
-import io.concordkv.cli.print.GoText;
 import io.concordkv.cli.source.CopyProgress;
 import io.concordkv.cli.source.EtcdCluster;
 import io.concordkv.cli.source.RevisionQueue;
 import io.concordkv.cli.source.RevisionReads;
 import io.concordkv.client.ClientException;
+import io.concordkv.member.outcome.ServerErrors;
+import io.concordkv.member.print.GoText;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.proto.etcdserverpb.CompactionRequest;
 import io.concordkv.proto.v1.ShadowReport;

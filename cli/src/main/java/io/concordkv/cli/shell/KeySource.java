@@ -3,7 +3,7 @@ package io.concordkv.cli.shell;
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.command.GlobalOptions;
-import io.concordkv.cli.text.ByteText;
+import io.concordkv.member.text.ByteText;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import java.util.List;
 import java.util.concurrent.ExecutionException;

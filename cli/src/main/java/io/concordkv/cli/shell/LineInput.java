@@ -1,6 +1,6 @@
 package io.concordkv.cli.shell;
 
-import io.concordkv.cli.text.ByteText;
+import io.concordkv.member.text.ByteText;
 import java.io.InputStream;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;

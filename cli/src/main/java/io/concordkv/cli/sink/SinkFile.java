@@ -1,7 +1,7 @@
 package io.concordkv.cli.sink;
 
-import io.concordkv.cli.config.ConfigException;
-import io.concordkv.cli.config.YamlFile;
+import io.concordkv.member.config.ConfigException;
+import io.concordkv.member.config.YamlFile;
 import io.concordkv.plugin.PluginSettings;
 import java.util.HashMap;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.concordkv.cli.sink;
 import com.sun.net.httpserver.HttpServer;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.ShownText;
+import io.concordkv.member.print.ShownText;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.InetSocketAddress;

@@ -1,8 +1,8 @@
 package io.concordkv.cli.source;
 
 import io.concordkv.base.ErrorCode;
-import io.concordkv.cli.outcome.ServerErrors;
 import io.concordkv.client.ClientException;
+import io.concordkv.member.outcome.ServerErrors;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
 import java.time.Duration;

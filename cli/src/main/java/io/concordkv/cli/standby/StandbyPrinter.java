@@ -1,11 +1,11 @@
 package io.concordkv.cli.standby;
 
 import com.google.protobuf.Message;
-import io.concordkv.cli.print.JsonText;
 import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.cli.print.ResultOutput;
-import io.concordkv.cli.print.ShownText;
 import io.concordkv.cli.print.TextTable;
+import io.concordkv.member.print.JsonText;
+import io.concordkv.member.print.ShownText;
 import io.concordkv.proto.v1.ListLostResponse;
 import io.concordkv.proto.v1.PairStatus;
 import io.concordkv.proto.v1.StandbyShard;

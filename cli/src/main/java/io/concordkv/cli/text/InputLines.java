@@ -1,5 +1,6 @@
 package io.concordkv.cli.text;
 
+import io.concordkv.member.text.ByteText;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;

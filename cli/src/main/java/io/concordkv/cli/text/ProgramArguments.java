@@ -1,5 +1,6 @@
 package io.concordkv.cli.text;
 
+import io.concordkv.member.text.ByteText;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;

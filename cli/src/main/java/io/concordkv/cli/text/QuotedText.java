@@ -1,5 +1,6 @@
 package io.concordkv.cli.text;
 
+import io.concordkv.member.text.ByteText;
 import java.io.ByteArrayOutputStream;
 
 /// Quoted text in the syntax of Go: `"..."` with escapes, `` `...` `` and `'...'` without.

@@ -2,7 +2,7 @@ package io.concordkv.cli.tool;
 
 import io.concordkv.cli.command.ClientCommand;
 import io.concordkv.cli.outcome.ProgramVersion;
-import io.concordkv.server.wire.ProgramBuild;
+import io.concordkv.edge.wire.ProgramBuild;
 import picocli.CommandLine.Command;
 
 /// Prints the versions in the form that scripts for etcdctl expect, and then that of this program.

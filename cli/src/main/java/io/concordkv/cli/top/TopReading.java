@@ -1,7 +1,7 @@
 package io.concordkv.cli.top;
 
-import io.concordkv.cli.print.JsonText;
 import io.concordkv.client.inspection.InspectionClient;
+import io.concordkv.member.print.JsonText;
 import io.concordkv.proto.v1.EventsRequest;
 import io.concordkv.proto.v1.EventsResponse;
 import io.concordkv.proto.v1.HotKeysRequest;

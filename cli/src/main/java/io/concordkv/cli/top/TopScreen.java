@@ -1,6 +1,6 @@
 package io.concordkv.cli.top;
 
-import io.concordkv.cli.print.ShownText;
+import io.concordkv.member.print.ShownText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

@@ -1,9 +1,9 @@
 package io.concordkv.cli.top;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.cli.print.GoText;
-import io.concordkv.cli.print.ShownText;
-import io.concordkv.cli.text.ByteText;
+import io.concordkv.member.print.GoText;
+import io.concordkv.member.print.ShownText;
+import io.concordkv.member.text.ByteText;
 import io.concordkv.proto.v1.Latency;
 import io.concordkv.proto.v1.LoadSample;
 import io.concordkv.proto.v1.SlowRequest;

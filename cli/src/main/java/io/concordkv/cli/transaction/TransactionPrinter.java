@@ -2,11 +2,11 @@ package io.concordkv.cli.transaction;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.print.FieldsText;
-import io.concordkv.cli.print.JsonText;
 import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.cli.print.ResultOutput;
-import io.concordkv.cli.print.ShownText;
 import io.concordkv.cli.print.TextTable;
+import io.concordkv.member.print.JsonText;
+import io.concordkv.member.print.ShownText;
 import io.concordkv.proto.v1.ListTransactionsResponse;
 import io.concordkv.proto.v1.OpenTransaction;
 import java.util.List;

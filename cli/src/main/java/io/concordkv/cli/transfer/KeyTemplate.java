@@ -5,7 +5,7 @@ import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.rows.RefusedRow;
 import io.concordkv.cli.rows.RowFields;
 import io.concordkv.cli.rows.RowFile;
-import io.concordkv.cli.text.ByteText;
+import io.concordkv.member.text.ByteText;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;

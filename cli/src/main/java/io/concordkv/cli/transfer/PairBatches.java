@@ -1,10 +1,10 @@
 package io.concordkv.cli.transfer;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.cli.outcome.ServerErrors;
 import io.concordkv.cli.rows.RowFile;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.shard.ShardTable;
+import io.concordkv.member.outcome.ServerErrors;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

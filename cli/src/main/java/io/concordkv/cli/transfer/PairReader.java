@@ -8,7 +8,7 @@ import io.concordkv.cli.rows.RefusedRow;
 import io.concordkv.cli.rows.RepeatedItems;
 import io.concordkv.cli.rows.RowFields;
 import io.concordkv.cli.rows.RowFile;
-import io.concordkv.cli.text.ByteText;
+import io.concordkv.member.text.ByteText;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.concordkv.cli.transfer;
 
-import io.concordkv.cli.outcome.ServerErrors;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.KvClient;
+import io.concordkv.member.outcome.ServerErrors;
 import io.concordkv.proto.etcdserverpb.Compare;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;

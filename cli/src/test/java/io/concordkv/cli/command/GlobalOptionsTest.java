@@ -2,12 +2,12 @@ package io.concordkv.cli.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.config.CommandWords;
 import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.cli.print.ResultOutput;
 import io.concordkv.cli.shell.SharedCommands;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.Endpoint;
+import io.concordkv.member.config.CommandWords;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.PrintStream;

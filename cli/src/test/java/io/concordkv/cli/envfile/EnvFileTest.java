@@ -3,7 +3,7 @@ package io.concordkv.cli.envfile;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.concordkv.cli.config.ConfigException;
+import io.concordkv.member.config.ConfigException;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;

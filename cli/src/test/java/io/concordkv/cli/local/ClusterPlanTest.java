@@ -3,8 +3,8 @@ package io.concordkv.cli.local;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.concordkv.cli.config.ConfigException;
 import io.concordkv.cli.envfile.LocalSettings;
+import io.concordkv.member.config.ConfigException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

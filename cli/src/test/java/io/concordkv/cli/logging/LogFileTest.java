@@ -2,7 +2,7 @@ package io.concordkv.cli.logging;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.options.LogRotation;
+import io.concordkv.member.options.LogRotation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -9,6 +9,7 @@ import io.concordkv.base.env.RealEnv;
 import io.concordkv.cli.CommandRun;
 import io.concordkv.embedded.ConcordDb;
 import io.concordkv.embedded.Options;
+import io.concordkv.member.process.WalDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

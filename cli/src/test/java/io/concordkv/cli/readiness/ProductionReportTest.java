@@ -5,8 +5,8 @@ import static io.concordkv.cli.readiness.CheckResult.Status.PASSED;
 import static io.concordkv.cli.readiness.CheckResult.Status.UNKNOWN;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.config.ServerSettings;
 import io.concordkv.cli.readiness.CheckResult.Status;
+import io.concordkv.member.config.ServerSettings;
 import io.concordkv.proto.v1.BackupTargetStatus;
 import io.concordkv.proto.v1.DescribeResponse;
 import io.concordkv.proto.v1.DiagnoseResponse;

@@ -4,11 +4,11 @@ import static io.concordkv.testkit.GeneratedPage.prose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.ErrorCode;
-import io.concordkv.cli.config.ServerSetting;
 import io.concordkv.cli.help.CommandExamples;
 import io.concordkv.cli.help.CommandGroup;
 import io.concordkv.cli.help.HelpLayout;
 import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.member.config.ServerSetting;
 import io.concordkv.testkit.GeneratedPage;
 import java.io.IOException;
 import java.nio.file.Files;

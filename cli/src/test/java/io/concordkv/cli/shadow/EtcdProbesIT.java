@@ -3,7 +3,7 @@ package io.concordkv.cli.shadow;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.discovery.NameCaches;
+import io.concordkv.member.discovery.NameCaches;
 import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
 import io.concordkv.proto.etcdserverpb.StatusResponse;
 import io.concordkv.shadow.EtcdAccess;

@@ -1,8 +1,8 @@
 package io.concordkv.junit;
 
-import io.concordkv.cli.config.ServerSettings;
-import io.concordkv.cli.options.ServerOptions;
-import io.concordkv.cli.process.RunningServer;
+import io.concordkv.member.config.ServerSettings;
+import io.concordkv.member.options.ServerOptions;
+import io.concordkv.member.process.RunningServer;
 import java.util.List;
 import java.util.Map;
 

@@ -73,7 +73,7 @@ final class TemporaryServer implements AutoCloseable {
 
   private static boolean fitsThisProcess() {
     return Runtime.version().feature() >= 25
-        && TemporaryServer.class.getResource("/io/concordkv/cli/process/RunningServer.class")
+        && TemporaryServer.class.getResource("/io/concordkv/member/process/RunningServer.class")
             != null;
   }
 

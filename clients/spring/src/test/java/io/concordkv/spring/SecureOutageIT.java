@@ -5,12 +5,12 @@ import static io.concordkv.spring.TestApplication.start;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.concordkv.cli.config.ServerSettings;
-import io.concordkv.cli.options.ServerOptions;
-import io.concordkv.cli.process.RunningServer;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
+import io.concordkv.member.config.ServerSettings;
+import io.concordkv.member.options.ServerOptions;
+import io.concordkv.member.process.RunningServer;
 import io.concordkv.tls.SelfSigned;
 import io.concordkv.tls.TlsSettings;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;

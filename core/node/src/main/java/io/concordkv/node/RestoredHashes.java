@@ -1,11 +1,11 @@
 package io.concordkv.node;
 
 import io.concordkv.backup.journal.ClusterCatalog;
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.node.api.FanOut;
 import io.concordkv.node.command.Alarm;
 import io.concordkv.node.copy.ShardHashing;

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.backup.journal.ClusterCatalog;
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.JournalSource;
 import io.concordkv.backup.journal.RestoreRequest;
 import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.node.api.Header;
 import io.concordkv.node.api.MemberRules;

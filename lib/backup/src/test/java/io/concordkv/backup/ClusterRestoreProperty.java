@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.backup.job.ClusterRestore;
 import io.concordkv.backup.job.RepositoryWorker;
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.backup.repository.RestorePoint;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.testkit.Repetitions;
 import io.concordkv.testkit.Simulation;
 import java.time.Duration;

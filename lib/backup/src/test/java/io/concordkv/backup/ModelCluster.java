@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.backup.journal.ClusterCatalog;
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.ContentHash;
 import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.backup.journal.JournalItem;
@@ -15,6 +14,7 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
+import io.concordkv.base.wiring.Completion;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

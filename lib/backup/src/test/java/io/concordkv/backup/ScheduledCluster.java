@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.backup.job.ClusterRestore;
 import io.concordkv.backup.job.RepositoryWorker;
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.repository.ChainVerifier;
 import io.concordkv.backup.repository.Repository;
 import io.concordkv.backup.repository.RestorePoint;
@@ -16,6 +15,7 @@ import io.concordkv.backup.store.DirectoryStore;
 import io.concordkv.backup.store.ObjectStore;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.crypt.EncryptionKeys;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.testkit.SimDisk;
 import io.concordkv.testkit.Simulation;
 import java.time.Duration;

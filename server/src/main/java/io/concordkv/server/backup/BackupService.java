@@ -1,12 +1,19 @@
 package io.concordkv.server.backup;
 
-import static io.concordkv.server.auth.CallPermission.ROOT;
-import static io.concordkv.server.spec.MethodScope.CLUSTER;
+import static io.concordkv.edge.auth.CallPermission.ROOT;
+import static io.concordkv.edge.spec.MethodScope.CLUSTER;
 
 import io.concordkv.backup.schedule.BackupSchedule;
 import io.concordkv.backup.schedule.TargetState;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.edge.auth.CallPermission;
+import io.concordkv.edge.call.ServiceBuilder;
+import io.concordkv.edge.call.UnaryCall;
+import io.concordkv.edge.feature.ServerFeature;
+import io.concordkv.edge.feature.ServiceScope;
+import io.concordkv.edge.spec.MethodSpec;
+import io.concordkv.edge.wire.BackupMessages;
 import io.concordkv.node.Node;
 import io.concordkv.node.api.Reply;
 import io.concordkv.proto.v1.BackupChangeResponse;
@@ -16,14 +23,7 @@ import io.concordkv.proto.v1.BackupsGrpc;
 import io.concordkv.proto.v1.RecordBackupRequest;
 import io.concordkv.proto.v1.ScheduleBackupRequest;
 import io.concordkv.proto.v1.UnscheduleBackupRequest;
-import io.concordkv.server.auth.CallPermission;
-import io.concordkv.server.call.ServiceBuilder;
-import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.copy.ProtectedTenants;
-import io.concordkv.server.feature.ServerFeature;
-import io.concordkv.server.feature.ServiceScope;
-import io.concordkv.server.spec.MethodSpec;
-import io.concordkv.server.wire.BackupMessages;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import java.util.function.Consumer;

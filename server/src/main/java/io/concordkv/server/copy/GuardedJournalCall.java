@@ -1,18 +1,18 @@
 package io.concordkv.server.copy;
 
 import io.concordkv.backup.journal.ClusterCatalog;
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.RestoreRequest;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.wiring.Completion;
+import io.concordkv.edge.audit.AuditedCall;
+import io.concordkv.edge.call.UnaryCall;
 import io.concordkv.node.Node;
 import io.concordkv.node.copy.ClusterCall;
 import io.concordkv.node.copy.CopyContext;
 import io.concordkv.node.journal.CopyErrors;
 import io.concordkv.node.journal.RestorePreview;
 import io.concordkv.node.journal.SinkState;
-import io.concordkv.server.audit.AuditedCall;
-import io.concordkv.server.call.UnaryCall;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;

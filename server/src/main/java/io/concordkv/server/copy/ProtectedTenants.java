@@ -1,15 +1,15 @@
 package io.concordkv.server.copy;
 
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.wiring.Completion;
+import io.concordkv.edge.call.UnaryCall;
+import io.concordkv.edge.wire.ErrorStatuses;
 import io.concordkv.node.Node;
 import io.concordkv.node.api.FanOut;
 import io.concordkv.node.cluster.Declaration;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.journal.CopyErrors;
-import io.concordkv.server.call.UnaryCall;
-import io.concordkv.server.wire.ErrorStatuses;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;

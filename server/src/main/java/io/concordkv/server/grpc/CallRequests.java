@@ -2,8 +2,8 @@ package io.concordkv.server.grpc;
 
 import io.concordkv.base.budget.MemoryReservation;
 import io.concordkv.base.budget.MemoryUse;
-import io.concordkv.server.arrival.ArrivingRequest;
-import io.concordkv.server.arrival.ReservedRequest;
+import io.concordkv.edge.arrival.ArrivingRequest;
+import io.concordkv.edge.arrival.ReservedRequest;
 import io.grpc.KnownLength;
 import io.grpc.Status;
 import io.grpc.StatusException;

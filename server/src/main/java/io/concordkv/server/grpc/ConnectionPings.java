@@ -1,6 +1,6 @@
 package io.concordkv.server.grpc;
 
-import io.concordkv.server.clients.ClientConnection;
+import io.concordkv.edge.clients.ClientConnection;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;

@@ -1,9 +1,9 @@
 package io.concordkv.server.grpc;
 
+import io.concordkv.edge.keyspace.RequestProxy;
+import io.concordkv.edge.keyspace.SelectedKeyspace;
+import io.concordkv.edge.memory.LimitTrailer;
 import io.concordkv.node.admission.FairAdmission;
-import io.concordkv.server.keyspace.RequestProxy;
-import io.concordkv.server.keyspace.SelectedKeyspace;
-import io.concordkv.server.memory.LimitTrailer;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;

@@ -1,12 +1,12 @@
 package io.concordkv.server.grpc;
 
-import io.concordkv.server.arrival.ArrivingRequest;
-import io.concordkv.server.arrival.ConnectionArrivals;
-import io.concordkv.server.arrival.LargeHeaders;
-import io.concordkv.server.clients.ClientConnection;
-import io.concordkv.server.clients.ConnectionThread;
+import io.concordkv.edge.arrival.ArrivingRequest;
+import io.concordkv.edge.arrival.ConnectionArrivals;
+import io.concordkv.edge.arrival.LargeHeaders;
+import io.concordkv.edge.clients.ClientConnection;
+import io.concordkv.edge.clients.ConnectionThread;
+import io.concordkv.edge.wire.NetworkLimits;
 import io.concordkv.server.http.ClientHttp2Handler;
-import io.concordkv.server.wire.NetworkLimits;
 import io.grpc.Attributes;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;

@@ -1,8 +1,8 @@
 package io.concordkv.server.grpc;
 
-import io.concordkv.server.clients.ClientConnection;
-import io.concordkv.server.memory.LimitTrailer;
-import io.concordkv.server.memory.ShedCalls;
+import io.concordkv.edge.clients.ClientConnection;
+import io.concordkv.edge.memory.LimitTrailer;
+import io.concordkv.edge.memory.ShedCalls;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Metadata;

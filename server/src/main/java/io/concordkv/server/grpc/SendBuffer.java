@@ -4,8 +4,8 @@ import io.concordkv.base.budget.MemoryAccount;
 import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryReservation;
 import io.concordkv.base.budget.MemoryUse;
-import io.concordkv.server.memory.KeyspaceMemory;
-import io.concordkv.server.memory.ShedCalls;
+import io.concordkv.edge.memory.KeyspaceMemory;
+import io.concordkv.edge.memory.ShedCalls;
 import io.grpc.ServerCall;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,6 @@
 package io.concordkv.server.http;
 
-import io.concordkv.server.keyspace.KeyspaceSelector;
+import io.concordkv.edge.keyspace.KeyspaceSelector;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.util.NetUtil;

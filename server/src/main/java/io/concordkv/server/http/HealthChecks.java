@@ -1,12 +1,12 @@
 package io.concordkv.server.http;
 
-import static io.concordkv.server.health.KeyspaceHealth.DATA_CORRUPTION;
-import static io.concordkv.server.health.KeyspaceHealth.LINEARIZABLE_READ;
-import static io.concordkv.server.health.KeyspaceHealth.NON_LEARNER;
-import static io.concordkv.server.health.KeyspaceHealth.SERIALIZABLE_READ;
+import static io.concordkv.edge.health.KeyspaceHealth.DATA_CORRUPTION;
+import static io.concordkv.edge.health.KeyspaceHealth.LINEARIZABLE_READ;
+import static io.concordkv.edge.health.KeyspaceHealth.NON_LEARNER;
+import static io.concordkv.edge.health.KeyspaceHealth.SERIALIZABLE_READ;
 
-import io.concordkv.server.health.KeyspaceHealth;
-import io.concordkv.server.metrics.HealthCounts;
+import io.concordkv.edge.health.KeyspaceHealth;
+import io.concordkv.edge.metrics.HealthCounts;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

@@ -1,8 +1,8 @@
 package io.concordkv.server.http;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.server.arrival.ArrivingRequest;
-import io.concordkv.server.wire.NetworkLimits;
+import io.concordkv.edge.arrival.ArrivingRequest;
+import io.concordkv.edge.wire.NetworkLimits;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;

@@ -1,8 +1,8 @@
 package io.concordkv.server.http;
 
-import io.concordkv.server.arrival.ConnectionArrivals;
-import io.concordkv.server.clients.ClientConnection;
-import io.concordkv.server.wire.NetworkLimits;
+import io.concordkv.edge.arrival.ConnectionArrivals;
+import io.concordkv.edge.clients.ClientConnection;
+import io.concordkv.edge.wire.NetworkLimits;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;

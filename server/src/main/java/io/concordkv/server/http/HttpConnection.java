@@ -1,9 +1,9 @@
 package io.concordkv.server.http;
 
-import io.concordkv.server.arrival.ConnectionArrivals;
-import io.concordkv.server.arrival.HttpHeaderBytes;
-import io.concordkv.server.clients.ClientConnection;
-import io.concordkv.server.wire.NetworkLimits;
+import io.concordkv.edge.arrival.ConnectionArrivals;
+import io.concordkv.edge.arrival.HttpHeaderBytes;
+import io.concordkv.edge.clients.ClientConnection;
+import io.concordkv.edge.wire.NetworkLimits;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;

@@ -1,9 +1,9 @@
 package io.concordkv.server.http;
 
-import io.concordkv.server.clients.ClientConnection;
-import io.concordkv.server.gateway.GatewayResponse;
-import io.concordkv.server.gateway.JsonGateway;
-import io.concordkv.server.secure.ClientCertificate;
+import io.concordkv.edge.clients.ClientConnection;
+import io.concordkv.edge.gateway.GatewayResponse;
+import io.concordkv.edge.gateway.JsonGateway;
+import io.concordkv.edge.secure.ClientCertificate;
 import io.grpc.Attributes;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;

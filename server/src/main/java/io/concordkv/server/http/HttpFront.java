@@ -1,9 +1,9 @@
 package io.concordkv.server.http;
 
-import io.concordkv.server.feature.ServerFeature.HttpCalls;
-import io.concordkv.server.gateway.GatewayRequest;
-import io.concordkv.server.gateway.JsonGateway;
-import io.concordkv.server.wire.NetworkLimits;
+import io.concordkv.edge.feature.ServerFeature.HttpCalls;
+import io.concordkv.edge.gateway.GatewayRequest;
+import io.concordkv.edge.gateway.JsonGateway;
+import io.concordkv.edge.wire.NetworkLimits;
 import io.grpc.ServerMethodDefinition;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.QueryStringDecoder;

@@ -1,7 +1,7 @@
 package io.concordkv.server.http;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.server.wire.NetworkLimits;
+import io.concordkv.edge.wire.NetworkLimits;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.QueryStringDecoder;

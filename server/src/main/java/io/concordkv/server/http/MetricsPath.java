@@ -1,5 +1,8 @@
 package io.concordkv.server.http;
 
+import io.concordkv.edge.call.CallCredentials;
+import io.concordkv.edge.health.SharedRuns;
+import io.concordkv.edge.metrics.MetricsPage;
 import io.concordkv.node.Node;
 import io.concordkv.node.access.OnBehalf;
 import io.concordkv.node.api.Answer;
@@ -7,9 +10,6 @@ import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.CallerCredentials;
 import io.concordkv.node.api.NodeStatus;
 import io.concordkv.node.api.Reply;
-import io.concordkv.server.call.CallCredentials;
-import io.concordkv.server.health.SharedRuns;
-import io.concordkv.server.metrics.MetricsPage;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;

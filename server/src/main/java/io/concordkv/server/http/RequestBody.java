@@ -2,8 +2,8 @@ package io.concordkv.server.http;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.budget.MemoryReservation;
-import io.concordkv.server.arrival.ArrivingRequest;
-import io.concordkv.server.wire.NetworkLimits;
+import io.concordkv.edge.arrival.ArrivingRequest;
+import io.concordkv.edge.wire.NetworkLimits;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import java.io.ByteArrayOutputStream;

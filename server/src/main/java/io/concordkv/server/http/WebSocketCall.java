@@ -1,11 +1,11 @@
 package io.concordkv.server.http;
 
-import io.concordkv.server.arrival.HttpHeaderBytes;
-import io.concordkv.server.clients.ClientConnection;
-import io.concordkv.server.gateway.GatewayRequest;
-import io.concordkv.server.gateway.GatewayResponse;
-import io.concordkv.server.gateway.JsonGateway;
-import io.concordkv.server.gateway.MessageRequests;
+import io.concordkv.edge.arrival.HttpHeaderBytes;
+import io.concordkv.edge.clients.ClientConnection;
+import io.concordkv.edge.gateway.GatewayRequest;
+import io.concordkv.edge.gateway.GatewayResponse;
+import io.concordkv.edge.gateway.JsonGateway;
+import io.concordkv.edge.gateway.MessageRequests;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;

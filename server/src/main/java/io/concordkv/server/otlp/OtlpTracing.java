@@ -1,13 +1,13 @@
 package io.concordkv.server.otlp;
 
+import io.concordkv.edge.feature.ServerFeature;
+import io.concordkv.edge.keyspace.RequestProxy;
+import io.concordkv.edge.metrics.MetricSamples;
+import io.concordkv.edge.secure.PassedClient;
+import io.concordkv.edge.trace.CallSpan;
+import io.concordkv.edge.trace.CallTracer;
+import io.concordkv.edge.trace.TracingRules;
 import io.concordkv.plugin.HttpRoutes;
-import io.concordkv.server.feature.ServerFeature;
-import io.concordkv.server.keyspace.RequestProxy;
-import io.concordkv.server.metrics.MetricSamples;
-import io.concordkv.server.secure.PassedClient;
-import io.concordkv.server.trace.CallSpan;
-import io.concordkv.server.trace.CallTracer;
-import io.concordkv.server.trace.TracingRules;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.opentelemetry.api.common.Attributes;

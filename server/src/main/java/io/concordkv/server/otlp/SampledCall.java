@@ -2,8 +2,8 @@ package io.concordkv.server.otlp;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
+import io.concordkv.edge.trace.CallSpan;
 import io.concordkv.node.api.RequestDelay;
-import io.concordkv.server.trace.CallSpan;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.opentelemetry.api.trace.Span;

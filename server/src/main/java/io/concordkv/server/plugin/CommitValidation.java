@@ -1,6 +1,12 @@
 package io.concordkv.server.plugin;
 
 import io.concordkv.base.ErrorCode;
+import io.concordkv.edge.call.UnaryCall;
+import io.concordkv.edge.sharded.SplitRetries;
+import io.concordkv.edge.store.KeyspaceCalls;
+import io.concordkv.edge.wire.AddWrites;
+import io.concordkv.edge.wire.ByteStrings;
+import io.concordkv.edge.wire.ErrorStatuses;
 import io.concordkv.node.cluster.ShardRouter;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.mvccpb.KeyValue;
@@ -9,12 +15,6 @@ import io.concordkv.proto.v1.CommitRequest;
 import io.concordkv.proto.v1.IdentifyRequest;
 import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.proto.v1.ValidatorsGrpc;
-import io.concordkv.server.call.UnaryCall;
-import io.concordkv.server.sharded.SplitRetries;
-import io.concordkv.server.store.KeyspaceCalls;
-import io.concordkv.server.wire.AddWrites;
-import io.concordkv.server.wire.ByteStrings;
-import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.StatusException;

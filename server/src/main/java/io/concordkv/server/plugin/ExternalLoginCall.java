@@ -1,12 +1,12 @@
 package io.concordkv.server.plugin;
 
 import io.concordkv.base.ErrorCode;
+import io.concordkv.edge.auth.ExternalLogins;
+import io.concordkv.edge.call.UnaryCall;
 import io.concordkv.node.access.UserAccounts;
 import io.concordkv.node.access.UserAccounts.Login;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.plugin.LoginVerdict;
-import io.concordkv.server.auth.ExternalLogins;
-import io.concordkv.server.call.UnaryCall;
 import io.grpc.Status;
 import java.util.Set;
 import java.util.TreeSet;

@@ -1,6 +1,8 @@
 package io.concordkv.server.plugin;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.concordkv.edge.call.UnaryCall;
+import io.concordkv.edge.keyspace.KeyspaceSelector;
 import io.concordkv.node.Node;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.Declaration;
@@ -8,8 +10,6 @@ import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.plugin.host.PluginDirectory;
 import io.concordkv.plugin.host.PluginThreads;
 import io.concordkv.proto.v1.ValidatorDefinition;
-import io.concordkv.server.call.UnaryCall;
-import io.concordkv.server.keyspace.KeyspaceSelector;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

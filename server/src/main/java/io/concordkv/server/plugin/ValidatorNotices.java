@@ -1,10 +1,10 @@
 package io.concordkv.server.plugin;
 
+import io.concordkv.edge.keyspace.KnownMembers;
+import io.concordkv.edge.keyspace.NodeChannels;
 import io.concordkv.proto.v1.RefreshValidatorsRequest;
 import io.concordkv.proto.v1.RefreshValidatorsResponse;
 import io.concordkv.proto.v1.ValidatorsGrpc;
-import io.concordkv.server.keyspace.KnownMembers;
-import io.concordkv.server.keyspace.NodeChannels;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

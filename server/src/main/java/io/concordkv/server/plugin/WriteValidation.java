@@ -1,13 +1,13 @@
 package io.concordkv.server.plugin;
 
+import io.concordkv.edge.call.UnaryCall;
+import io.concordkv.edge.wire.KvRequests;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.node.HostedShard;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RequestOp;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.proto.mvccpb.KeyValue;
-import io.concordkv.server.call.UnaryCall;
-import io.concordkv.server.wire.KvRequests;
 import io.grpc.Status;
 import java.util.Iterator;
 import java.util.List;

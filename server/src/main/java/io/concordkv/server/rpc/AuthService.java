@@ -1,6 +1,12 @@
 package io.concordkv.server.rpc;
 
 import io.concordkv.base.ErrorCode;
+import io.concordkv.edge.call.ClusterAuthentication;
+import io.concordkv.edge.call.ServiceBuilder;
+import io.concordkv.edge.call.UnaryCall;
+import io.concordkv.edge.spec.EtcdMethods;
+import io.concordkv.edge.wire.AnswerHeaders;
+import io.concordkv.edge.wire.RoleMessages;
 import io.concordkv.node.access.UserAccounts;
 import io.concordkv.node.api.Header;
 import io.concordkv.node.auth.AuthChange;
@@ -33,12 +39,6 @@ import io.concordkv.proto.etcdserverpb.AuthUserListResponse;
 import io.concordkv.proto.etcdserverpb.AuthUserRevokeRoleRequest;
 import io.concordkv.proto.etcdserverpb.AuthUserRevokeRoleResponse;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
-import io.concordkv.server.call.ClusterAuthentication;
-import io.concordkv.server.call.ServiceBuilder;
-import io.concordkv.server.call.UnaryCall;
-import io.concordkv.server.spec.EtcdMethods;
-import io.concordkv.server.wire.AnswerHeaders;
-import io.concordkv.server.wire.RoleMessages;
 import io.grpc.ServerServiceDefinition;
 import java.util.function.Consumer;
 import java.util.function.Function;

@@ -1,10 +1,16 @@
 package io.concordkv.server.rpc;
 
-import static io.concordkv.server.auth.CallPermission.ROOT;
-import static io.concordkv.server.spec.MethodScope.CLUSTER;
+import static io.concordkv.edge.auth.CallPermission.ROOT;
+import static io.concordkv.edge.spec.MethodScope.CLUSTER;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.edge.call.ServiceBuilder;
+import io.concordkv.edge.call.UnaryCall;
+import io.concordkv.edge.spec.EtcdMethods;
+import io.concordkv.edge.spec.MethodSpec;
+import io.concordkv.edge.wire.AnswerHeaders;
+import io.concordkv.edge.wire.PeerUrls;
 import io.concordkv.node.api.Answer;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Command;
@@ -25,12 +31,6 @@ import io.concordkv.proto.v1.MembersGrpc;
 import io.concordkv.proto.v1.ReplaceMembersRequest;
 import io.concordkv.proto.v1.ReplaceMembersResponse;
 import io.concordkv.proto.v1.Replacement;
-import io.concordkv.server.call.ServiceBuilder;
-import io.concordkv.server.call.UnaryCall;
-import io.concordkv.server.spec.EtcdMethods;
-import io.concordkv.server.spec.MethodSpec;
-import io.concordkv.server.wire.AnswerHeaders;
-import io.concordkv.server.wire.PeerUrls;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import java.util.function.Supplier;

@@ -1,11 +1,11 @@
 package io.concordkv.server.rpc;
 
+import io.concordkv.edge.call.UnaryCall;
+import io.concordkv.edge.wire.AnswerHeaders;
 import io.concordkv.node.EtcdStore;
 import io.concordkv.node.access.UserAccounts;
 import io.concordkv.node.api.Answer;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
-import io.concordkv.server.call.UnaryCall;
-import io.concordkv.server.wire.AnswerHeaders;
 import java.util.function.Function;
 
 /// Answers that consist of a header only. They are sent after a quorum has confirmed the leader. In

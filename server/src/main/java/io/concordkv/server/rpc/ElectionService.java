@@ -1,5 +1,10 @@
 package io.concordkv.server.rpc;
 
+import io.concordkv.edge.call.ServiceBuilder;
+import io.concordkv.edge.call.UnaryCall;
+import io.concordkv.edge.call.WaitingCalls;
+import io.concordkv.edge.coordination.ClientElection;
+import io.concordkv.edge.spec.EtcdMethods;
 import io.concordkv.proto.v3electionpb.CampaignRequest;
 import io.concordkv.proto.v3electionpb.CampaignResponse;
 import io.concordkv.proto.v3electionpb.LeaderRequest;
@@ -8,11 +13,6 @@ import io.concordkv.proto.v3electionpb.ProclaimRequest;
 import io.concordkv.proto.v3electionpb.ProclaimResponse;
 import io.concordkv.proto.v3electionpb.ResignRequest;
 import io.concordkv.proto.v3electionpb.ResignResponse;
-import io.concordkv.server.call.ServiceBuilder;
-import io.concordkv.server.call.UnaryCall;
-import io.concordkv.server.call.WaitingCalls;
-import io.concordkv.server.coordination.ClientElection;
-import io.concordkv.server.spec.EtcdMethods;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 

@@ -1,25 +1,25 @@
 package io.concordkv.server.rpc;
 
-import static io.concordkv.server.auth.CallPermission.ANYBODY;
-import static io.concordkv.server.spec.MethodTrait.NOT_AUDITED;
-import static io.concordkv.server.spec.MethodTrait.WAITS;
-import static io.concordkv.server.spec.ServingMembers.ALL;
+import static io.concordkv.edge.auth.CallPermission.ANYBODY;
+import static io.concordkv.edge.spec.MethodTrait.NOT_AUDITED;
+import static io.concordkv.edge.spec.MethodTrait.WAITS;
+import static io.concordkv.edge.spec.ServingMembers.ALL;
 
 import io.concordkv.base.ErrorCode;
+import io.concordkv.edge.call.LongCall;
+import io.concordkv.edge.call.OpenStreams;
+import io.concordkv.edge.call.ReceivedMessage;
+import io.concordkv.edge.call.ServiceBuilder;
+import io.concordkv.edge.call.UnaryCall;
+import io.concordkv.edge.health.KeyspaceHealth;
+import io.concordkv.edge.spec.MethodSpec;
+import io.concordkv.edge.wire.ErrorStatuses;
 import io.concordkv.proto.health.HealthCheckRequest;
 import io.concordkv.proto.health.HealthCheckResponse;
 import io.concordkv.proto.health.HealthCheckResponse.ServingStatus;
 import io.concordkv.proto.health.HealthGrpc;
 import io.concordkv.proto.health.HealthListRequest;
 import io.concordkv.proto.health.HealthListResponse;
-import io.concordkv.server.call.LongCall;
-import io.concordkv.server.call.OpenStreams;
-import io.concordkv.server.call.ReceivedMessage;
-import io.concordkv.server.call.ServiceBuilder;
-import io.concordkv.server.call.UnaryCall;
-import io.concordkv.server.health.KeyspaceHealth;
-import io.concordkv.server.spec.MethodSpec;
-import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;

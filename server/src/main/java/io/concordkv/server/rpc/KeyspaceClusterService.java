@@ -1,14 +1,14 @@
 package io.concordkv.server.rpc;
 
+import io.concordkv.edge.call.ServiceBuilder;
+import io.concordkv.edge.call.UnaryCall;
+import io.concordkv.edge.spec.EtcdMethods;
+import io.concordkv.edge.wire.AnswerHeaders;
 import io.concordkv.node.api.Answer;
 import io.concordkv.node.members.ClusterMembership;
 import io.concordkv.node.table.Member;
 import io.concordkv.proto.etcdserverpb.MemberListRequest;
 import io.concordkv.proto.etcdserverpb.MemberListResponse;
-import io.concordkv.server.call.ServiceBuilder;
-import io.concordkv.server.call.UnaryCall;
-import io.concordkv.server.spec.EtcdMethods;
-import io.concordkv.server.wire.AnswerHeaders;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
 

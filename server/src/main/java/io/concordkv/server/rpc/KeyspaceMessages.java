@@ -2,6 +2,8 @@ package io.concordkv.server.rpc;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.edge.site.SiteMessages;
+import io.concordkv.edge.wire.ByteStrings;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.KeyspaceDescriptor.HashInput;
 import io.concordkv.node.cluster.RateLimit;
@@ -13,8 +15,6 @@ import io.concordkv.proto.v1.Keyspace;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.Partitioning;
 import io.concordkv.proto.v1.Shard;
-import io.concordkv.server.site.SiteMessages;
-import io.concordkv.server.wire.ByteStrings;
 import java.time.Duration;
 import java.util.function.LongUnaryOperator;
 

@@ -1,5 +1,11 @@
 package io.concordkv.server.rpc;
 
+import io.concordkv.edge.call.OpenStreams;
+import io.concordkv.edge.call.ServiceBuilder;
+import io.concordkv.edge.call.UnaryCall;
+import io.concordkv.edge.spec.EtcdMethods;
+import io.concordkv.edge.wire.AnswerHeaders;
+import io.concordkv.edge.wire.ByteStrings;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Result;
 import io.concordkv.node.EtcdStore;
@@ -14,12 +20,6 @@ import io.concordkv.proto.etcdserverpb.LeaseRevokeResponse;
 import io.concordkv.proto.etcdserverpb.LeaseStatus;
 import io.concordkv.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import io.concordkv.proto.etcdserverpb.LeaseTimeToLiveResponse;
-import io.concordkv.server.call.OpenStreams;
-import io.concordkv.server.call.ServiceBuilder;
-import io.concordkv.server.call.UnaryCall;
-import io.concordkv.server.spec.EtcdMethods;
-import io.concordkv.server.wire.AnswerHeaders;
-import io.concordkv.server.wire.ByteStrings;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
 

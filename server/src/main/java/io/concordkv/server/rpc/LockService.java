@@ -1,14 +1,14 @@
 package io.concordkv.server.rpc;
 
+import io.concordkv.edge.call.ServiceBuilder;
+import io.concordkv.edge.call.UnaryCall;
+import io.concordkv.edge.call.WaitingCalls;
+import io.concordkv.edge.coordination.ClientLock;
+import io.concordkv.edge.spec.EtcdMethods;
 import io.concordkv.proto.v3lockpb.LockRequest;
 import io.concordkv.proto.v3lockpb.LockResponse;
 import io.concordkv.proto.v3lockpb.UnlockRequest;
 import io.concordkv.proto.v3lockpb.UnlockResponse;
-import io.concordkv.server.call.ServiceBuilder;
-import io.concordkv.server.call.UnaryCall;
-import io.concordkv.server.call.WaitingCalls;
-import io.concordkv.server.coordination.ClientLock;
-import io.concordkv.server.spec.EtcdMethods;
 import io.grpc.ServerServiceDefinition;
 
 /// Locks among clients. [ClientLock] describes them.

@@ -1,10 +1,15 @@
 package io.concordkv.server.rpc;
 
-import static io.concordkv.server.auth.CallPermission.ROOT;
-import static io.concordkv.server.spec.MethodScope.CLUSTER;
+import static io.concordkv.edge.auth.CallPermission.ROOT;
+import static io.concordkv.edge.spec.MethodScope.CLUSTER;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.edge.auth.CallPermission;
+import io.concordkv.edge.call.ServiceBuilder;
+import io.concordkv.edge.call.UnaryCall;
+import io.concordkv.edge.site.SiteMessages;
+import io.concordkv.edge.spec.MethodSpec;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.NodeDescriptor;
 import io.concordkv.node.cluster.ShardDescriptor;
@@ -33,11 +38,6 @@ import io.concordkv.proto.v1.PlacementGrpc;
 import io.concordkv.proto.v1.ShardState;
 import io.concordkv.proto.v1.SplitShardRequest;
 import io.concordkv.proto.v1.SplitShardResponse;
-import io.concordkv.server.auth.CallPermission;
-import io.concordkv.server.call.ServiceBuilder;
-import io.concordkv.server.call.UnaryCall;
-import io.concordkv.server.site.SiteMessages;
-import io.concordkv.server.spec.MethodSpec;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import java.util.TreeMap;

@@ -1,16 +1,16 @@
 package io.concordkv.server.rpc;
 
 import io.concordkv.base.ErrorCode;
+import io.concordkv.edge.auth.PasswordHasher;
+import io.concordkv.edge.call.RefusedCalls;
+import io.concordkv.edge.call.ServiceBuilder;
+import io.concordkv.edge.call.UnaryCall;
+import io.concordkv.edge.wire.ErrorStatuses;
 import io.concordkv.node.access.UserAccounts;
 import io.concordkv.node.auth.PasswordHash;
 import io.concordkv.node.control.KeyspaceChanges;
 import io.concordkv.proto.v1.ResetRootRequest;
 import io.concordkv.proto.v1.ResetRootResponse;
-import io.concordkv.server.auth.PasswordHasher;
-import io.concordkv.server.call.RefusedCalls;
-import io.concordkv.server.call.ServiceBuilder;
-import io.concordkv.server.call.UnaryCall;
-import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 

@@ -1,18 +1,18 @@
 package io.concordkv.server.rpc;
 
-import static io.concordkv.server.auth.CallPermission.ROOT;
-import static io.concordkv.server.spec.MethodScope.CLUSTER;
-import static io.concordkv.server.spec.ServingMembers.WITH_DATA;
+import static io.concordkv.edge.auth.CallPermission.ROOT;
+import static io.concordkv.edge.spec.MethodScope.CLUSTER;
+import static io.concordkv.edge.spec.ServingMembers.WITH_DATA;
 
+import io.concordkv.edge.call.ServiceBuilder;
+import io.concordkv.edge.call.UnaryCall;
+import io.concordkv.edge.keyspace.SelectedKeyspace;
+import io.concordkv.edge.spec.MethodSpec;
 import io.concordkv.node.maintenance.NodeSnapshots;
 import io.concordkv.node.shard.OmittedData;
 import io.concordkv.proto.v1.SaveSnapshotRequest;
 import io.concordkv.proto.v1.SaveSnapshotResponse;
 import io.concordkv.proto.v1.SnapshotsGrpc;
-import io.concordkv.server.call.ServiceBuilder;
-import io.concordkv.server.call.UnaryCall;
-import io.concordkv.server.keyspace.SelectedKeyspace;
-import io.concordkv.server.spec.MethodSpec;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import org.slf4j.Logger;

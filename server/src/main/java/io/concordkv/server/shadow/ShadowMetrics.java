@@ -1,9 +1,9 @@
 package io.concordkv.server.shadow;
 
+import io.concordkv.edge.metrics.MetricSamples;
 import io.concordkv.proto.v1.ShadowLatency;
 import io.concordkv.proto.v1.ShadowReport;
 import io.concordkv.proto.v1.ShadowStatus;
-import io.concordkv.server.metrics.MetricSamples;
 import java.util.Locale;
 
 /// The state of a shadow as metrics.

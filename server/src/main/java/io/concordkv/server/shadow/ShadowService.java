@@ -1,8 +1,16 @@
 package io.concordkv.server.shadow;
 
-import static io.concordkv.server.auth.CallPermission.LATEST_ROOT;
+import static io.concordkv.edge.auth.CallPermission.LATEST_ROOT;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.edge.feature.ServerContext;
+import io.concordkv.edge.feature.ServerFeature;
+import io.concordkv.edge.feature.ServiceScope;
+import io.concordkv.edge.keyspace.HostedKeyspaces;
+import io.concordkv.edge.keyspace.KeyspaceSelector;
+import io.concordkv.edge.metrics.MetricSamples;
+import io.concordkv.edge.spec.MethodScope;
+import io.concordkv.edge.spec.MethodSpec;
 import io.concordkv.mvcc.lease.LeasePage;
 import io.concordkv.node.HostedShard;
 import io.concordkv.node.Node;
@@ -17,14 +25,6 @@ import io.concordkv.proto.v1.ShadowLeasesResponse;
 import io.concordkv.proto.v1.ShadowStatus;
 import io.concordkv.proto.v1.ShadowStatusRequest;
 import io.concordkv.proto.v1.ShadowsGrpc;
-import io.concordkv.server.feature.ServerContext;
-import io.concordkv.server.feature.ServerFeature;
-import io.concordkv.server.feature.ServiceScope;
-import io.concordkv.server.keyspace.HostedKeyspaces;
-import io.concordkv.server.keyspace.KeyspaceSelector;
-import io.concordkv.server.metrics.MetricSamples;
-import io.concordkv.server.spec.MethodScope;
-import io.concordkv.server.spec.MethodSpec;
 import io.concordkv.shadow.ShadowMessages;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;

@@ -1,15 +1,15 @@
 package io.concordkv.server.tenant;
 
+import io.concordkv.edge.auth.CallPermission;
+import io.concordkv.edge.call.CallCredentials;
+import io.concordkv.edge.call.LeaderRule;
+import io.concordkv.edge.clients.ClientConnection;
+import io.concordkv.edge.keyspace.KeyspaceSelector;
+import io.concordkv.edge.secure.PassedClient;
+import io.concordkv.edge.spec.MethodSpec;
 import io.concordkv.node.cluster.CertificateBindings.Binding;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;
 import io.concordkv.proto.v1.InspectionGrpc;
-import io.concordkv.server.auth.CallPermission;
-import io.concordkv.server.call.CallCredentials;
-import io.concordkv.server.call.LeaderRule;
-import io.concordkv.server.clients.ClientConnection;
-import io.concordkv.server.keyspace.KeyspaceSelector;
-import io.concordkv.server.secure.PassedClient;
-import io.concordkv.server.spec.MethodSpec;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;

@@ -2,15 +2,15 @@ package io.concordkv.server.tenant;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.edge.clients.ClientConnection;
+import io.concordkv.edge.clients.ClientConnections;
+import io.concordkv.edge.keyspace.HostedKeyspaces;
 import io.concordkv.node.Node;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.auth.AuthUser;
 import io.concordkv.node.cluster.CertificateBindings.Binding;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.MemberType;
-import io.concordkv.server.clients.ClientConnection;
-import io.concordkv.server.clients.ClientConnections;
-import io.concordkv.server.keyspace.HostedKeyspaces;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;

@@ -1,12 +1,20 @@
 package io.concordkv.server.tenant;
 
+import static io.concordkv.edge.auth.CallPermission.LATEST_ROOT;
+import static io.concordkv.edge.spec.MethodScope.CLUSTER;
 import static io.concordkv.node.cluster.CertificateBindings.refusal;
-import static io.concordkv.server.auth.CallPermission.LATEST_ROOT;
-import static io.concordkv.server.spec.MethodScope.CLUSTER;
 
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.wiring.Completion;
+import io.concordkv.edge.call.UnaryCall;
+import io.concordkv.edge.feature.ServerFeature;
+import io.concordkv.edge.feature.ServiceScope;
+import io.concordkv.edge.keyspace.HostedKeyspaces;
+import io.concordkv.edge.secure.ClientCertificate;
+import io.concordkv.edge.secure.ServerTls;
+import io.concordkv.edge.spec.MethodSpec;
+import io.concordkv.edge.wire.ErrorStatuses;
 import io.concordkv.node.Node;
 import io.concordkv.node.auth.AuthCopy;
 import io.concordkv.node.auth.AuthUser;
@@ -24,14 +32,6 @@ import io.concordkv.proto.v1.ListBindingsRequest;
 import io.concordkv.proto.v1.ListBindingsResponse;
 import io.concordkv.proto.v1.TenantsGrpc;
 import io.concordkv.proto.v1.UnbindCertificateRequest;
-import io.concordkv.server.call.UnaryCall;
-import io.concordkv.server.feature.ServerFeature;
-import io.concordkv.server.feature.ServiceScope;
-import io.concordkv.server.keyspace.HostedKeyspaces;
-import io.concordkv.server.secure.ClientCertificate;
-import io.concordkv.server.secure.ServerTls;
-import io.concordkv.server.spec.MethodSpec;
-import io.concordkv.server.wire.ErrorStatuses;
 import io.concordkv.tls.CertificateNames;
 import io.grpc.ServerServiceDefinition;
 import java.security.SecureRandom;

@@ -3,6 +3,8 @@ package io.concordkv.server.auth;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.concordkv.edge.auth.AuthOptions;
+import io.concordkv.edge.auth.JwtTokens;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.proto.etcdserverpb.AuthEnableRequest;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;

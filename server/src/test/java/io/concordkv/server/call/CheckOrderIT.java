@@ -8,6 +8,18 @@ import com.google.protobuf.Message;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryBudget;
+import io.concordkv.edge.auth.AuthOptions;
+import io.concordkv.edge.call.CallObserver;
+import io.concordkv.edge.call.LeaderRule;
+import io.concordkv.edge.call.MemberTypeRule;
+import io.concordkv.edge.call.PermissionRule;
+import io.concordkv.edge.call.ServiceBuilder;
+import io.concordkv.edge.call.SlowCalls;
+import io.concordkv.edge.memory.KeyspaceMemory;
+import io.concordkv.edge.spec.EtcdMethods;
+import io.concordkv.edge.trace.CallTracer;
+import io.concordkv.edge.wire.RequestLimits;
+import io.concordkv.edge.wire.SlowCallRules;
 import io.concordkv.node.api.BackgroundLimits;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.command.MemberType;
@@ -24,12 +36,6 @@ import io.concordkv.proto.v1.CreateKeyspaceRequest;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.KeyspacesGrpc;
 import io.concordkv.server.LiveServer;
-import io.concordkv.server.auth.AuthOptions;
-import io.concordkv.server.memory.KeyspaceMemory;
-import io.concordkv.server.spec.EtcdMethods;
-import io.concordkv.server.trace.CallTracer;
-import io.concordkv.server.wire.RequestLimits;
-import io.concordkv.server.wire.SlowCallRules;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
@@ -59,7 +65,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class CheckOrderIT {
   private static final Path DOCUMENTATION =
       Path.of(System.getProperty("concord.root", ".."))
-          .resolve("core/edge/src/main/java/io/concordkv/server/call/package-info.java");
+          .resolve("core/edge/src/main/java/io/concordkv/edge/call/package-info.java");
 
   /// An incomplete tag, which makes any message malformed.
   private static final ByteString GARBAGE = ByteString.copyFrom(new byte[] {-1});

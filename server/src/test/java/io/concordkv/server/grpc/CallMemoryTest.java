@@ -5,8 +5,8 @@ import static io.concordkv.server.grpc.WiredClient.headers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.budget.MemoryUse;
-import io.concordkv.server.memory.KeyspaceMemory;
-import io.concordkv.server.memory.ShedCalls;
+import io.concordkv.edge.memory.KeyspaceMemory;
+import io.concordkv.edge.memory.ShedCalls;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.netty.buffer.AbstractByteBufAllocator;

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.edge.wire.ErrorStatuses;
 import io.concordkv.node.admission.FairAdmission;
-import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Metadata;
 import io.netty.handler.codec.http2.Http2Headers;
 import java.util.concurrent.TimeUnit;

@@ -5,7 +5,7 @@ import static io.concordkv.server.grpc.WiredClient.headers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.budget.MemoryUse;
-import io.concordkv.server.wire.NetworkLimits;
+import io.concordkv.edge.wire.NetworkLimits;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;

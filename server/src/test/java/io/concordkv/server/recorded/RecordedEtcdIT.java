@@ -2,15 +2,15 @@ package io.concordkv.server.recorded;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.edge.auth.AuthOptions;
+import io.concordkv.edge.metrics.MemberMetrics;
+import io.concordkv.edge.wire.RequestLimits;
 import io.concordkv.mvcc.watch.WatchOptions;
 import io.concordkv.node.api.HistoryRetention;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.server.HttpRules;
 import io.concordkv.server.LiveServer;
 import io.concordkv.server.ServerConfig;
-import io.concordkv.server.auth.AuthOptions;
-import io.concordkv.server.metrics.MemberMetrics;
-import io.concordkv.server.wire.RequestLimits;
 import io.concordkv.testkit.Repetitions;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;

@@ -2,12 +2,12 @@ package io.concordkv.server.recorded;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.edge.auth.AuthOptions;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.proto.v1.CreateKeyspaceRequest;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.KeyspacesGrpc;
 import io.concordkv.server.LiveServer;
-import io.concordkv.server.auth.AuthOptions;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;

@@ -3,12 +3,14 @@ package io.concordkv.server.secure;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.budget.MemoryUse;
+import io.concordkv.edge.metrics.MemberMetrics;
+import io.concordkv.edge.secure.NativeSignatures;
+import io.concordkv.edge.secure.ServerTls;
+import io.concordkv.edge.wire.NetworkLimits;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.server.HttpRules;
 import io.concordkv.server.ListenAddress;
 import io.concordkv.server.LiveServer;
-import io.concordkv.server.metrics.MemberMetrics;
-import io.concordkv.server.wire.NetworkLimits;
 import io.concordkv.tls.TlsContext;
 import java.io.BufferedReader;
 import java.io.IOException;

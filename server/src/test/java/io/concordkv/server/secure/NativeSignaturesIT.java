@@ -3,6 +3,7 @@ package io.concordkv.server.secure;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.concordkv.edge.secure.NativeSignatures;
 import io.concordkv.tls.IssuedCertificate;
 import io.concordkv.tls.TlsContext;
 import io.concordkv.tls.TlsFailure;

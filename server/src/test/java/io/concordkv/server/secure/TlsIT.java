@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.edge.secure.NativeSignatures;
+import io.concordkv.edge.secure.ServerTls;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.proto.etcdserverpb.AuthEnableRequest;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;

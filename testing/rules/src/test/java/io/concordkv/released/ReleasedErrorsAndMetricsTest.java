@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.ErrorCode;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.server.memory.LimitTrailer;
-import io.concordkv.server.wire.ErrorStatuses;
-import io.concordkv.server.wire.RejectedCounter;
+import io.concordkv.edge.memory.LimitTrailer;
+import io.concordkv.edge.wire.ErrorStatuses;
+import io.concordkv.edge.wire.RejectedCounter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.concordkv.node.api;
 
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.base.ConcordException;
+import io.concordkv.base.wiring.Completion;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.LinkedHashMap;

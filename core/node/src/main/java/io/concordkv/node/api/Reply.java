@@ -1,7 +1,7 @@
 package io.concordkv.node.api;
 
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.base.ConcordException;
+import io.concordkv.base.wiring.Completion;
 import java.util.function.Consumer;
 
 /// The [Completion] of a request, with its caller. The node calls exactly one of [#done] and

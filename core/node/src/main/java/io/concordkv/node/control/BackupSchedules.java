@@ -3,7 +3,6 @@ package io.concordkv.node.control;
 import static java.util.Objects.requireNonNull;
 
 import io.concordkv.backup.job.RepositoryWorker;
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.JournalSource;
 import io.concordkv.backup.repository.BackupIndex;
 import io.concordkv.backup.repository.RepositoryClaim;
@@ -17,6 +16,7 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.SteadyClock;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.command.ScheduleChange;

@@ -1,10 +1,10 @@
 package io.concordkv.node.copy;
 
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.node.journal.CopyErrors;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;

@@ -1,9 +1,9 @@
 package io.concordkv.node.copy;
 
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.wiring.Completion;
 import java.util.function.Consumer;
 import java.util.function.Function;
 

@@ -1,7 +1,6 @@
 package io.concordkv.node.copy;
 
 import io.concordkv.backup.journal.ClusterCatalog;
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.ContentHash;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.JournalSource;
@@ -12,6 +11,7 @@ import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.mvcc.store.MvccStore;
 import io.concordkv.node.journal.JournalReader;
 import java.time.Duration;

@@ -1,10 +1,10 @@
 package io.concordkv.node.copy;
 
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.ShardMap;

@@ -1,6 +1,5 @@
 package io.concordkv.node.copy;
 
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.store.BlockSeal;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
@@ -9,6 +8,7 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.Timer;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.journal.CopyErrors;
 import java.util.TreeMap;

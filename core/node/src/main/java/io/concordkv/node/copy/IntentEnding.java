@@ -1,6 +1,6 @@
 package io.concordkv.node.copy;
 
-import io.concordkv.backup.journal.Completion;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.node.api.FanOut;
 import io.concordkv.node.command.JournalCommand;
 import io.concordkv.node.journal.SinkShard;

@@ -1,6 +1,5 @@
 package io.concordkv.node.copy;
 
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.ByteReader;
@@ -12,6 +11,7 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.Workers.Lane;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.node.command.ShardRole;
 import io.concordkv.node.journal.BaseRows;
 import io.concordkv.node.journal.CopyErrors;

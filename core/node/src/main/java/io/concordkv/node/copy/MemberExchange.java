@@ -1,12 +1,12 @@
 package io.concordkv.node.copy;
 
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Timer;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.node.cluster.ShardNotes;
 import io.concordkv.node.journal.CopyErrors;
 import io.concordkv.node.protocol.FrameKind;

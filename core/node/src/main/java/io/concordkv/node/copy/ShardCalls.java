@@ -1,8 +1,8 @@
 package io.concordkv.node.copy;
 
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.mvcc.store.MvccStore;
 import io.concordkv.node.api.FanOut;
 import io.concordkv.node.auth.AuthCopy;

@@ -1,7 +1,6 @@
 package io.concordkv.node.copy;
 
 import io.concordkv.backup.journal.ClusterCatalog;
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.base.ByteReader;
@@ -10,6 +9,7 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Workers;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.node.api.FanOut;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardMapUpdate.Row;

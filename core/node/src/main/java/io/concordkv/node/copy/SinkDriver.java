@@ -1,10 +1,10 @@
 package io.concordkv.node.copy;
 
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.RestoreRequest;
 import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.node.api.FanOut;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;

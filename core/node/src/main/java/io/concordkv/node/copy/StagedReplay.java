@@ -1,9 +1,9 @@
 package io.concordkv.node.copy;
 
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Timer;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.node.command.JournalCommand;

@@ -1,8 +1,8 @@
 package io.concordkv.node.standby;
 
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.copy.CallPayloads;
 import io.concordkv.node.copy.ClusterCall;

@@ -1,12 +1,12 @@
 package io.concordkv.node.standby;
 
 import io.concordkv.backup.journal.ClusterCatalog;
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.JournalSource;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.node.api.FanOut;
 import io.concordkv.node.copy.CopyContext;
 import io.concordkv.node.journal.ShardJournal;

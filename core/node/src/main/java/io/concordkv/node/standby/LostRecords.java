@@ -1,8 +1,8 @@
 package io.concordkv.node.standby;
 
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.node.api.FanOut;

@@ -1,7 +1,7 @@
 package io.concordkv.node.standby;
 
 import io.concordkv.backup.journal.ClusterCatalog;
-import io.concordkv.backup.journal.Completion;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.node.cluster.PortableKeyspace;
 import io.concordkv.node.copy.ClusterCall;
 import io.concordkv.node.copy.ClusterLink;

@@ -1,7 +1,7 @@
 package io.concordkv.node.standby;
 
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.base.ConcordException;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMapDraft;

@@ -2,9 +2,9 @@ package io.concordkv.node.standby;
 
 import static io.concordkv.node.standby.PairCommands.require;
 
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.node.api.FanOut;
 import io.concordkv.node.cluster.ShardMapUpdate.Row;
 import io.concordkv.node.command.HistoryChange;

@@ -1,11 +1,11 @@
 package io.concordkv.node.standby;
 
 import io.concordkv.backup.journal.ClusterCatalog;
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.JournalSink;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.env.Env;
+import io.concordkv.base.wiring.Completion;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;

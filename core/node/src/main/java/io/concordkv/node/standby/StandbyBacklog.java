@@ -1,8 +1,8 @@
 package io.concordkv.node.standby;
 
 import io.concordkv.backup.journal.ClusterCatalog;
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.node.copy.ClusterSource;
 import io.concordkv.node.copy.CopyContext;
 import java.time.Duration;

@@ -2,9 +2,9 @@ package io.concordkv.node.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.wiring.Completion;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

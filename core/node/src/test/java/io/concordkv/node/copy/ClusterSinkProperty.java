@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.backup.journal.ClusterCatalog;
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.backup.journal.ShardPositions;
@@ -14,6 +13,7 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.node.journal.SinkShard;
 import io.concordkv.testkit.Gen;
 import io.concordkv.testkit.RareCases;

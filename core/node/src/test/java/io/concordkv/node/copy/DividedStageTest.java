@@ -2,13 +2,13 @@ package io.concordkv.node.copy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryUse;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.testkit.SimEnv;
 import io.concordkv.testkit.Simulation;
 import java.util.ArrayList;

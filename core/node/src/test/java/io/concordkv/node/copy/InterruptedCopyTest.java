@@ -2,7 +2,6 @@ package io.concordkv.node.copy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.JournalSource.BasePart;
 import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.backup.journal.ShardPositions;
@@ -10,6 +9,7 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryUse;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.node.Node;
 import io.concordkv.node.TestNodes;
 import io.concordkv.node.api.BackgroundLimits;

@@ -4,11 +4,11 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.backup.journal.ClusterCatalog;
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.JournalSink;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.testkit.RareCases;
 import io.concordkv.testkit.Simulation;
 import java.util.ArrayList;

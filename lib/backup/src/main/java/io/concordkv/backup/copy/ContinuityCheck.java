@@ -1,8 +1,8 @@
 package io.concordkv.backup.copy;
 
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.wiring.Completion;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

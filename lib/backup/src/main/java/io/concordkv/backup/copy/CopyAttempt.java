@@ -1,12 +1,12 @@
 package io.concordkv.backup.copy;
 
 import io.concordkv.backup.journal.ClusterCatalog;
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.DatedSink;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.wiring.Completion;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

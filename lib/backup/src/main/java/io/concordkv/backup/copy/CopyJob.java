@@ -1,7 +1,6 @@
 package io.concordkv.backup.copy;
 
 import io.concordkv.backup.journal.ClusterCatalog;
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.JournalSink;
 import io.concordkv.backup.journal.JournalSource;
@@ -9,6 +8,7 @@ import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.retry.Backoff;
+import io.concordkv.base.wiring.Completion;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

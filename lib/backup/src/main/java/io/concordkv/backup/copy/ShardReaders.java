@@ -1,11 +1,11 @@
 package io.concordkv.backup.copy;
 
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.DatedSink;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.wiring.Completion;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.TreeMap;

@@ -2,7 +2,6 @@ package io.concordkv.backup.job;
 
 import io.concordkv.backup.copy.CopyJob;
 import io.concordkv.backup.journal.ClusterCatalog;
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.JournalSource;
 import io.concordkv.backup.journal.ShardPositions;
@@ -10,6 +9,7 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Clock;
 import io.concordkv.base.env.Env;
+import io.concordkv.base.wiring.Completion;
 import java.time.Duration;
 import java.util.List;
 import java.util.TreeMap;

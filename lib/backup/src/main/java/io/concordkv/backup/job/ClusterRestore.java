@@ -1,6 +1,5 @@
 package io.concordkv.backup.job;
 
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.backup.journal.ShardPositions;
@@ -10,6 +9,7 @@ import io.concordkv.backup.repository.ShardItems;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.wiring.Completion;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

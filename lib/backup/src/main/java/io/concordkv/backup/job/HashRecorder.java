@@ -1,12 +1,12 @@
 package io.concordkv.backup.job;
 
 import io.concordkv.backup.journal.ClusterCatalog;
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.JournalSource;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
+import io.concordkv.base.wiring.Completion;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.TreeMap;

@@ -1,7 +1,6 @@
 package io.concordkv.backup.job;
 
 import io.concordkv.backup.journal.ClusterCatalog;
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.ContentHash;
 import io.concordkv.backup.journal.DatedSink;
 import io.concordkv.backup.journal.JournalItem;
@@ -14,6 +13,7 @@ import io.concordkv.backup.repository.GapCause;
 import io.concordkv.backup.repository.RepositoryClaim;
 import io.concordkv.backup.repository.ShardItems;
 import io.concordkv.backup.store.BackupException;
+import io.concordkv.base.wiring.Completion;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;

@@ -1,5 +1,7 @@
 package io.concordkv.backup.journal;
 
+import io.concordkv.base.wiring.Completion;
+
 /// A destination that records which times it can restore. Its job reads the positions of all shards
 /// linearizably, once for each commit. All times are those of the job's wall clock.
 public interface DatedSink extends JournalSink {

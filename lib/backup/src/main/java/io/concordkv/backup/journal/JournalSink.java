@@ -1,5 +1,6 @@
 package io.concordkv.backup.journal;
 
+import io.concordkv.base.wiring.Completion;
 import java.util.List;
 
 /// Stores copies of shards for one job. After a failed call, the job begins again with [#open].

@@ -3,6 +3,7 @@ package io.concordkv.backup.journal;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.wiring.Completion;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,7 @@
 package io.concordkv.backup.journal;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.base.wiring.Completion;
 import java.util.List;
 
 /// A cluster as the target of a restore. Its clients see no change before [#promote].

@@ -1,9 +1,9 @@
 package io.concordkv.backup.schedule;
 
 import io.concordkv.backup.job.RepositoryWorker;
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.repository.BackupForks;
 import io.concordkv.backup.repository.ForkScan;
+import io.concordkv.base.wiring.Completion;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 

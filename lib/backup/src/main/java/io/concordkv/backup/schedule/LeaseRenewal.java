@@ -1,9 +1,9 @@
 package io.concordkv.backup.schedule;
 
 import io.concordkv.backup.job.RepositoryWorker;
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.repository.WriterLease;
 import io.concordkv.base.ConcordException;
+import io.concordkv.base.wiring.Completion;
 import java.time.Duration;
 
 /// Acquires and renews the [WriterLease] of a schedule. On the loop.

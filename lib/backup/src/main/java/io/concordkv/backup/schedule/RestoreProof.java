@@ -1,9 +1,9 @@
 package io.concordkv.backup.schedule;
 
 import io.concordkv.backup.job.RepositoryWorker;
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
+import io.concordkv.base.wiring.Completion;
 
 /// The result of a restore into a temporary node.
 ///

@@ -1,10 +1,10 @@
 package io.concordkv.backup.schedule;
 
 import io.concordkv.backup.job.RepositoryWorker;
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.store.BackupException;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.wiring.Completion;
 import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;

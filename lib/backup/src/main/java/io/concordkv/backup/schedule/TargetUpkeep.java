@@ -2,7 +2,6 @@ package io.concordkv.backup.schedule;
 
 import io.concordkv.backup.job.RepositorySink;
 import io.concordkv.backup.job.RepositoryWorker;
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.repository.BackupCoverage;
 import io.concordkv.backup.repository.BackupIndex;
 import io.concordkv.backup.repository.BackupPruner;
@@ -10,6 +9,7 @@ import io.concordkv.backup.repository.ChainVerifier;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.SteadyClock;
+import io.concordkv.base.wiring.Completion;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import io.concordkv.backup.job.ClusterRestore;
 import io.concordkv.backup.job.RepositoryWorker;
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.backup.repository.Repository;
 import io.concordkv.backup.repository.RestorePoint;
@@ -12,6 +11,7 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.mvcc.KeyValue;
 import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Span;

@@ -1,11 +1,11 @@
 package io.concordkv.sim.standby;
 
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.FileSystem;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.node.HostedShard;
 import io.concordkv.node.Node;
 import io.concordkv.node.api.Bootstrap;

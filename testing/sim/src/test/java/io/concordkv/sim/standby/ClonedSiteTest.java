@@ -4,7 +4,7 @@ import static io.concordkv.sim.standby.TwoSites.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.concordkv.backup.journal.Completion;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.copy.ClusterCall;

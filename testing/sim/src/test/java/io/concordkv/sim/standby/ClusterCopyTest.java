@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.backup.journal.ClusterCatalog;
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.JournalSource;
 import io.concordkv.backup.journal.RestoreSink;
@@ -14,6 +13,7 @@ import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Result;
 import io.concordkv.node.UnsafeRecovery;

@@ -4,9 +4,9 @@ import static io.concordkv.sim.standby.TwoSites.node;
 import static io.concordkv.sim.standby.TwoSites.serves;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.Span;

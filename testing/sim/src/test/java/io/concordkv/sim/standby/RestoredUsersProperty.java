@@ -3,12 +3,12 @@ package io.concordkv.sim.standby;
 import static io.concordkv.sim.standby.TwoSites.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.JournalSource;
 import io.concordkv.backup.journal.RestoreRequest;
 import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.api.Header;
 import io.concordkv.node.api.Reply;

@@ -4,11 +4,11 @@ import static io.concordkv.sim.standby.TwoSites.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.JournalSource;
 import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.command.ShadowCommand;

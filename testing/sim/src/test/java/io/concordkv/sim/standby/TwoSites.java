@@ -2,10 +2,10 @@ package io.concordkv.sim.standby;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
+import io.concordkv.base.wiring.Completion;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Result;

@@ -7,7 +7,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.concordkv.backup.store.BackupException;
 import io.concordkv.backup.store.ObjectStore;
 import io.concordkv.base.Bytes;
-import io.concordkv.cli.repository.TargetUrl;
+import io.concordkv.member.repository.TargetUrl;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

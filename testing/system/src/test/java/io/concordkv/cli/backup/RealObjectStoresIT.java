@@ -2,7 +2,7 @@ package io.concordkv.cli.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.repository.TargetUrl;
+import io.concordkv.member.repository.TargetUrl;
 import io.concordkv.testkit.Repetitions;
 import java.io.IOException;
 import java.nio.file.Path;

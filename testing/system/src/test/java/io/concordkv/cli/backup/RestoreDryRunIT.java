@@ -8,7 +8,7 @@ import io.concordkv.backup.repository.Repository;
 import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.backup.store.ObjectStore;
 import io.concordkv.base.Bytes;
-import io.concordkv.cli.repository.TargetUrl;
+import io.concordkv.member.repository.TargetUrl;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -5,7 +5,7 @@ import io.concordkv.backup.store.ObjectStore;
 import io.concordkv.base.Bytes;
 import io.concordkv.cli.programs.InstalledProgram;
 import io.concordkv.cli.programs.Ran;
-import io.concordkv.cli.repository.TargetUrl;
+import io.concordkv.member.repository.TargetUrl;
 import io.concordkv.testkit.ChildProcess;
 import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.cli.LocalCommand;
 import io.concordkv.cli.programs.Ran;
+import io.concordkv.member.discovery.DnsClients;
 import io.concordkv.testkit.NameServer;
 import io.concordkv.testkit.NameServer.Target;
 import io.concordkv.tls.TlsFailure;

@@ -21,8 +21,8 @@ final class LiveObjects {
           "java.lang.VirtualThread",
           "io.grpc.internal.ManagedChannelImpl",
           "org.apache.lucene.index.IndexWriter",
-          "io.concordkv.server.call.LeaderRule",
-          "io.concordkv.server.call.TenantAccess");
+          "io.concordkv.edge.call.LeaderRule",
+          "io.concordkv.edge.call.TenantAccess");
 
   private static final Pattern ROW =
       Pattern.compile("(?m)^ *\\d+: +(\\d+) +\\d+ +([\\w.$]+)(?: |$)");

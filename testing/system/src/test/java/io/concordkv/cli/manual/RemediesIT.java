@@ -51,7 +51,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class RemediesIT {
   private static final Path ROOT = Path.of(System.getProperty("concord.root", "../.."));
   private static final Path CHECKS =
-      ROOT.resolve("features/inspection/src/main/java/io/concordkv/server/inspection");
+      ROOT.resolve("features/inspection/src/main/java/io/concordkv/inspection");
 
   private static final String SHORT_RETENTION =
       "backup schedule nightly --every=3s --keep=3s --upload-every=200ms";

@@ -1,8 +1,8 @@
 package io.concordkv.cli.plugin;
 
 import io.concordkv.cli.cluster.TestCluster;
-import io.concordkv.cli.options.ServerOptions;
 import io.concordkv.cli.programs.InProcessServer;
+import io.concordkv.member.options.ServerOptions;
 import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import io.concordkv.cli.cluster.TestCluster;
-import io.concordkv.server.wire.NetworkLimits;
+import io.concordkv.edge.wire.NetworkLimits;
 import io.grpc.CallOptions;
 import io.grpc.ClientInterceptors;
 import io.grpc.Grpc;

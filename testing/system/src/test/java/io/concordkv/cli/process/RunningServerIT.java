@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.cli.cluster.TestCluster;
-import io.concordkv.cli.config.ConfigException;
 import io.concordkv.cli.programs.InProcessServer;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Endpoint;
+import io.concordkv.member.config.ConfigException;
 import io.concordkv.transport.LoopbackPorts;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.cli.programs.Ran;
-import io.concordkv.server.secure.NativeSignatures;
+import io.concordkv.edge.secure.NativeSignatures;
 import io.concordkv.tls.TlsContext;
 import io.concordkv.tls.TlsSettings;
 import java.io.IOException;

@@ -1,0 +1,54 @@
+package io.concordkv.edge.keyspace;
+
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.edge.local.LocalMethods;
+import io.concordkv.mvcc.Span;
+import io.concordkv.node.cluster.ShardDescriptor;
+import java.util.List;
+import java.util.function.Consumer;
+
+/// The methods of all keyspaces, for calls of this process. They serve keyspaces on other nodes,
+/// too. Any thread may call it.
+public final class KeyspaceMethods {
+  /// Finds the methods of one keyspace.
+  public interface Search {
+    /// @param found gets the methods, which take encoded requests and answer with messages
+    /// @param refused gets the error if there is no such keyspace
+    void find(String name, Consumer<LocalMethods> found, Consumer<ConcordException> refused);
+
+    /// As [HostedKeyspaces#successors].
+    default List<ShardDescriptor> successors(long shard, Span span) {
+      return List.of();
+    }
+
+    /// Returns the keyspace whose users may use the keyspace `name`.
+    default String usersOf(String name) {
+      return name;
+    }
+  }
+
+  /// The services of the keyspaces use this object, so they are created later.
+  private volatile Search search =
+      (_, _, refused) -> refused.accept(new ConcordException(ErrorCode.NO_REPLICA_HERE));
+
+  /// Sets the source of the methods. Call it before the first call arrives.
+  public void searchWith(Search other) {
+    search = other;
+  }
+
+  /// As [Search#find].
+  public void find(String name, Consumer<LocalMethods> found, Consumer<ConcordException> refused) {
+    search.find(name, found, refused);
+  }
+
+  /// As [Search#usersOf].
+  public String usersOf(String name) {
+    return search.usersOf(name);
+  }
+
+  /// As [Search#successors].
+  public List<ShardDescriptor> successors(long shard, Span span) {
+    return search.successors(shard, span);
+  }
+}

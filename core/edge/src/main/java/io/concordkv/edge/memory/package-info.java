@@ -1,0 +1,8 @@
+/// The memory of calls: their requests, streams and answers reserve from the budget of the process,
+/// in the name of their keyspace. [MemoryMonitor] checks that budget against the real memory.
+///
+/// This package is internal.
+@NullMarked
+package io.concordkv.edge.memory;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,87 @@
+package io.concordkv.edge.site;
+
+import io.concordkv.edge.feature.ServerFeature;
+import io.concordkv.edge.metrics.MetricSamples;
+import io.concordkv.node.Node;
+import io.concordkv.node.ReplicaLoad;
+import io.concordkv.node.api.Reply;
+import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.proto.health.HealthGrpc;
+import io.grpc.ForwardingServerCall;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import java.nio.charset.StandardCharsets;
+
+/// Reports the datacenter of this member to clients, and to operators the shards whose latest
+/// writes exist only there. Any thread may call it.
+public final class LocalSite implements ServerInterceptor, ServerFeature {
+  private static final Metadata.Key<byte[]> HEADER =
+      Metadata.Key.of("concord-datacenter-bin", Metadata.BINARY_BYTE_MARSHALLER);
+
+  private final Node node;
+  private volatile ShardMap map = ShardMap.EMPTY;
+  private volatile String name = "";
+  private volatile long exposedShards;
+
+  public LocalSite(Node node) {
+    this.node = node;
+    node.observeShardMap(next -> {
+      map = next;
+      name = next.sites().of(node.id());
+    });
+  }
+
+  /// Names the datacenter in the answers to health checks, with which clients choose a member.
+  @Override
+  public <Q, A> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    if (name.isEmpty()
+        || !HealthGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName())) {
+      return next.startCall(call, headers);
+    }
+    return next.startCall(
+        new ForwardingServerCall.SimpleForwardingServerCall<>(call) {
+          @Override
+          public void sendHeaders(Metadata sent) {
+            // Another member may have answered the call.
+            sent.discardAll(HEADER);
+            sent.put(HEADER, name.getBytes(StandardCharsets.UTF_8));
+            super.sendHeaders(sent);
+          }
+        },
+        headers);
+  }
+
+  /// Counts the shards again. Call it about once a second.
+  @Override
+  public void tick() {
+    if (!name.isEmpty() || exposedShards > 0) {
+      node.inspect(
+          () ->
+              node.hosted().stream()
+                  .filter(shard -> ReplicaLoad.isExposed(shard, map.sites()))
+                  .count(),
+          Reply.from(count -> exposedShards = count, _ -> {}));
+    }
+  }
+
+  /// Adds the exposed shards to the `other` remarks of `/health`.
+  public String remark(String other) {
+    long count = exposedShards;
+    return count == 0
+        ? other
+        : "shards with writes in this datacenter only: "
+            + count
+            + (other.isEmpty() ? "" : "; " + other);
+  }
+
+  @Override
+  public void collect(MetricSamples out) {
+    out.gauge(
+        "concordkv_node_single_datacenter_shards",
+        "Led shards with a witness whose latest writes no other datacenter has.",
+        exposedShards);
+  }
+}

@@ -1,7 +1,0 @@
-/// The open connections and watch streams of a member, which operators can list and end.
-///
-/// This package is internal.
-@NullMarked
-package io.concordkv.server.clients;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/// The checks behind `/health`, `/livez` and `/readyz`. A replica runs them, so each member gives
-/// the same answer for a keyspace.
-///
-/// This package is internal.
-@NullMarked
-package io.concordkv.server.health;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,0 @@
-/// Selects the keyspace of a call, and passes calls on to nodes that have a replica of it.
-///
-/// This package is internal.
-@NullMarked
-package io.concordkv.server.keyspace;
-
-import org.jspecify.annotations.NullMarked;

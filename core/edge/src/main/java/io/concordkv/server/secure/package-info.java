@@ -1,7 +1,0 @@
-/// TLS on the ports for clients, and the identity that a client proves with its certificate.
-///
-/// This package is internal.
-@NullMarked
-package io.concordkv.server.secure;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/// Serves the calls to sharded keyspaces: finds the shards of the keys, sends each shard its part,
-/// and merges the answers.
-///
-/// This package is internal.
-@NullMarked
-package io.concordkv.server.sharded;
-
-import org.jspecify.annotations.NullMarked;

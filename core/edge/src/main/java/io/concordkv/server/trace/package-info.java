@@ -1,8 +1,0 @@
-/// The traces of calls, without a dependency on OpenTelemetry. `server.otlp` records and sends
-/// them.
-///
-/// This package is internal.
-@NullMarked
-package io.concordkv.server.trace;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.edge.audit;
+
+import org.jspecify.annotations.NullMarked;

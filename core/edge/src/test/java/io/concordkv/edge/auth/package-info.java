@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.edge.auth;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.edge.call;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.edge.gateway;
+
+import org.jspecify.annotations.NullMarked;

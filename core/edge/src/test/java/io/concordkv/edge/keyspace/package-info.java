@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.edge.keyspace;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.edge.memory;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.edge.secure;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.edge.wire;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.concordkv.server.audit;
-
-import org.jspecify.annotations.NullMarked;

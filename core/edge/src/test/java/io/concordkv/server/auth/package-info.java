@@ -1,4 +1,0 @@
-@NullMarked
-package io.concordkv.server.auth;
-
-import org.jspecify.annotations.NullMarked;

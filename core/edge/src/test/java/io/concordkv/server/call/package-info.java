@@ -1,4 +1,0 @@
-@NullMarked
-package io.concordkv.server.call;
-
-import org.jspecify.annotations.NullMarked;

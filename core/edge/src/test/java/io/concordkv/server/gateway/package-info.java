@@ -1,4 +1,0 @@
-@NullMarked
-package io.concordkv.server.gateway;
-
-import org.jspecify.annotations.NullMarked;

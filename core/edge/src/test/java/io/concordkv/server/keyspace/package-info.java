@@ -1,4 +1,0 @@
-@NullMarked
-package io.concordkv.server.keyspace;
-
-import org.jspecify.annotations.NullMarked;

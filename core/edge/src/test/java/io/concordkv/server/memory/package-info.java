@@ -1,4 +1,0 @@
-@NullMarked
-package io.concordkv.server.memory;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.concordkv.server.wire;
-
-import org.jspecify.annotations.NullMarked;

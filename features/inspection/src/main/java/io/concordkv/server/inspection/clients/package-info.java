@@ -1,7 +1,0 @@
-/// The calls of `Inspection` that list and end the watches and connections of clients.
-///
-/// This package is internal.
-@NullMarked
-package io.concordkv.server.inspection.clients;
-
-import org.jspecify.annotations.NullMarked;

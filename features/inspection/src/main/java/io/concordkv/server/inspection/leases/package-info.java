@@ -1,7 +1,0 @@
-/// The leases of a keyspace, with their keys and remaining times.
-///
-/// This package is internal.
-@NullMarked
-package io.concordkv.server.inspection.leases;
-
-import org.jspecify.annotations.NullMarked;

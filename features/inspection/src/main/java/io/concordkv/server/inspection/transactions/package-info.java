@@ -1,7 +1,0 @@
-/// The open transactions of all members.
-///
-/// This package is internal.
-@NullMarked
-package io.concordkv.server.inspection.transactions;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,413 @@
+package io.concordkv.series;
+
+import io.concordkv.base.Bytes;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.edge.auth.CallPermission;
+import io.concordkv.edge.call.ServiceBuilder;
+import io.concordkv.edge.call.UnaryCall;
+import io.concordkv.edge.feature.ServerContext;
+import io.concordkv.edge.feature.ServerFeature;
+import io.concordkv.edge.feature.ServiceScope;
+import io.concordkv.edge.keyspace.HostedKeyspaces;
+import io.concordkv.edge.keyspace.KeyspaceMethods;
+import io.concordkv.edge.local.NodeAnswers;
+import io.concordkv.edge.memory.AssembledAnswer;
+import io.concordkv.edge.memory.KeyspaceMemory;
+import io.concordkv.edge.metrics.MetricSamples;
+import io.concordkv.edge.sharded.ShardRequests;
+import io.concordkv.edge.sharded.ShardedCalls;
+import io.concordkv.edge.spec.MethodScope;
+import io.concordkv.edge.spec.MethodSpec;
+import io.concordkv.edge.spec.MethodTrait;
+import io.concordkv.edge.wire.ErrorStatuses;
+import io.concordkv.edge.wire.RequestLimits;
+import io.concordkv.mvcc.Operation;
+import io.concordkv.mvcc.Span;
+import io.concordkv.node.HostedShard;
+import io.concordkv.node.Node;
+import io.concordkv.node.api.Reply;
+import io.concordkv.node.cluster.Declaration;
+import io.concordkv.node.cluster.KeyspaceSettings;
+import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.cluster.ShardRouter;
+import io.concordkv.node.cluster.SplitPlans;
+import io.concordkv.node.protocol.ClusterFeature;
+import io.concordkv.proto.v1.AlterSeriesRequest;
+import io.concordkv.proto.v1.AppendSeriesRequest;
+import io.concordkv.proto.v1.AppendSeriesResponse;
+import io.concordkv.proto.v1.CreateSeriesRequest;
+import io.concordkv.proto.v1.DeleteSeriesRequest;
+import io.concordkv.proto.v1.DeleteSeriesResponse;
+import io.concordkv.proto.v1.ListSeriesKeyspacesRequest;
+import io.concordkv.proto.v1.ListSeriesKeyspacesResponse;
+import io.concordkv.proto.v1.ListSeriesRequest;
+import io.concordkv.proto.v1.ListSeriesResponse;
+import io.concordkv.proto.v1.RangeSeriesRequest;
+import io.concordkv.proto.v1.RangeSeriesResponse;
+import io.concordkv.proto.v1.SeriesGrpc;
+import io.concordkv.proto.v1.SeriesKeyspace;
+import io.concordkv.series.points.DroppedData;
+import io.concordkv.series.points.SeriesName;
+import io.concordkv.series.points.SeriesSelector;
+import io.concordkv.series.prometheus.RemoteStorage;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// The service `Series` for all keyspaces of a member.
+public final class SeriesService implements ServerFeature {
+  private static final MethodSpec<CreateSeriesRequest, SeriesKeyspace> CREATE =
+      MethodSpec.writes(SeriesGrpc.getCreateMethod(), CallPermission.LATEST_ROOT)
+          .in(MethodScope.CLUSTER)
+          .audits("name", "retention_millis", "shards");
+  private static final MethodSpec<AlterSeriesRequest, SeriesKeyspace> ALTER =
+      MethodSpec.writes(SeriesGrpc.getAlterMethod(), CallPermission.LATEST_ROOT)
+          .in(MethodScope.CLUSTER)
+          .audits("name", "retention_millis");
+  private static final MethodSpec<ListSeriesKeyspacesRequest, ListSeriesKeyspacesResponse>
+      KEYSPACES =
+          MethodSpec.reads(SeriesGrpc.getListKeyspacesMethod(), CallPermission.ROOT)
+              .in(MethodScope.CLUSTER);
+  private static final MethodSpec<AppendSeriesRequest, AppendSeriesResponse> APPEND =
+      MethodSpec.writes(SeriesGrpc.getAppendMethod(), CallPermission.CONTENT)
+          .that(MethodTrait.CHARGED, MethodTrait.CHECKS_KEYS);
+  private static final MethodSpec<RangeSeriesRequest, RangeSeriesResponse> RANGE =
+      MethodSpec.reads(SeriesGrpc.getRangeMethod(), CallPermission.USER)
+          .audits("selector")
+          .that(MethodTrait.RESERVES_ANSWER);
+  private static final MethodSpec<ListSeriesRequest, ListSeriesResponse> LIST =
+      MethodSpec.reads(SeriesGrpc.getListMethod(), CallPermission.USER)
+          .audits("selector")
+          .that(MethodTrait.RESERVES_ANSWER);
+  private static final MethodSpec<DeleteSeriesRequest, DeleteSeriesResponse> DELETE =
+      MethodSpec.writes(SeriesGrpc.getDeleteMethod(), CallPermission.USER).audits("selector");
+
+  private static final Span ALL_KEYS = Span.prefix(Bytes.EMPTY);
+
+  private final Node node;
+  private final HostedKeyspaces keyspaces;
+  private final KeyspaceMethods methods;
+  private final SeriesUpkeep upkeep;
+  private final RequestLimits limits;
+  private final DroppedData dropped = new DroppedData();
+  private final RemoteStorage remote = new RemoteStorage(dropped);
+
+  private interface Work<A> {
+    A run() throws StatusException;
+  }
+
+  private interface Reading<A> {
+    A run(SeriesReader reader, AssembledAnswer memory) throws StatusException;
+  }
+
+  public SeriesService(
+      Node node,
+      HostedKeyspaces keyspaces,
+      KeyspaceMethods methods,
+      SeriesUpkeep upkeep,
+      RequestLimits limits) {
+    this.node = node;
+    this.keyspaces = keyspaces;
+    this.methods = methods;
+    this.upkeep = upkeep;
+    this.limits = limits;
+  }
+
+  public SeriesService(ServerContext server) {
+    this(
+        server.node(),
+        server.keyspaces(),
+        server.methods(),
+        new SeriesUpkeep(server.node()),
+        server.limits());
+  }
+
+  @Override
+  public List<ServerServiceDefinition> services(ServiceScope scope) {
+    return List.of(bind(scope.service(SeriesGrpc.SERVICE_NAME), scope.memory(), scope.replica()));
+  }
+
+  @Override
+  public List<HttpCalls> httpCalls() {
+    return List.of(remote.ofKeyspace());
+  }
+
+  @Override
+  public void collect(MetricSamples samples) {
+    remote.collect(samples);
+  }
+
+  @Override
+  public void start() {
+    upkeep.start();
+  }
+
+  @Override
+  public void stop() {
+    upkeep.close();
+  }
+
+  /// @param replica null: the service of a sharded keyspace
+  public ServerServiceDefinition bind(
+      ServiceBuilder service, KeyspaceMemory memory, @Nullable HostedShard replica) {
+    return service
+        .unary(CREATE, this::create)
+        .unary(ALTER, this::alter)
+        .unary(KEYSPACES, (_, call) -> listKeyspaces(call))
+        .unary(APPEND, (request, call) -> append(request, call, memory, replica))
+        .unary(
+            RANGE,
+            (request, call) ->
+                read(
+                    call,
+                    memory,
+                    (reader, answer) ->
+                        new SeriesPage(request, reader, answer)
+                            .range(oldestMillis(memory.keyspace(), request.getFromMillis()))))
+        .unary(
+            LIST,
+            (request, call) ->
+                read(
+                    call,
+                    memory,
+                    (reader, answer) -> new SeriesPage(asRange(request), reader, answer).list()))
+        .unary(DELETE, (request, call) -> delete(request, call, memory))
+        .build();
+  }
+
+  private void create(CreateSeriesRequest request, UnaryCall<SeriesKeyspace> call) {
+    var name = request.getName();
+    int shards = request.getShards();
+    if (shards < 0 || shards > SplitPlans.MAX_SHARDS) {
+      throw new ConcordException(ErrorCode.BAD_SHARD_COUNT);
+    } else if (request.hasClosed() && !request.getClosed()) {
+      throw new ConcordException(ErrorCode.KEYSPACE_CANNOT_OPEN);
+    }
+    var wanted = request.getSettings();
+    var declaration = SeriesDeclarations.of(0, SeriesDeclarations.initial(wanted, shards), wanted);
+    // The caller has a name exactly if the default keyspace has authentication.
+    boolean closed = shards == 0 && !call.principal().name().isEmpty();
+    var reply = describe(name, call);
+    Consumer<Boolean> create =
+        known ->
+            node.keyspaces()
+                .createDeclared(
+                    name,
+                    KeyspaceSettings.DEFAULT.withClosed(closed),
+                    shards,
+                    known
+                        ? declaration
+                        : SeriesDeclarations.of(0, SeriesDeclarations.DEFAULTS, wanted),
+                    reply);
+    if (wanted.hasPartitions()) {
+      create.accept(true);
+    } else {
+      node.keyspaces().checkFeature(ClusterFeature.SERIES_PARTITIONS, create);
+    }
+  }
+
+  private void alter(AlterSeriesRequest request, UnaryCall<SeriesKeyspace> call) {
+    node.keyspaces()
+        .change(
+            map -> {
+              int keyspace = SeriesDeclarations.keyspace(map, request.getName()).id();
+              return map.declarations()
+                  .put(
+                      SeriesDeclarations.of(
+                          keyspace,
+                          SeriesDeclarations.settings(map, keyspace),
+                          request.getSettings()));
+            },
+            describe(request.getName(), call));
+  }
+
+  /// Answers as soon as this member serves the keyspace with its new settings.
+  private Reply<ShardMap> describe(String name, UnaryCall<SeriesKeyspace> call) {
+    return call.handle(map ->
+        keyspaces.whenServed(
+            map,
+            name,
+            () ->
+                call.attempt(() ->
+                    call.answer(
+                        SeriesDeclarations.describe(
+                            map, SeriesDeclarations.keyspace(map, name))))));
+  }
+
+  private void listKeyspaces(UnaryCall<ListSeriesKeyspacesResponse> call) {
+    node.keyspaces()
+        .map(
+            call.handle(map ->
+                call.attempt(() -> {
+                  var answer = ListSeriesKeyspacesResponse.newBuilder();
+                  for (var each : map.declarations().all(Declaration.Kind.SERIES)) {
+                    answer.addKeyspaces(
+                        SeriesDeclarations.describe(
+                            map, Objects.requireNonNull(map.keyspace(each.keyspace()))));
+                  }
+                  call.answer(answer.build());
+                })));
+  }
+
+  private void append(
+      AppendSeriesRequest request,
+      UnaryCall<AppendSeriesResponse> call,
+      KeyspaceMemory memory,
+      @Nullable HostedShard replica) {
+    if (limits.exceededBy(call.requestBytes())) {
+      throw new ConcordException(ErrorCode.REQUEST_TOO_LARGE);
+    }
+    var keyspace = memory.keyspace();
+    long bytes = SeriesAppends.memoryBytes(request);
+    var requests = new ShardedCalls(methods, keyspace).of(call);
+    Work<AppendSeriesResponse> work =
+        () -> {
+          var settings = SeriesDeclarations.settings(keyspaces.map(), keyspace);
+          if (replica == null) {
+            return SeriesAppends.divide(
+                request, () -> router(keyspace), settings.getPartitions(), requests);
+          }
+          try (var held = memory.requests().open()) {
+            if (!held.tryAdd(bytes)) {
+              throw memory.requests().refusal(bytes);
+            }
+            SeriesAppends.checkShard(
+                request, router(keyspace), settings.getPartitions(), replica.id());
+
+            return SeriesAppends.write(
+                request,
+                oldestMillis(keyspace, SeriesAppends.firstMillis(request)),
+                upkeep.replica(replica).writer(settings),
+                call::ended,
+                dropped,
+                keyspace);
+          }
+        };
+    if (replica == null) {
+      answer(call, requests, work);
+    } else {
+      requireWrite(replica, call.handle(_ -> {}), () -> answer(call, requests, work));
+    }
+  }
+
+  /// The commit of an append compares keys, so in the name of the caller it would need read
+  /// permission. An etcd keyspace has its users in `access`; the guard knows those of a sharded
+  /// one.
+  private static void requireWrite(HostedShard replica, Reply<?> reply, Runnable next) {
+    replica
+        .access()
+        .requireWrite(
+            ALL_KEYS,
+            reply,
+            () -> {
+              if (replica.guard().enforced()) {
+                replica.guard().write(new Operation.DeleteRange(ALL_KEYS, false), reply, next);
+              } else {
+                next.run();
+              }
+            });
+  }
+
+  /// Returns the time of the oldest point that has not expired. If that hides a point from
+  /// `firstMillis` on, it checks the clock, and reads the latest retention, which may just have
+  /// become longer. Blocks.
+  private long oldestMillis(String keyspace, long firstMillis) {
+    var settings = SeriesDeclarations.settings(keyspaces.map(), keyspace);
+    long oldest =
+        SeriesDeclarations.oldestMillis(settings, node.env().clock().wall().toEpochMilli());
+    if (settings.getRetentionMillis() == 0 || firstMillis >= oldest) {
+      return oldest;
+    }
+    return SeriesDeclarations.oldestKeptMillis(
+        SeriesDeclarations.settings(
+            NodeAnswers.<ShardMap>ofCluster(node.keyspaces()::map), keyspace),
+        node);
+  }
+
+  private static RangeSeriesRequest asRange(ListSeriesRequest request) {
+    return RangeSeriesRequest.newBuilder()
+        .setSelector(request.getSelector())
+        .addAllMatchers(request.getMatchersList())
+        .setAfter(request.getAfter())
+        .build();
+  }
+
+  private void delete(
+      DeleteSeriesRequest request, UnaryCall<DeleteSeriesResponse> call, KeyspaceMemory memory) {
+    var result = DeleteSeriesResponse.newBuilder();
+    read(
+        call,
+        memory,
+        (reader, answer) -> {
+          var selector =
+              new SeriesSelector(
+                  request.getSelector(), request.getMatchersList(), answer.part()::resize);
+          if (!selector.isSpecific()) {
+            throw SeriesName.invalid(
+                "a deletion needs a name, or a label with a value. {__name__=~\".+\"} selects all series");
+          }
+          reader.names(
+              selector.span(),
+              Bytes.EMPTY,
+              (key, name) -> {
+                if (selector.matches(name) && reader.delete(key)) {
+                  result.setDeleted(result.getDeleted() + 1);
+                }
+                return !call.ended();
+              });
+          return result.build();
+        });
+  }
+
+  /// Runs `reading` again with more memory as long as it lacks some.
+  private <A> void read(UnaryCall<A> call, KeyspaceMemory memory, Reading<A> reading) {
+    var keyspace = memory.keyspace();
+    boolean partitioned =
+        SeriesDeclarations.settings(keyspaces.map(), keyspace).getPartitions() > 0;
+    var requests = new ShardedCalls(methods, keyspace).of(call);
+    var answer = call.assemble();
+    answer(
+        call,
+        requests,
+        () -> {
+          while (true) {
+            try {
+              var result =
+                  reading.run(
+                      new SeriesReader(requests, router(keyspace), answer, partitioned), answer);
+              answer.trim();
+              return result;
+            } catch (StatusException e) {
+              answer.awaitRetry(e.getStatus());
+            } catch (ConcordException e) {
+              answer.awaitRetry(ErrorStatuses.of(e));
+            }
+          }
+        });
+  }
+
+  private static <A> void answer(UnaryCall<A> call, ShardRequests requests, Work<A> work) {
+    call.attemptAside(() -> {
+      try {
+        call.answer(work.run());
+      } catch (StatusException e) {
+        call.fail(e.getStatus());
+      } finally {
+        requests.end(Status.CANCELLED);
+      }
+    });
+  }
+
+  private ShardRouter router(String keyspace) {
+    var shards = keyspaces.shards(keyspace);
+    if (shards == null) {
+      throw new ConcordException(ErrorCode.KEYSPACE_NOT_FOUND);
+    }
+    return shards.router();
+  }
+}

@@ -1,7 +1,0 @@
-/// The command `concord backup`, and the test restores of a member.
-///
-/// This package is internal.
-@NullMarked
-package io.concordkv.cli.backup;
-
-import org.jspecify.annotations.NullMarked;

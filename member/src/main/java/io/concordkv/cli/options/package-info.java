@@ -1,7 +1,0 @@
-/// Reads the settings of each subject into the record of the code that uses them.
-///
-/// This package is internal.
-@NullMarked
-package io.concordkv.cli.options;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,0 @@
-/// The end of a command: exit codes, failures and the program version.
-///
-/// This package is internal.
-@NullMarked
-package io.concordkv.cli.outcome;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,0 @@
-/// Output formats. The output equals that of etcdctl to the byte, for people and for programs.
-///
-/// This package is internal.
-@NullMarked
-package io.concordkv.cli.print;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,0 @@
-/// Runs a node as a process, from its settings to its shutdown.
-///
-/// This package is internal.
-@NullMarked
-package io.concordkv.cli.process;
-
-import org.jspecify.annotations.NullMarked;

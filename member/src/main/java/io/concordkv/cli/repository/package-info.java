@@ -1,7 +1,0 @@
-/// The addresses of backup repositories, and the client for S3.
-///
-/// This package is internal.
-@NullMarked
-package io.concordkv.cli.repository;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,0 @@
-/// Work on the data directory of a stopped member, between a restoration and the next start.
-///
-/// This package is internal.
-@NullMarked
-package io.concordkv.cli.restoration;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,8 @@
+/// The setting `join` on a real network: the calls at the peer port, the wait of an empty member,
+/// and `concord cluster init`. The rules are in `node.join`.
+///
+/// This package is internal.
+@NullMarked
+package io.concordkv.member.join;
+
+import org.jspecify.annotations.NullMarked;
