@@ -1,12 +1,12 @@
 package io.concordkv.node;
 
 import io.concordkv.node.cluster.ShardMap;
-import io.concordkv.replica.ReplicaHost;
+import io.concordkv.replica.SharedLog;
 
 /// Deletes the tombstones of dropped shards, once no restart can bring those shards back. On the
 /// loop.
 final class DroppedShardPurge {
-  private final ReplicaHost host;
+  private final SharedLog log;
   private final HostedShard defaultShard;
 
   /// A shard map that is durable once the default shard has flushed beyond [#index].
@@ -15,17 +15,17 @@ final class DroppedShardPurge {
   private long index;
 
   /// @param defaultShard it must not have applied its log yet, so that its map is durable
-  DroppedShardPurge(ReplicaHost host, HostedShard defaultShard) {
-    this.host = host;
+  DroppedShardPurge(SharedLog log, HostedShard defaultShard) {
+    this.log = log;
     this.defaultShard = defaultShard;
     pending = defaultShard.stateMachine().shardMap();
-    host.forgetRemoved(pending::wasDropped);
+    log.forgetRemoved(pending::wasDropped);
   }
 
   void sweep() {
     var state = defaultShard.stateMachine();
     if (state.durableIndex() > index) {
-      host.forgetRemoved(pending::wasDropped);
+      log.forgetRemoved(pending::wasDropped);
       pending = state.shardMap();
       index = defaultShard.replica().status().last().index();
     }

@@ -15,7 +15,7 @@ import io.concordkv.raft.LogPosition;
 import io.concordkv.raft.RaftConfig;
 import io.concordkv.raft.SnapshotMark;
 import io.concordkv.replica.ReplicaConfig;
-import io.concordkv.replica.ReplicaHost;
+import io.concordkv.replica.SharedLog;
 import io.concordkv.storage.engine.lsm.LsmDirectory;
 import io.concordkv.storage.engine.lsm.LsmEngine;
 import java.util.List;
@@ -26,14 +26,14 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param self the id of the node
 /// @param by the operator, for the record
-record ForcedReplicas(Env env, NodeConfig config, ReplicaHost host, long self, String by) {
+record ForcedReplicas(Env env, NodeConfig config, SharedLog log, long self, String by) {
   /// Returns the action that forces the default shard and returns its log. Null if this node lacks
   /// the state, or is no member at the end of its log.
   ///
   /// @param stored the applied position of its state; null: none
   @Nullable Supplier<List<Entry>> prepareDefault(
       ConfigurationEntry first, @Nullable SnapshotMark stored) {
-    return host.prepareForceAndRead(
+    return log.prepareForce(
         replica(Node.GROUP, first), applied(first, stored), alone(Node.GROUP), 0);
   }
 
@@ -42,8 +42,8 @@ record ForcedReplicas(Env env, NodeConfig config, ReplicaHost host, long self, S
   ///
   /// @param defaultState lends its caches
   /// @throws CorruptionError if the state or the log of the replica is damaged
-  @Nullable Runnable prepare(long shard, LsmEngine defaultState) {
-    if (shard == Node.GROUP || !host.has(shard)) {
+  @Nullable Supplier<List<Entry>> prepare(long shard, LsmEngine defaultState) {
+    if (shard == Node.GROUP || !log.has(shard)) {
       return null;
     }
     SnapshotMark stored;
@@ -52,7 +52,7 @@ record ForcedReplicas(Env env, NodeConfig config, ReplicaHost host, long self, S
         LsmDirectory.prepare(env, ShardSite.state(shard), config.lsm(), caches).get()) {
       stored = ShardKeys.applied(state);
     }
-    return host.prepareForce(
+    return log.prepareForce(
         replica(shard, ShardSite.JOINS),
         applied(ShardSite.JOINS, stored),
         alone(shard),

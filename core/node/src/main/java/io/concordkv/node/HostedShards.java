@@ -9,7 +9,6 @@ import io.concordkv.node.admission.FairAdmission;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.MemberCondition;
 import io.concordkv.node.api.NodeConfig;
-import io.concordkv.node.cluster.Declaration;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.copy.JournalKeeper;
 import io.concordkv.node.health.DiskWatch;
@@ -134,7 +133,7 @@ final class HostedShards {
     defaultShard.stateMachine().tables().histories().observe(this::followIds);
     // This map is durable, so no restart can bring the dropped shards back.
     var durable = defaultShard.stateMachine().shardMap();
-    purge = new DroppedShardPurge(host, defaultShard);
+    purge = new DroppedShardPurge(host.log(), defaultShard);
     host.onWake(this::wake);
     soleVoters = new SoleVoterCheck(env, identity.member(), transport, defaultShard, this::delete);
     follower = new ShardMapFollower(node, config, this, limits);
@@ -205,19 +204,13 @@ final class HostedShards {
     shards.values().forEach(this::connect);
   }
 
-  /// Sets the source of the reason why no shard serves as a primary.
-  void obey(Supplier<@Nullable ConcordException> refusal) {
+  /// Sets the check that rejects requests while this cluster is not the primary. It returns the
+  /// error, or null. The check reads the default shard, so the constructor cannot take it.
+  void refuseWhile(Supplier<@Nullable ConcordException> refusal) {
     clusterRefusal.set(refusal);
   }
 
-  private List<Declaration> declarations(long shard) {
-    var map = defaultShard.stateMachine().shardMap();
-    var described = map.shard(shard);
-    return described == null ? List.of() : map.declarations().of(described.keyspace());
-  }
-
   private void connect(HostedShard shard) {
-    shard.etcdSnapshots().connect(() -> declarations(shard.id()));
     var driver = Objects.requireNonNull(transactions);
     shard.stateMachine().transactions().connect(driver.barriers(shard.id()));
     shard.env.loop().onEnd(() -> driver.stopped(shard.id()));

@@ -7,6 +7,7 @@ import io.concordkv.node.access.AccessControl;
 import io.concordkv.node.access.CallerGuard;
 import io.concordkv.node.access.UserAccounts;
 import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.cluster.Declaration;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.command.RequestId;
@@ -108,22 +109,26 @@ final class ShardAssembly {
         new CorruptionRepair(
             env,
             config.background(),
-            node.host(),
+            node.host().log(),
             replica,
             stored.engine(),
             site.isDefault(),
-            stored.discarded());
-    repair.checkFilesWith(node.disk()::hasLostFiles);
+            stored.discarded(),
+            node.disk()::hasLostFiles);
     var keyspaceReads = new KeyspaceReads(env, config, site.keyspace(), state, repair::readFailed);
     maintenance =
-        new ShardMaintenance(context, site.directory(), repair.scans(), node.host(), keyspaceReads);
+        new ShardMaintenance(
+            context,
+            site.directory(),
+            repair.scans(),
+            node.host().log(),
+            keyspaceReads,
+            () -> declarations(node, site.id()));
     maintenance.files().storeAgesIf(() -> node.levels().isFinalized(ClusterFeature.REVISION_AGES));
     var quota = maintenance.quota();
-    access = new AccessControl(dispatcher, state, reads);
-    access.belongTo(
-        site.keyspace(),
-        site.isDefault() ? access : node.defaultShard().get().access(),
-        env.clock());
+    var clusterAccess = site.isDefault() ? null : node.defaultShard().get().access();
+    access =
+        new AccessControl(dispatcher, state, reads, site.keyspace(), clusterAccess, env.clock());
     var owner =
         site.isDefault()
             ? null
@@ -242,6 +247,12 @@ final class ShardAssembly {
   private static String name(NodeContext node, KeyspaceDescriptor keyspace) {
     var now = node.defaultShard().get().stateMachine().shardMap().keyspace(keyspace.id());
     return now == null ? "~dropped" : now.name();
+  }
+
+  private static List<Declaration> declarations(NodeContext node, long shard) {
+    var map = node.defaultShard().get().stateMachine().shardMap();
+    var described = map.shard(shard);
+    return described == null ? List.of() : map.declarations().of(described.keyspace());
   }
 
   private static KeyspaceSettings settings(NodeContext node, int id) {

@@ -158,7 +158,7 @@ final class ShardMapFollower {
         place(shard);
       }
     }
-    for (long group : host.unstarted()) {
+    for (long group : host.log().unstarted()) {
       if (map.wasDropped(group) && !isBusy(group)) {
         remove(group, 1, () -> {});
       }
@@ -199,8 +199,8 @@ final class ShardMapFollower {
   /// A replica with a log runs until its group has removed it, even if the placement no longer has
   /// this node: until then the group may need its vote.
   boolean belongsHere(ShardDescriptor shard) {
-    boolean founds = host.removedIn(shard.id()) == 0 && founds(shard);
-    return host.has(shard.id()) || founds || isPlaced(shard);
+    boolean founds = host.log().removedIn(shard.id()) == 0 && founds(shard);
+    return host.log().has(shard.id()) || founds || isPlaced(shard);
   }
 
   private boolean founds(ShardDescriptor shard) {
@@ -248,16 +248,16 @@ final class ShardMapFollower {
 
   /// Only such a replica follows the placement alone. After a restart the map may be an old one.
   private boolean joins(HostedShard shard) {
-    return JoiningReplicas.waits(shard.replica().status(), host.removedIn(shard.id()));
+    return JoiningReplicas.waits(shard.replica().status(), host.log().removedIn(shard.id()));
   }
 
   private void open(ShardDescriptor shard) {
     long id = shard.id();
     var settings = config.of(settings(shard));
-    boolean founds = host.removedIn(id) == 0 && shard.founders().contains(identity.member());
+    boolean founds = host.log().removedIn(id) == 0 && shard.founders().contains(identity.member());
     var site = ShardSite.of(shard, founds);
-    boolean fresh = !host.has(id);
-    boolean mayRenew = host.mayRenew(id);
+    boolean fresh = !host.log().has(id);
+    boolean mayRenew = host.log().mayRenew(id);
     var caches = defaultShard.stateMachine().engine().caches().share();
     boolean heads = shards.allowsValueHeads();
     var scope = new ScopedEnv(env);
@@ -293,10 +293,10 @@ final class ShardMapFollower {
     if (id == ShardMap.DEFAULT_SHARD || isBusy(id)) {
       return;
     }
-    long removedIn = host.removedIn(id);
+    long removedIn = host.log().removedIn(id);
     var shard = shards.get(id);
     // A replica that waits for its return has nothing yet.
-    boolean here = shard == null ? host.has(id) : removedIn == 0 || !joins(shard);
+    boolean here = shard == null ? host.log().has(id) : removedIn == 0 || !joins(shard);
     if (request.remove() && request.term() > removedIn && (here || removedIn == 0)) {
       long term = shard == null ? 0 : termOf(shard);
       remove(id, Math.max(term, request.term()), () -> answerRemoval(from, id));
@@ -309,7 +309,7 @@ final class ShardMapFollower {
   }
 
   private void answerRemoval(long to, long id) {
-    transport.send(to, NodeFrames.replicaRemoved(id, host.removedIn(id)));
+    transport.send(to, NodeFrames.replicaRemoved(id, host.log().removedIn(id)));
   }
 
   private static long termOf(HostedShard shard) {
@@ -342,7 +342,7 @@ final class ShardMapFollower {
   /// @param durable the stored shard map
   void discardLeftovers(ShardMap durable) {
     for (long id : ShardSite.stored(env.files())) {
-      if (!host.has(id) && (durable.wasDropped(id) || host.removedIn(id) > 0)) {
+      if (!host.log().has(id) && (durable.wasDropped(id) || host.log().removedIn(id) > 0)) {
         discarding.add(id);
         discard(id, () -> {});
       }

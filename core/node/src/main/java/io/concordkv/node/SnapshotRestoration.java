@@ -99,13 +99,14 @@ public final class SnapshotRestoration {
       Env env, NodeConfig config, MemberIdentity identity, SnapshotMark mark, Runnable then) {
     var host =
         ReplicaHost.open(env, new SilentTransport(), config.host(identity.member()), (_, _) -> {});
-    host.found(
-        Node.GROUP,
-        mark,
-        () -> {
-          host.close();
-          identity.write(env.files());
-          then.run();
-        });
+    host.log()
+        .found(
+            Node.GROUP,
+            mark,
+            () -> {
+              host.close();
+              identity.write(env.files());
+              then.run();
+            });
   }
 }

@@ -30,7 +30,7 @@ record StoredShard(ShardStateMachine shard, LsmEngine engine, @Nullable String d
     try {
       return read(env, config, node, site, engine.stored().get(), start, listener, null);
     } catch (CorruptionError damaged) {
-      if (!node.host().mayRenew(site.id())) {
+      if (!node.host().log().mayRenew(site.id())) {
         throw damaged;
       }
       LsmDirectory.discard(env.files(), site.state());
@@ -49,7 +49,7 @@ record StoredShard(ShardStateMachine shard, LsmEngine engine, @Nullable String d
       ShardListener listener,
       @Nullable String discarded) {
     try {
-      if (engine.mark() > 0 && !node.host().has(site.id())) {
+      if (engine.mark() > 0 && !node.host().log().has(site.id())) {
         throw new CorruptionError(
             "the log in "
                 + env.files().describe("wal")

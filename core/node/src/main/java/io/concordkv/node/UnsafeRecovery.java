@@ -11,6 +11,7 @@ import io.concordkv.node.members.LogEvidence;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.table.LoggedShardMap;
 import io.concordkv.node.table.ShardKeys;
+import io.concordkv.raft.Entry;
 import io.concordkv.raft.SnapshotMark;
 import io.concordkv.replica.ReplicaHost;
 import io.concordkv.storage.engine.lsm.LsmEngine;
@@ -21,6 +22,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Makes one member the whole cluster after the permanent loss of a quorum. The node must be
@@ -125,7 +127,7 @@ public final class UnsafeRecovery {
             new SilentTransport(),
             ShardSite.host(env.files(), config, identity.member()),
             (_, _) -> {});
-    var replicas = new ForcedReplicas(env, config, host, identity.member(), order.by);
+    var replicas = new ForcedReplicas(env, config, host.log(), identity.member(), order.by);
     boolean begun = false;
     try (var engine = LsmEngine.openDeterministic(env, "state", config.lsm())) {
       var stored = ShardKeys.applied(engine);
@@ -146,10 +148,10 @@ public final class UnsafeRecovery {
                     + " a snapshot")
                 .formatted(env.files().describe(""), identity.member()));
       }
-      var actions = new TreeMap<Long, Runnable>();
+      var actions = new TreeMap<Long, Supplier<List<Entry>>>();
       var unusable = new ArrayList<Long>();
-      for (long shard : new TreeSet<>(only == null ? host.unstarted() : only)) {
-        Runnable action = null;
+      for (long shard : new TreeSet<>(only == null ? host.log().unstarted() : only)) {
+        Supplier<List<Entry>> action = null;
         String damage = "";
         try {
           action = replicas.prepare(shard, engine);
@@ -164,7 +166,7 @@ public final class UnsafeRecovery {
           unusable.add(shard);
         }
       }
-      actions.values().forEach(Runnable::run);
+      actions.values().forEach(Supplier::get);
       var shards = List.copyOf(actions.keySet());
       Done done;
       if (forceDefault != null) {
@@ -174,10 +176,11 @@ public final class UnsafeRecovery {
       } else {
         done = new Done(cluster, identity.member(), 0, shards, unusable);
       }
-      host.sync(() -> {
-        host.close();
-        then.accept(done);
-      });
+      host.log()
+          .sync(() -> {
+            host.close();
+            then.accept(done);
+          });
       begun = true;
     } finally {
       if (!begun) {

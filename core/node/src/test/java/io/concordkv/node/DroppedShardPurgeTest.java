@@ -25,11 +25,11 @@ final class DroppedShardPurgeTest {
     flush();
     admin.<ShardMap>call(reply -> admin.node().keyspaces().drop("gone", reply));
     nodes.simulation.runFor(Duration.ofSeconds(2));
-    assertThat(admin.node().host.removedIn(shard)).isPositive();
+    assertThat(admin.node().parts.host.log().removedIn(shard)).isPositive();
 
     flush();
     flush();
-    assertThat(admin.node().host.removedIn(shard)).isZero();
+    assertThat(admin.node().parts.host.log().removedIn(shard)).isZero();
 
     nodes.kill("n0");
     var restarted = nodes.start("n0").node();

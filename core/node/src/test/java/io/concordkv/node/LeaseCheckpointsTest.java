@@ -2,6 +2,8 @@ package io.concordkv.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Result;
 import io.concordkv.node.api.Header;
@@ -148,6 +150,18 @@ final class LeaseCheckpointsTest {
     run(2);
     nodes.leader().node().defaultShard().stateMachine().restartLeases();
     assertThat(remainingSeconds()).isBetween(1079L, 1115L);
+  }
+
+  @Test
+  void the_time_without_service_is_not_recorded() {
+    grant();
+    var shards = nodes.leader().node().parts.shards;
+    shards.refuseWhile(() -> new ConcordException(ErrorCode.NOT_PRIMARY));
+    run(2);
+    shards.refuseWhile(() -> null);
+    nodes.simulation.runFor(Duration.ofSeconds(2));
+    replaceLeader();
+    assertThat(remainingSeconds()).isGreaterThan(1190);
   }
 
   @Test

@@ -100,7 +100,7 @@ final class LogRepairTest {
     cluster.network.isolated.add(victim);
     for (int life = 0; life < 3; life++) {
       var member = cluster.start(victim);
-      assertThat(member.host().damages()).isNotEmpty();
+      assertThat(member.host().log().damages()).isNotEmpty();
       cluster.simulation.runFor(Duration.ofMillis(500));
       assertThat(member.replica().status().suspect()).isTrue();
       cluster.simulation.powerCut(TestCluster.name(victim));
@@ -177,7 +177,7 @@ final class LogRepairTest {
     cluster.await("the flush", () -> machine.durableIndex() >= 10);
     damage(cluster, 1, SEGMENT_HEADER_BYTES + 200);
     var again = cluster.start(1);
-    assertThat(again.host().damages()).hasSize(1);
+    assertThat(again.host().log().damages()).hasSize(1);
     cluster.propose("more");
     cluster.awaitEverywhere("more");
     assertThat(again.machine().commands()).hasSize(14);

@@ -266,7 +266,7 @@ final class ReplicaTest {
     cluster.simulation.kill(TestCluster.name(victim));
     damageEndOfLog(cluster, victim);
     var again = cluster.start(victim);
-    assertThat(again.host().tail()).isEqualTo(WalTail.LOST);
+    assertThat(again.host().log().tail()).isEqualTo(WalTail.LOST);
     assertThat(again.replica().status().suspect()).isTrue();
     cluster.simulation.runFor(Duration.ofMillis(1));
     cluster.simulation.kill(TestCluster.name(victim));

@@ -125,7 +125,7 @@ final class SharedLogTest {
     simulation.disk("n").corrupt(segment.orElseThrow(), 300, 0xFF);
 
     var second = new Life();
-    assertThat(second.host.damages()).hasSize(1);
+    assertThat(second.host.log().damages()).hasSize(1);
     second.await("all", () -> second.busy.commands().contains("last"));
     assertThat(second.idle.commands()).containsExactly("early", "late");
     assertThat(second.busy.commands()).hasSize(61);

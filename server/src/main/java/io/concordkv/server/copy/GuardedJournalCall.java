@@ -156,6 +156,6 @@ record GuardedJournalCall(
   }
 
   private CopyContext context() {
-    return node.copies().context();
+    return node.journals().context();
   }
 }

@@ -64,7 +64,7 @@ public record ProtectedTenants(Node node) {
   /// Checks the tenants whose indexes and validators a catalog shows. Catalogs are polled, so only
   /// the replicas on this member are asked.
   void checkCatalog(Completion<Boolean> reply) {
-    var declarations = node.copies().context().map().declarations();
+    var declarations = node.journals().context().map().declarations();
     tenants()
         .filter(each ->
             declarations.of(each.id()).stream()
@@ -88,11 +88,11 @@ public record ProtectedTenants(Node node) {
         };
     var here = isEnforcedHere(tenant);
     // An older leader cannot be asked, and would serve the caller itself.
-    if (here.orElse(false) || !node.copies().context().ids().isKnown()) {
+    if (here.orElse(false) || !node.journals().context().ids().isKnown()) {
       decide.accept(here.orElse(false));
       return;
     }
-    node.copies()
+    node.journals()
         .shards()
         .users(
             shardOf(tenant),
@@ -108,11 +108,12 @@ public record ProtectedTenants(Node node) {
   }
 
   private Stream<KeyspaceDescriptor> tenants() {
-    return node.copies().context().map().keyspaces().stream().filter(KeyspaceDescriptor::isTenant);
+    return node.journals().context().map().keyspaces().stream()
+        .filter(KeyspaceDescriptor::isTenant);
   }
 
   private long shardOf(KeyspaceDescriptor tenant) {
-    var shards = node.copies().context().map().shardsOf(tenant.id());
+    var shards = node.journals().context().map().shardsOf(tenant.id());
     return shards.isEmpty() ? 0 : shards.getFirst().id();
   }
 

@@ -218,7 +218,7 @@ public record TenantService(Node node, HostedKeyspaces keyspaces, @Nullable Serv
                 call.fail(ErrorStatuses.of(refusal("no certificate of this name is bound")));
                 return;
               }
-              node.copies()
+              node.journals()
                   .shards()
                   .users(
                       map.shardsOf(binding.keyspace()).getFirst().id(),

@@ -4,6 +4,7 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Clock;
 import io.concordkv.base.env.Lifetime;
+import io.concordkv.base.wiring.LateBound;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.CallerCredentials;
@@ -11,14 +12,12 @@ import io.concordkv.node.api.Reply;
 import io.concordkv.node.auth.AuthStore;
 import io.concordkv.node.auth.KeyspaceRights;
 import io.concordkv.node.auth.Principal;
-import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.node.requests.LinearizableReads;
 import io.concordkv.node.requests.RequestDispatcher;
 import io.concordkv.node.shard.ShardStateMachine;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -44,42 +43,42 @@ public final class AccessControl {
 
   private final StreamReview streams;
 
-  /// That of the default keyspace, whose shard has the ids of histories.
-  private AccessControl cluster = this;
+  /// The access control of the default keyspace, whose shard has the ids of histories.
+  private final AccessControl cluster;
 
-  private int keyspace = KeyspaceDescriptor.DEFAULT.id();
+  private final int keyspace;
 
   /// When this process learned of the present history, unless that is the cluster's first one.
   private Instant historySince = Instant.MIN;
 
-  private InstantSource wall = InstantSource.fixed(Instant.EPOCH);
-  private LongSupplier revocationMillis = () -> wall.millis();
+  private final LateBound<LongSupplier> revocationMillis =
+      new LateBound<>("the clock of revocations");
 
+  /// @param keyspace the keyspace to whose history tokens are bound
+  /// @param cluster the access control of the default keyspace, or null for that keyspace itself
   public AccessControl(
-      RequestDispatcher requests, ShardStateMachine shard, LinearizableReads reads) {
+      RequestDispatcher requests,
+      ShardStateMachine shard,
+      LinearizableReads reads,
+      int keyspace,
+      @Nullable AccessControl cluster,
+      Clock clock) {
     this.requests = requests;
     this.shard = shard;
     auth = shard.auth();
     this.reads = reads;
     streams = new StreamReview(this, auth, requests.loop());
-  }
-
-  /// Binds tokens to the history of a keyspace.
-  ///
-  /// @param cluster that of the default keyspace
-  public void belongTo(int keyspace, AccessControl cluster, Clock clock) {
     this.keyspace = keyspace;
-    this.cluster = cluster;
-    wall = clock::wall;
+    this.cluster = cluster == null ? this : cluster;
     // Users before the first start of any member come from a snapshot of another cluster.
     boolean restored =
         auth.enabled() && shard.members().stream().allMatch(each -> each.clientUrls().isEmpty());
-    var founded = restored ? wall.instant() : Instant.MIN;
+    var founded = restored ? clock.wall() : Instant.MIN;
     shard
         .tables()
         .histories()
-        .observe(ids ->
-            historySince = ids.defaultHistory() == ids.founding() ? founded : wall.instant());
+        .observe(
+            ids -> historySince = ids.defaultHistory() == ids.founding() ? founded : clock.wall());
   }
 
   public StreamReview streams() {
@@ -104,11 +103,11 @@ public final class AccessControl {
   /// Sets the time up to which the deletion of an external user revokes tokens, in all keyspaces.
   /// Call it for the default shard.
   public void revokeBy(LongSupplier millis) {
-    revocationMillis = millis;
+    revocationMillis.set(millis);
   }
 
   long revocationMillis() {
-    return cluster.revocationMillis.getAsLong();
+    return cluster.revocationMillis.get().getAsLong();
   }
 
   /// Accepts signed tokens beside those of sessions. Call it before the first request.

@@ -7,6 +7,7 @@ import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.RateLimit;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.protocol.NodeComponent;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collections;
@@ -39,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Calls outside a shard only pass the rate limit ([#charge]). Raft, lease renewals and the calls
 /// of operators never come here.
-public final class FairAdmission {
+public final class FairAdmission implements NodeComponent {
   /// The number of keyspaces with counts of their own. Later ones share [#otherCounts].
   public static final int MAX_COUNTED_KEYSPACES = 256;
 
@@ -142,7 +143,8 @@ public final class FairAdmission {
   }
 
   /// Fails the calls that wait in [#charge], because the node stops. Internal.
-  public void close() {
+  @Override
+  public void stop() {
     closed = true;
     rateQueues.values().forEach(AdmissionQueue::close);
     rateQueues.clear();

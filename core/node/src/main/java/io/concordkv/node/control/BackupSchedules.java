@@ -15,13 +15,13 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
-import io.concordkv.base.env.SteadyClock;
 import io.concordkv.base.wiring.Completion;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.command.ScheduleChange;
 import io.concordkv.node.journal.CopyErrors;
 import io.concordkv.node.journal.PairRole;
+import io.concordkv.node.protocol.NodeComponent;
 import io.concordkv.node.table.ScheduleTable;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Targets are settings of each member. A client only selects a name, so it cannot make a member
 /// write anywhere else.
-public final class BackupSchedules {
+public final class BackupSchedules implements NodeComponent {
   /// The journals are kept this long for a schedule that no leader runs.
   public static final Duration READER_EXPIRY = Duration.ofMinutes(30);
 
@@ -60,19 +60,24 @@ public final class BackupSchedules {
   private final TreeSet<String> reporting = new TreeSet<>();
   private final ScheduleEvents events = new ScheduleEvents();
   private boolean connected;
-  private LongSupplier retentionMillis;
+  private final LongSupplier retentionMillis;
   private RestoreProof.@Nullable Prover prover;
   private Consumer<String> warnings = _ -> {};
   private Consumer<String> notes = _ -> {};
 
   /// @param readers the journals of this cluster for the name of a reader
+  /// @param retentionMillis the clock for pruning; see [ScheduleRunner#pruningBy]
   public BackupSchedules(
-      Env env, long cluster, ControlledShards shards, Function<String, JournalSource> readers) {
+      Env env,
+      long cluster,
+      ControlledShards shards,
+      Function<String, JournalSource> readers,
+      LongSupplier retentionMillis) {
     this.env = env;
     this.cluster = cluster;
     this.shards = shards;
     this.readers = readers;
-    retentionMillis = new SteadyClock(env.clock())::retentionMillis;
+    this.retentionMillis = retentionMillis;
     startedNanos = env.clock().nanos();
   }
 
@@ -80,11 +85,6 @@ public final class BackupSchedules {
   public void connect(Map<String, RepositoryWorker> named) {
     targets.putAll(named);
     connected = true;
-  }
-
-  /// Sets the clock for pruning, as in [ScheduleRunner#pruningBy]. Call it before [#connect].
-  public void pruneBy(LongSupplier retentionMillis) {
-    this.retentionMillis = retentionMillis;
   }
 
   /// Sets the way in which this member runs the proofs of schedules.
@@ -266,6 +266,7 @@ public final class BackupSchedules {
   }
 
   /// Starts and stops the schedules, and replicates their results.
+  @Override
   public void sweep() {
     var schedules = table().schedules();
     if (schedules.isEmpty() && runners.isEmpty()) {
@@ -346,7 +347,8 @@ public final class BackupSchedules {
     }
   }
 
-  public void close() {
+  @Override
+  public void stop() {
     runners.values().forEach(runner -> runner.stop(false));
     runners.clear();
   }

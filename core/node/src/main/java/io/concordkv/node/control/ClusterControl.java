@@ -4,11 +4,12 @@ import io.concordkv.base.env.Env;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.members.FeatureLevels;
 import io.concordkv.node.members.ShardMembers;
+import io.concordkv.node.protocol.NodeComponent;
 import io.concordkv.node.transaction.TransactionDriver;
-import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
+import java.util.List;
 
-/// Builds the parts of a node that change keyspaces and place their shards, and drives them.
+/// Builds the parts of a node that change keyspaces and place their shards.
 public final class ClusterControl {
   private final LoadSurvey survey;
   private final WitnessMaps witnesses;
@@ -47,18 +48,7 @@ public final class ClusterControl {
     return placement;
   }
 
-  /// Handles a frame about the load, the capacity or the leader of shards. Returns false for all
-  /// others. On the loop.
-  public boolean receive(long from, Frame frame) {
-    return survey.receive(from, frame)
-        || witnesses.receive(from, frame)
-        || placement.datacenters().receive(from, frame);
-  }
-
-  /// Does the periodic work. On the loop.
-  public void sweep() {
-    witnesses.sweep();
-    survey.capacity().sweep();
-    driver.sweep();
+  public List<NodeComponent> components() {
+    return List.of(witnesses, survey, survey.capacity(), placement.datacenters(), driver);
   }
 }

@@ -8,6 +8,7 @@ import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.protocol.FrameKind;
+import io.concordkv.node.protocol.NodeComponent;
 import io.concordkv.node.table.Member;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
@@ -19,7 +20,7 @@ import java.util.stream.Collectors;
 
 /// Describes the datacenters of the cluster from the knowledge of this node. It needs no quorum, so
 /// it also works in a datacenter that is cut off.
-public final class DatacenterSurvey {
+public final class DatacenterSurvey implements NodeComponent {
   /// A datacenter.
   ///
   /// @param name empty: the members without the label
@@ -153,11 +154,13 @@ public final class DatacenterSurvey {
             ShardMap.DEFAULT_SHARD, new ByteWriter().flag(reply).u64(sentNanos).finish()));
   }
 
-  /// Returns false if the frame is of another subject.
-  boolean receive(long from, Frame frame) {
-    if (!FrameKind.ROUND_TRIP.matches(frame)) {
-      return false;
-    }
+  @Override
+  public List<FrameKind> frameKinds() {
+    return List.of(FrameKind.ROUND_TRIP);
+  }
+
+  @Override
+  public void receive(long from, Frame frame) {
     var in = new ByteReader(frame.payload());
     boolean reply = in.flag();
     long sentNanos = in.u64();
@@ -166,6 +169,5 @@ public final class DatacenterSurvey {
     } else {
       send(from, true, sentNanos);
     }
-    return true;
   }
 }

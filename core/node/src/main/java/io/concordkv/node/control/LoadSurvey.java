@@ -7,6 +7,7 @@ import io.concordkv.node.placement.LeaderRequest;
 import io.concordkv.node.placement.LoadReport;
 import io.concordkv.node.placement.LoadReports;
 import io.concordkv.node.protocol.FrameKind;
+import io.concordkv.node.protocol.NodeComponent;
 import io.concordkv.node.table.Member;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
@@ -18,7 +19,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /// Asks all nodes for their replicas, and answers such questions. On the loop.
-final class LoadSurvey {
+final class LoadSurvey implements NodeComponent {
   static final Duration RETRY = Duration.ofMillis(50);
 
   /// Time for which [#gather] waits for a connected node. One of an older release never answers.
@@ -174,21 +175,21 @@ final class LoadSurvey {
     }
   }
 
-  /// Handles a frame about the load or the leader of shards. Returns false for all others.
-  boolean receive(long from, Frame frame) {
+  @Override
+  public List<FrameKind> frameKinds() {
+    return List.of(FrameKind.LEAD, FrameKind.LOAD);
+  }
+
+  @Override
+  public void receive(long from, Frame frame) {
     if (FrameKind.LEAD.matches(frame)) {
       var request = LeaderRequest.read(frame);
       shards.transferLeadership(request.shard(), request.to());
-      return true;
-    } else if (!FrameKind.LOAD.matches(frame)) {
-      return capacity.receive(from, frame);
-    }
-    if (frame.payload().isEmpty()) {
+    } else if (frame.payload().isEmpty()) {
       transport.send(from, report().frame());
     } else {
       reports.put(from, LoadReport.read(frame.payload()), env.clock().nanos());
     }
-    return true;
   }
 
   /// Whether all connected nodes have reported. One of an older release does not.

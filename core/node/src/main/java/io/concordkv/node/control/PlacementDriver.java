@@ -12,6 +12,7 @@ import io.concordkv.node.placement.MemberDepartures;
 import io.concordkv.node.placement.PlacementNode;
 import io.concordkv.node.placement.PlacementRules;
 import io.concordkv.node.placement.SilentNodes;
+import io.concordkv.node.protocol.NodeComponent;
 import io.concordkv.node.table.Member;
 import java.time.Duration;
 import java.util.Collection;
@@ -31,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// It stores no plan, so a new leader continues from the shard map. A shard without a leader cannot
 /// move, so its placement stays.
-final class PlacementDriver {
+final class PlacementDriver implements NodeComponent {
   private static final Duration PERIOD = Duration.ofSeconds(1);
 
   /// The period while a removal waits for an empty node.
@@ -98,7 +99,8 @@ final class PlacementDriver {
     return shards.cluster().shardMap();
   }
 
-  void sweep() {
+  @Override
+  public void sweep() {
     long now = clock.nanos();
     var map = map();
     if (map.version() == 0 || now - nextNanos < 0) {

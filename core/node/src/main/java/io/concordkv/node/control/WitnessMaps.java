@@ -9,6 +9,7 @@ import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardMapUpdate;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.protocol.FrameKind;
+import io.concordkv.node.protocol.NodeComponent;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
 import java.util.List;
@@ -22,7 +23,7 @@ import java.util.TreeMap;
 /// its vote is useless until it reaches a member with data. A witness without labels causes no
 /// frame, unless the cluster has certificates of tenants. The frames are in
 /// docs/formats/node-frames.md.
-final class WitnessMaps {
+final class WitnessMaps implements NodeComponent {
   private static final long REPEAT_NANOS = 1_000_000_000;
 
   private final Clock clock;
@@ -78,7 +79,8 @@ final class WitnessMaps {
     }
   }
 
-  void sweep() {
+  @Override
+  public void sweep() {
     var map = shards.cluster().shardMap();
     if (map.version() == toldVersion && clock.nanos() - nextRoundNanos < 0) {
       return;
@@ -120,23 +122,22 @@ final class WitnessMaps {
     transport.send(to, kind.frame(ShardMap.DEFAULT_SHARD, payload.finish()));
   }
 
-  /// Returns false if the frame is of another subject.
-  boolean receive(long from, Frame frame) {
-    switch (FrameKind.of(frame)) {
-      case MAP_VERSION -> announced(from, new ByteReader(frame.payload()).varint());
-      case WITNESS_LABELS -> store(from, new ByteReader(frame.payload()));
-      case WITNESS_MAP -> {
-        if (frame.payload().isEmpty()) {
-          answer(from);
-        } else {
-          adopt(new ByteReader(frame.payload().detached()));
-        }
-      }
-      case null, default -> {
-        return false;
-      }
+  @Override
+  public List<FrameKind> frameKinds() {
+    return List.of(FrameKind.MAP_VERSION, FrameKind.WITNESS_LABELS, FrameKind.WITNESS_MAP);
+  }
+
+  @Override
+  public void receive(long from, Frame frame) {
+    if (FrameKind.MAP_VERSION.matches(frame)) {
+      announced(from, new ByteReader(frame.payload()).varint());
+    } else if (FrameKind.WITNESS_LABELS.matches(frame)) {
+      store(from, new ByteReader(frame.payload()));
+    } else if (frame.payload().isEmpty()) {
+      answer(from);
+    } else {
+      adopt(new ByteReader(frame.payload().detached()));
     }
-    return true;
   }
 
   private void announced(long from, long version) {

@@ -12,9 +12,11 @@ import io.concordkv.node.command.ShardRole;
 import io.concordkv.node.journal.CopyErrors;
 import io.concordkv.node.journal.PairRole;
 import io.concordkv.node.protocol.FrameKind;
+import io.concordkv.node.protocol.NodeComponent;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -26,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The entrance of a member for copies: serves each [ClusterCall] and each [MemberCall]. Any thread
 /// may send; replies run on the loop.
-public final class ClusterJournals implements ClusterLink {
+public final class ClusterJournals implements ClusterLink, NodeComponent {
   /// Decodes a request, and returns the work for it. Both may throw a [ConcordException].
   public interface Handler {
     Runnable read(ByteReader request, Completion<Bytes> reply);
@@ -157,13 +159,14 @@ public final class ClusterJournals implements ClusterLink {
     return new ShardPositions(positions);
   }
 
-  /// Handles a frame about journals. Returns false for all others. On the loop.
-  public boolean receive(long from, Frame frame) {
-    boolean own = FrameKind.JOURNAL_CALL.matches(frame) || FrameKind.JOURNAL_ANSWER.matches(frame);
-    if (own) {
-      exchange.receive(from, frame);
-    }
-    return own;
+  @Override
+  public List<FrameKind> frameKinds() {
+    return List.of(FrameKind.JOURNAL_CALL, FrameKind.JOURNAL_ANSWER);
+  }
+
+  @Override
+  public void receive(long from, Frame frame) {
+    exchange.receive(from, frame);
   }
 
   /// Does the periodic work. On the loop.

@@ -4,10 +4,11 @@ import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.Bytes;
 import io.concordkv.node.command.HistoryChange;
+import io.concordkv.node.protocol.NodeComponent;
 import java.time.Duration;
 
 /// Gives a cluster its [HistoryIds], as soon as all members know them. On the loop.
-public final class IdAssignment {
+public final class IdAssignment implements NodeComponent {
   private static final long PAUSE_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final CopyContext context;
@@ -23,6 +24,7 @@ public final class IdAssignment {
   }
 
   /// Makes the next attempt, if this member leads a cluster without ids.
+  @Override
   public void sweep() {
     var shards = context.shards();
     var clock = context.env().clock();

@@ -7,6 +7,7 @@ import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.protocol.FrameKind;
+import io.concordkv.node.protocol.NodeComponent;
 import io.concordkv.node.requests.ShardContext;
 import io.concordkv.node.sharded.LocalReplica;
 import io.concordkv.transport.Frame;
@@ -40,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// So correctness does not depend on the pauses, which only make success likely. They may expire,
 /// or end with a leader. `PROBE` keeps an unavailable shard from pausing the others.
-public final class ConsistentCuts {
+public final class ConsistentCuts implements NodeComponent {
   /// A coordinator reports the result of its first attempt within this time.
   private static final Duration SILENCE = Duration.ofSeconds(3);
 
@@ -115,16 +116,17 @@ public final class ConsistentCuts {
         });
   }
 
-  /// Handles a frame if it is about a cut, and returns whether it is. On the loop.
-  public boolean receive(long from, Frame frame) {
-    if (!FrameKind.CUT.matches(frame)) {
-      return false;
-    }
+  @Override
+  public List<FrameKind> frameKinds() {
+    return List.of(FrameKind.CUT);
+  }
+
+  @Override
+  public void receive(long from, Frame frame) {
     var message = CutMessage.decode(frame);
     if (message != null) {
       receive(from, message);
     }
-    return true;
   }
 
   private void receive(long from, CutMessage message) {
@@ -193,7 +195,8 @@ public final class ConsistentCuts {
   }
 
   /// Fails all requests, because this node stops. On the loop.
-  public void close() {
+  @Override
+  public void stop() {
     closed = true;
     requests.close();
     coordinators.values().forEach(CutCoordinator::close);

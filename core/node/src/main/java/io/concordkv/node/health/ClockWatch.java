@@ -6,6 +6,7 @@ import io.concordkv.base.env.SteadyClock;
 import io.concordkv.base.env.Workers;
 import io.concordkv.node.api.MemberCondition;
 import io.concordkv.node.protocol.FrameKind;
+import io.concordkv.node.protocol.NodeComponent;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
 import java.time.Duration;
@@ -22,7 +23,7 @@ import java.util.stream.LongStream;
 /// It compares the wall clock with three references: the monotonic clock, the last run of this
 /// member, and the other members. Retention uses a time that has passed by all of them. Until
 /// [#start], only the monotonic clock counts.
-public final class ClockWatch {
+public final class ClockWatch implements NodeComponent {
   private static final long SKEW_MILLIS = ClockDoubts.SKEW_MILLIS;
   private static final long LOOK_NANOS = Duration.ofSeconds(1).toNanos();
   private static final long STORE_NANOS = Duration.ofMinutes(1).toNanos();
@@ -95,6 +96,7 @@ public final class ClockWatch {
     downtimeMillis = 0;
   }
 
+  @Override
   public void sweep() {
     long now = env.clock().nanos();
     if (now - lookNanos < 0) {
@@ -146,14 +148,16 @@ public final class ClockWatch {
     }
   }
 
-  /// Handles a frame about clocks. Returns false for all others.
-  public boolean receive(long from, Frame frame) {
-    if (!FrameKind.CLOCK.matches(frame)) {
-      return false;
-    } else if (started) {
+  @Override
+  public List<FrameKind> frameKinds() {
+    return List.of(FrameKind.CLOCK);
+  }
+
+  @Override
+  public void receive(long from, Frame frame) {
+    if (started) {
       peers.receive(from, frame, steady.state().millis());
     }
-    return true;
   }
 
   /// A time that has certainly passed, in milliseconds since 1970; 0: retention must wait.

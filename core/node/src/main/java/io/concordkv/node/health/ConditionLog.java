@@ -2,6 +2,7 @@ package io.concordkv.node.health;
 
 import io.concordkv.base.env.Clock;
 import io.concordkv.node.api.MemberCondition;
+import io.concordkv.node.protocol.NodeComponent;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
@@ -11,7 +12,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Reports the start and the end of each kind of condition, one line each. On the loop.
-public final class ConditionLog {
+public final class ConditionLog implements NodeComponent {
   /// A condition that comes and goes is reported at most this often.
   private static final Duration PERIOD = Duration.ofSeconds(1);
 
@@ -31,6 +32,7 @@ public final class ConditionLog {
     observer = next;
   }
 
+  @Override
   public void sweep() {
     var lines = observer;
     if (lines == null || clock.nanos() - lookNanos < PERIOD.toNanos()) {

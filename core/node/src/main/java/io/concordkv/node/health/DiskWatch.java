@@ -7,6 +7,7 @@ import io.concordkv.base.env.Workers.Lane;
 import io.concordkv.node.api.MemberCondition;
 import io.concordkv.node.api.MemberCondition.Kind;
 import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.protocol.NodeComponent;
 import io.concordkv.replica.ReplicaHost;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// Once a second, a worker looks for the files that a restart needs. If one is deleted or replaced,
 /// the log halts: the member acknowledges nothing more, and transfers its leaderships. It keeps
 /// running, since its process may have the only copy of the data.
-public final class DiskWatch {
+public final class DiskWatch implements NodeComponent {
   private static final Duration CHECK_PERIOD = Duration.ofSeconds(1);
 
   /// The check shares its threads with reads, so it may be late on a healthy disk.
@@ -47,6 +48,7 @@ public final class DiskWatch {
     return stallLimit;
   }
 
+  @Override
   public void sweep() {
     long now = env.clock().nanos();
     if (checking || loss != null || now - checkNanos < CHECK_PERIOD.toNanos()) {
@@ -54,7 +56,7 @@ public final class DiskWatch {
     }
     checking = true;
     checkNanos = now;
-    host.verifyLog(path -> lose(path, "overwritten"));
+    host.log().verify(path -> lose(path, "overwritten"));
     env.workers()
         .run(
             Lane.READ,
@@ -96,7 +98,7 @@ public final class DiskWatch {
     if (loss != null) {
       return loss;
     }
-    var write = Duration.ofNanos(host.logWriteNanos());
+    var write = Duration.ofNanos(host.log().writeNanos());
     if (write.compareTo(stallLimit) >= 0) {
       return stalled("has not completed a write of the log", write);
     }

@@ -9,11 +9,13 @@ import io.concordkv.base.env.Clock;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardMapUpdate;
 import io.concordkv.node.protocol.FrameKind;
+import io.concordkv.node.protocol.NodeComponent;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.node.table.Member;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
 import java.time.Duration;
+import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.LongSupplier;
@@ -23,7 +25,7 @@ import java.util.stream.Stream;
 ///
 /// Heaps and data differ, so each member tells its number to the others. A member that has told
 /// nothing, such as one of an older release, counts as equal to this one.
-public final class ReplicaCapacity {
+public final class ReplicaCapacity implements NodeComponent {
 
   private static final Duration PERIOD = Duration.ofSeconds(30);
 
@@ -55,6 +57,7 @@ public final class ReplicaCapacity {
   }
 
   /// Tells the members that have no current number of this node.
+  @Override
   public void sweep() {
     others.keySet().removeIf(cluster::wasRemoved);
     told.keySet().removeIf(cluster::wasRemoved);
@@ -81,17 +84,18 @@ public final class ReplicaCapacity {
     transport.send(member, FrameKind.CAPACITY.frame(ShardMap.DEFAULT_SHARD, payload));
   }
 
-  /// Handles a frame about the capacity. Returns false for all others.
-  public boolean receive(long from, Frame frame) {
-    if (!FrameKind.CAPACITY.matches(frame)) {
-      return false;
-    }
+  @Override
+  public List<FrameKind> frameKinds() {
+    return List.of(FrameKind.CAPACITY);
+  }
+
+  @Override
+  public void receive(long from, Frame frame) {
     var in = new ByteReader(frame.payload());
     others.put(from, in.varint());
     if (in.flag()) {
       tell(from, false);
     }
-    return true;
   }
 
   /// Whether `node` can hold more replicas than it has in `map`.

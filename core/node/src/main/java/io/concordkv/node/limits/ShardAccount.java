@@ -66,7 +66,7 @@ final class ShardAccount implements ApplyPace.Account, MemberLimits {
     if (keyspace != KeyspaceDescriptor.DEFAULT.id()) {
       shard.purges().hashes().share(node.hashing);
     }
-    quota.obey(this);
+    quota.enforce(this);
     engine.observeFlushes(() -> node.env.loop().post(this::flushed));
     flushed();
     setState(residentBytes());
@@ -160,7 +160,7 @@ final class ShardAccount implements ApplyPace.Account, MemberLimits {
     }
     long room = node.state.availableBytes(sums.stateBytes);
     // The exact growth needs a search for each key.
-    return room < 5 * cost && memoryBytes.getAsLong() > room
+    return room < MAX_MEMORY_PER_BYTE * cost && memoryBytes.getAsLong() > room
         ? refusal(node.state, sums.stateBytes)
         : null;
   }

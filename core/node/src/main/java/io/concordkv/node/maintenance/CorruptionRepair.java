@@ -5,7 +5,7 @@ import io.concordkv.base.env.Env;
 import io.concordkv.node.api.BackgroundLimits;
 import io.concordkv.node.requests.ShardComponent;
 import io.concordkv.replica.Replica;
-import io.concordkv.replica.ReplicaHost;
+import io.concordkv.replica.SharedLog;
 import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.wal.WalDamage;
 import io.concordkv.storage.wal.WalTail;
@@ -23,44 +23,47 @@ import org.jspecify.annotations.Nullable;
 ///   trimmed beyond the segment. If the node stops earlier, the next start asks the peers.
 public final class CorruptionRepair implements ShardComponent {
   private final DamageAlarms alarms = new DamageAlarms();
-  private final ReplicaHost host;
+  private final SharedLog log;
   private final Replica replica;
   private final Engine engine;
   private final Scrubber scrubber;
   private final StateScans scans;
   private final List<Runnable> whenStatePresent = new ArrayList<>();
-  private BooleanSupplier hasLostFiles = () -> false;
+  private final BooleanSupplier hasLostFiles;
   private int reverts;
   private boolean stopped;
 
   /// @param checksLog whether this shard checks the log, which all shards of the node share
   /// @param discarded the reason why the state was discarded at the start; null if it was not
+  /// @param hasLostFiles the check for deleted files. It runs only if the node would otherwise stop
   public CorruptionRepair(
       Env env,
       BackgroundLimits background,
-      ReplicaHost host,
+      SharedLog log,
       Replica replica,
       Engine engine,
       boolean checksLog,
-      @Nullable String discarded) {
-    this.host = host;
+      @Nullable String discarded,
+      BooleanSupplier hasLostFiles) {
+    this.hasLostFiles = hasLostFiles;
+    this.log = log;
     this.replica = replica;
     this.engine = engine;
     scans = new StateScans(env, this::readFailed);
     scrubber =
-        new Scrubber(env, background, host, engine, checksLog, this::readFailed, this::logDamaged);
+        new Scrubber(env, background, log, engine, checksLog, this::readFailed, this::logDamaged);
     if (replica.lacksState()) {
       alarms.raise(DamageAlarms.Part.STATE, discarded == null ? "the state is missing" : discarded);
     }
-    for (var damage : checksLog ? host.damages() : List.<WalDamage>of()) {
+    for (var damage : checksLog ? log.damages() : List.<WalDamage>of()) {
       alarms.note("damaged=LOG found=start problem=\"" + damage.error().getMessage() + "\"");
-      host.trimDamaged(damage);
+      log.trimDamaged(damage);
     }
     scrubber.start();
   }
 
   public void observe(Consumer<String> observer) {
-    if (host.tail() == WalTail.LOST) {
+    if (log.tail() == WalTail.LOST) {
       observer.accept(
           "damaged=LOG found=start problem=\"the end of the log or its file acked is damaged, so"
               + " acknowledged entries may be missing. The member gets them from the leader, and does"
@@ -106,21 +109,16 @@ public final class CorruptionRepair implements ShardComponent {
   /// As [#stateDamaged], for a read that has changed nothing. A member that has lost files
   /// continues, since its process may have the only copy of the other data.
   public void readFailed(CorruptionError damage) {
-    if (!host.isHalted() && !renew(damage) && !hasLostFiles.getAsBoolean()) {
+    if (!log.isHalted() && !renew(damage) && !hasLostFiles.getAsBoolean()) {
       throw damage;
     }
   }
 
-  /// Sets the check for deleted files. It runs only if the node would otherwise stop.
-  public void checkFilesWith(BooleanSupplier check) {
-    hasLostFiles = check;
-  }
-
   private void logDamaged(WalDamage damage) {
-    boolean old = host.damages().stream().anyMatch(known -> known.from() == damage.from());
-    if (host.holds(damage) && !old) {
+    boolean old = log.damages().stream().anyMatch(known -> known.from() == damage.from());
+    if (log.holds(damage) && !old) {
       alarms.raise(DamageAlarms.Part.LOG, String.valueOf(damage.error().getMessage()));
-      host.trimDamaged(damage);
+      log.trimDamaged(damage);
     }
   }
 
@@ -155,7 +153,7 @@ public final class CorruptionRepair implements ShardComponent {
     if (alarms.raised(DamageAlarms.Part.STATE) && !replica.renewing()) {
       alarms.settle(DamageAlarms.Part.STATE, "the state was rebuilt from a peer's");
     }
-    if (alarms.raised(DamageAlarms.Part.LOG) && !host.trimmingDamage()) {
+    if (alarms.raised(DamageAlarms.Part.LOG) && !log.trimmingDamage()) {
       alarms.settle(DamageAlarms.Part.LOG, "the state contains its entries, and it was trimmed");
     }
   }

@@ -38,7 +38,7 @@ public final class EtcdSnapshots implements ShardComponent {
   private final Replica replica;
   private final BooleanSupplier witness;
   private final SnapshotAdmission admission;
-  private Supplier<List<Declaration>> declarations = List::of;
+  private final Supplier<List<Declaration>> declarations;
   private int open;
   private boolean closed;
 
@@ -47,18 +47,15 @@ public final class EtcdSnapshots implements ShardComponent {
       ShardStateMachine shard,
       Replica replica,
       BooleanSupplier witness,
-      SnapshotAdmission admission) {
+      SnapshotAdmission admission,
+      Supplier<List<Declaration>> declarations) {
+    this.declarations = declarations;
     this.admission = admission;
     this.scans = scans;
     env = scans.env();
     this.shard = shard;
     this.replica = replica;
     this.witness = witness;
-  }
-
-  /// Sets the source of the declarations of the keyspace. On the loop.
-  public void connect(Supplier<List<Declaration>> declared) {
-    declarations = declared;
   }
 
   /// An open snapshot. Close it after the last blob, or earlier.

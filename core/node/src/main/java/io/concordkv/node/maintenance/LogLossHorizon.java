@@ -1,8 +1,9 @@
 package io.concordkv.node.maintenance;
 
+import io.concordkv.node.protocol.NodeComponent;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.replica.Replica;
-import io.concordkv.replica.ReplicaHost;
+import io.concordkv.replica.SharedLog;
 
 /// Finds the first shard that was created after the start of this node. A damage that the log had
 /// at the start cannot have taken records of this shard or of later ones.
@@ -16,12 +17,12 @@ import io.concordkv.replica.ReplicaHost;
 ///
 /// A witness has no shard map in its state, so it finds no such shard. Until its next start, each
 /// of its new replicas begins as a suspect member.
-public final class LogLossHorizon {
+public final class LogLossHorizon implements NodeComponent {
   /// The sweeps, about a minute, for which a trusted witness waits for a shard map. The members
   /// announce it every second, unless the witness is in no datacenter and so has no replicas.
   private static final int MAP_SWEEPS = 600;
 
-  private final ReplicaHost host;
+  private final SharedLog log;
   private final Replica replica;
   private final ShardStateMachine state;
 
@@ -33,17 +34,17 @@ public final class LogLossHorizon {
   private int sweepsWithoutMap;
 
   /// @param replica that of the default shard, with its `state`
-  public LogLossHorizon(ReplicaHost host, Replica replica, ShardStateMachine state) {
-    this.host = host;
+  public LogLossHorizon(SharedLog log, Replica replica, ShardStateMachine state) {
+    this.log = log;
     this.replica = replica;
     this.state = state;
     if (replica.status().suspect()) {
       keepsEvidence = true;
-      host.assumeLostGroups();
+      log.assumeLostGroups();
       replica.keepStoredSuspicion(true);
-    } else if (!host.damages().isEmpty()) {
+    } else if (!log.damages().isEmpty()) {
       keepsEvidence = true;
-      host.keepSegments(true);
+      log.keepSegments(true);
     }
   }
 
@@ -60,10 +61,11 @@ public final class LogLossHorizon {
       keepsEvidence = false;
       // The log stores this change after the first records of the replicas.
       replica.keepStoredSuspicion(false);
-      host.sync(() -> host.keepSegments(false));
+      log.sync(() -> log.keepSegments(false));
     }
   }
 
+  @Override
   public void sweep() {
     if (found) {
       return;
@@ -77,7 +79,7 @@ public final class LogLossHorizon {
     if (trustedEnd >= 0 && state.applied().last().index() >= trustedEnd) {
       found = true;
       if (!isWitness()) {
-        host.intactFrom(state.shardMap().nextShard());
+        log.intactFrom(state.shardMap().nextShard());
       }
     }
   }

@@ -36,7 +36,7 @@ public final class ReplicatedMaintenance implements ShardComponent {
   private final PendingWrites writes;
   private final BooleanSupplier witness;
   private final AutoCompaction compaction;
-  private Runnable reclaimer = () -> {};
+  private final SpaceReclaimer space;
   private BooleanSupplier storesAges = () -> false;
   private boolean purging;
   private boolean requestingFlushPoint;
@@ -53,7 +53,9 @@ public final class ReplicatedMaintenance implements ShardComponent {
       BackgroundLimits background,
       ShardStateMachine shard,
       PendingWrites writes,
-      BooleanSupplier witness) {
+      BooleanSupplier witness,
+      SpaceReclaimer space) {
+    this.space = space;
     this.env = env;
     this.shard = shard;
     this.writes = writes;
@@ -135,13 +137,9 @@ public final class ReplicatedMaintenance implements ShardComponent {
     storesAges = finalized;
   }
 
-  void reclaimWith(SpaceReclaimer space) {
-    reclaimer = space::hurry;
-  }
-
   /// Frees disk space soon, because the node lacks room.
   public void reclaimSpace() {
-    reclaimer.run();
+    space.hurry();
   }
 
   /// Proposes the flush point that the state wants, if any. The sweep does so, too.

@@ -4,7 +4,7 @@ import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.Workers.Lane;
 import io.concordkv.node.api.BackgroundLimits;
-import io.concordkv.replica.ReplicaHost;
+import io.concordkv.replica.SharedLog;
 import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.engine.Scrub;
 import io.concordkv.storage.wal.WalDamage;
@@ -21,7 +21,7 @@ final class Scrubber {
 
   private final Env env;
   private final BackgroundLimits background;
-  private final ReplicaHost host;
+  private final SharedLog sharedLog;
   private final Engine engine;
   private final boolean checksLog;
   private final Consumer<CorruptionError> stateDamaged;
@@ -40,14 +40,14 @@ final class Scrubber {
   Scrubber(
       Env env,
       BackgroundLimits background,
-      ReplicaHost host,
+      SharedLog sharedLog,
       Engine engine,
       boolean checksLog,
       Consumer<CorruptionError> stateDamaged,
       Consumer<WalDamage> logDamaged) {
     this.env = env;
     this.background = background;
-    this.host = host;
+    this.sharedLog = sharedLog;
     this.engine = engine;
     this.checksLog = checksLog;
     this.stateDamaged = stateDamaged;
@@ -66,7 +66,7 @@ final class Scrubber {
 
   private void begin() {
     if (!closed) {
-      log = checksLog ? host.scrub() : null;
+      log = checksLog ? sharedLog.scrub() : null;
       files.addAll(engine.files());
       step();
     }
@@ -75,7 +75,7 @@ final class Scrubber {
   private void step() {
     long bytes = Math.max(1, background.scrubBytesPerSecond() * STEP.toMillis() / 1000);
     // A failed read would end a member that has lost its files, and has its data only in memory.
-    closed |= host.isHalted();
+    closed |= sharedLog.isHalted();
     var logScrub = log;
     var fileScrub = closed || logScrub != null ? null : nextFile();
     if (closed) {

@@ -1,11 +1,13 @@
 package io.concordkv.node.maintenance;
 
+import io.concordkv.node.cluster.Declaration;
 import io.concordkv.node.requests.CompactionWaiters;
 import io.concordkv.node.requests.KeyspaceReads;
 import io.concordkv.node.requests.ShardComponent;
 import io.concordkv.node.requests.ShardContext;
-import io.concordkv.replica.ReplicaHost;
+import io.concordkv.replica.SharedLog;
 import java.util.List;
+import java.util.function.Supplier;
 
 /// Builds the parts of a shard that compact, limit, compare and save its data.
 public final class ShardMaintenance {
@@ -21,20 +23,21 @@ public final class ShardMaintenance {
 
   /// @param directory the directory of the shard in the data directory
   /// @param scans reads that report damage
+  /// @param declarations returns the indexes, validators and series of the keyspace
   public ShardMaintenance(
       ShardContext shard,
       String directory,
       StateScans scans,
-      ReplicaHost host,
-      KeyspaceReads keys) {
+      SharedLog log,
+      KeyspaceReads keys,
+      Supplier<List<Declaration>> declarations) {
     var env = shard.env();
     var limits = shard.config().background();
     var state = shard.state();
     var replica = shard.replica();
     var writes = shard.writes();
-    files = new ReplicatedMaintenance(env, limits, state, writes, shard.witness());
-    space = new SpaceReclaimer(shard, host);
-    files.reclaimWith(space);
+    space = new SpaceReclaimer(shard, log);
+    files = new ReplicatedMaintenance(env, limits, state, writes, shard.witness(), space);
     quota = new StorageQuota(scans, shard.self(), limits.quotaBytes(), state, writes);
     compactionWaiters = new CompactionWaiters(shard.config(), env.clock(), state);
     alarms =
@@ -42,7 +45,8 @@ public final class ShardMaintenance {
     diagnostics = new NodeDiagnostics(scans, state, replica, quota, shard.headers());
     var admission = new SnapshotAdmission(state, shard.reads(), keys);
     snapshots = new NodeSnapshots(env, directory, state, replica, shard.witness(), admission);
-    etcdSnapshots = new EtcdSnapshots(scans, state, replica, shard.witness(), admission);
+    etcdSnapshots =
+        new EtcdSnapshots(scans, state, replica, shard.witness(), admission, declarations);
     comparison =
         new MemberComparison(
             scans,

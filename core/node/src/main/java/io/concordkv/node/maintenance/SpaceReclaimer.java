@@ -6,7 +6,7 @@ import io.concordkv.node.api.Reply;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.requests.ShardComponent;
 import io.concordkv.node.requests.ShardContext;
-import io.concordkv.replica.ReplicaHost;
+import io.concordkv.replica.SharedLog;
 import io.concordkv.storage.engine.lsm.LsmEngine;
 import io.concordkv.storage.engine.lsm.LsmGarbage;
 import io.concordkv.storage.engine.lsm.compaction.GarbageSurvey;
@@ -49,7 +49,7 @@ public final class SpaceReclaimer implements ShardComponent {
   private static final int MAX_WAITING = 1000;
 
   private final ShardContext shard;
-  private final @Nullable ReplicaHost host;
+  private final @Nullable SharedLog log;
   private final LsmEngine engine;
   private final LsmGarbage garbage;
 
@@ -75,9 +75,9 @@ public final class SpaceReclaimer implements ShardComponent {
 
   private record Surveyed(long mark, long durableMark, GarbageSurvey.Threshold threshold) {}
 
-  SpaceReclaimer(ShardContext shard, @Nullable ReplicaHost host) {
+  SpaceReclaimer(ShardContext shard, @Nullable SharedLog log) {
     this.shard = shard;
-    this.host = host;
+    this.log = log;
     engine = shard.state().engine();
     garbage = new LsmGarbage(engine);
     checkedNanos = shard.env().clock().nanos();
@@ -231,12 +231,12 @@ public final class SpaceReclaimer implements ShardComponent {
     }
 
     private void trimLog() {
-      if (host != null
+      if (log != null
           && !threshold.equals(BUSY)
           && garbage.freedBytes() - trimmedAtBytes
               >= shard.config().wal().segmentBytes() / SEGMENT_SHARE) {
         trimmedAtBytes = garbage.freedBytes();
-        host.trimSegments();
+        log.trimSegments();
       }
     }
 
@@ -245,7 +245,7 @@ public final class SpaceReclaimer implements ShardComponent {
         return;
       }
       if (!requests.isEmpty()
-          && (garbage.isDeleting() || (polls > 0 && host != null && host.isTrimming()))) {
+          && (garbage.isDeleting() || (polls > 0 && log != null && log.isTrimming()))) {
         var _ = shard.env().loop().after(POLL, () -> answer(polls - 1));
       } else {
         end();

@@ -2,6 +2,7 @@ package io.concordkv.node.maintenance;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.wiring.LateBound;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.store.SupersededScan;
 import io.concordkv.node.api.Reply;
@@ -31,17 +32,33 @@ public final class StorageQuota implements ChangeGuard, ShardComponent {
   private final ShardStateMachine shard;
   private final PendingWrites writes;
   private final Alarm alarm;
-  private @Nullable MemberLimits limits;
+  private final LateBound<MemberLimits> limits = new LateBound<>("the member's limits");
+
+  /// The quota in bytes, or 0 if there is none.
   private long quotaBytes;
+
+  /// The era of the store in which the latest count of superseded versions started, or -1 before
+  /// the first count. A snapshot starts a new era, and so a new count.
   private long countedEra = -1;
+
+  /// The latest era whose count is complete; at most `countedEra`. The size of the readable data is
+  /// known only while this is the store's era.
   private long completeEra = -1;
+
+  /// Whether superseded versions are counted even without a quota, for [#readableBytes].
   private boolean reported;
+
+  /// The used bytes at the previous sweep. Only growth raises the alarm, so it does not return at
+  /// once after an operator has ended it.
   private long seenBytes;
+
+  /// Whether a proposal of the alarm waits for its result. At most one does.
   private boolean raising;
+
   private boolean closed;
 
   /// @param self the id of this member
-  /// @param quotaBytes 0: no quota
+  /// @param quotaBytes the quota, or 0 for none
   public StorageQuota(
       StateScans scans, long self, long quotaBytes, ShardStateMachine shard, PendingWrites writes) {
     this.scans = scans;
@@ -57,9 +74,7 @@ public final class StorageQuota implements ChangeGuard, ShardComponent {
   public boolean admits(Mutation change, Reply<?> reply) {
     long cost = SpaceCost.of(change);
     var beyondLimit =
-        cost == 0 || limits == null
-            ? null
-            : limits.refusal(cost, () -> shard.store().residentGrowth(change));
+        cost == 0 ? null : limits.get().refusal(cost, () -> shard.store().residentGrowth(change));
     return admits(cost, shard.notices().refusal(change), beyondLimit, reply);
   }
 
@@ -67,10 +82,12 @@ public final class StorageQuota implements ChangeGuard, ShardComponent {
   public boolean admitsAll(List<Mutation> changes, Reply<?> reply) {
     long cost = changes.stream().mapToLong(SpaceCost::of).sum();
     var beyondLimit =
-        cost == 0 || limits == null
+        cost == 0
             ? null
-            : limits.refusal(
-                cost, () -> changes.stream().mapToLong(shard.store()::residentGrowth).sum());
+            : limits
+                .get()
+                .refusal(
+                    cost, () -> changes.stream().mapToLong(shard.store()::residentGrowth).sum());
     var alarmed = cost > 0 && shard.notices().isFull() ? ErrorCode.NO_SPACE : null;
     return admits(cost, alarmed, beyondLimit, reply);
   }
@@ -79,8 +96,7 @@ public final class StorageQuota implements ChangeGuard, ShardComponent {
   public boolean admitsUsers(long cost, Reply<?> reply) {
     boolean exempt = shard.auth().bytes() + cost <= EXEMPT_USER_BYTES;
     var alarmed = !exempt && shard.notices().isFull() ? ErrorCode.NO_SPACE : null;
-    return admits(
-        exempt ? 0 : cost, alarmed, limits == null ? null : limits.usersRefusal(cost), reply);
+    return admits(exempt ? 0 : cost, alarmed, limits.get().usersRefusal(cost), reply);
   }
 
   private boolean admits(
@@ -131,9 +147,11 @@ public final class StorageQuota implements ChangeGuard, ShardComponent {
   /// quota does not count, since the source has accepted the data.
   public @Nullable ConcordException copyRefusal(long diskBytes, long memoryBytes) {
     var refusal =
-        limits == null
-            ? null
-            : limits.refusal(Math.max(diskBytes, memoryBytes / 5 + 1), () -> memoryBytes);
+        limits
+            .get()
+            .refusal(
+                Math.max(diskBytes, memoryBytes / MemberLimits.MAX_MEMORY_PER_BYTE + 1),
+                () -> memoryBytes);
     boolean alarmed = shard.notices().isFull() && shard.journal().role() == ShardRole.STANDBY;
     return refusal == null && alarmed ? new ConcordException(ErrorCode.NO_SPACE) : refusal;
   }
@@ -160,21 +178,20 @@ public final class StorageQuota implements ChangeGuard, ShardComponent {
     return completeEra == shard.store().era() ? shard.store().bytes() + otherBytes() : -1;
   }
 
-  /// The limit of this member that a second copy of the shard would exceed; null: none.
+  /// The limit of this member that a second copy of the shard would exceed, or null if it fits.
   public @Nullable ConcordException copyRefusal() {
-    return limits == null
-        ? null
-        : limits.refusal(Math.max(1, usedBytes()), shard.store()::residentBytes);
+    return limits.get().refusal(Math.max(1, usedBytes()), shard.store()::residentBytes);
   }
 
-  /// Refuses the changes that exceed `next`, too.
-  public void obey(MemberLimits next) {
-    limits = next;
+  /// Sets the member's memory and disk limits, which are checked before the quota. They raise this
+  /// quota's alarm, so the constructor cannot take them.
+  public void enforce(MemberLimits memberLimits) {
+    limits.set(memberLimits);
   }
 
-  /// As [MemberLimits#memoryRoomBytes].
+  /// The memory by which the keyspace may still grow on this member.
   public long memoryRoomBytes() {
-    return limits == null ? Long.MAX_VALUE : limits.memoryRoomBytes();
+    return limits.get().memoryRoomBytes();
   }
 
   /// Raises `NOSPACE` for this member, unless it is active.
@@ -184,13 +201,13 @@ public final class StorageQuota implements ChangeGuard, ShardComponent {
     }
   }
 
-  /// 0: no quota.
+  /// The quota in bytes, or 0 if there is none.
   public long quotaBytes() {
     return quotaBytes;
   }
 
-  /// Sets another quota; 0: none. An alarm that is raised stays until an operator ends it, as in
-  /// etcd.
+  /// Sets the quota, or removes it if `bytes` is 0. An alarm that is raised stays until an operator
+  /// ends it, as in etcd.
   public void limit(long bytes) {
     quotaBytes = bytes;
   }

@@ -7,6 +7,7 @@ import io.concordkv.node.api.Reply;
 import io.concordkv.node.command.FinalizeUpgrade;
 import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.node.protocol.FormatReleases;
+import io.concordkv.node.protocol.NodeComponent;
 import io.concordkv.node.requests.PendingWrites;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.node.table.Member;
@@ -22,7 +23,7 @@ import java.util.stream.Collectors;
 /// Until the finalization, [FeatureLevels] keeps the data readable for the previous release. The
 /// leader finalizes as soon as all members run this release, unless one of them holds the upgrade.
 /// The founders of a new cluster hold nothing, so it needs no operator.
-public final class ClusterUpgrade {
+public final class ClusterUpgrade implements NodeComponent {
   /// Time limit for the answers of the members.
   private static final Duration PATIENCE = Duration.ofSeconds(3);
 
@@ -166,6 +167,7 @@ public final class ClusterUpgrade {
   }
 
   /// Tries the automatic finalization, if this member leads.
+  @Override
   public void sweep() {
     var clock = env.clock();
     // Members publish themselves first, because only one configuration entry is in progress.
@@ -190,7 +192,8 @@ public final class ClusterUpgrade {
   }
 
   /// Ends the open questions, because this node stops.
-  public void close() {
+  @Override
+  public void stop() {
     closed = true;
   }
 }

@@ -6,6 +6,7 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.env.Env;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.protocol.FrameKind;
+import io.concordkv.node.protocol.NodeComponent;
 import io.concordkv.node.table.Member;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
@@ -34,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 /// | no connection, or 13 s of silence | [Outcome.Lost] | it is cancelled after the silence |
 ///
 /// Methods run on the loop, unless they allow any thread.
-public final class MemberCalls {
+public final class MemberCalls implements NodeComponent {
   /// Limit of the open calls to one member, in bytes. They share a queue with the log's entries.
   static final int WINDOW_BYTES = 4 << 20;
 
@@ -231,11 +232,13 @@ public final class MemberCalls {
     transport.send(id.member, FrameKind.CALL.frame(ShardMap.DEFAULT_SHARD, payload));
   }
 
-  /// Handles a frame of a call. Returns false for all others.
-  public boolean receive(long from, Frame frame) {
-    if (!FrameKind.CALL.matches(frame)) {
-      return false;
-    }
+  @Override
+  public List<FrameKind> frameKinds() {
+    return List.of(FrameKind.CALL);
+  }
+
+  @Override
+  public void receive(long from, Frame frame) {
     var in = new ByteReader(frame.payload());
     int type = in.u8();
     var id = new CallId(from, in.u64());
@@ -266,7 +269,6 @@ public final class MemberCalls {
       case CANCEL -> abort(id);
       default -> {}
     }
-    return true;
   }
 
   private void run(CallId id, Bytes request) {
@@ -296,6 +298,7 @@ public final class MemberCalls {
   }
 
   /// Does the periodic work.
+  @Override
   public void sweep() {
     enabled = finalized.getAsBoolean() && keepsSecrets(members.get());
     observer.accept(enabled);
@@ -329,7 +332,8 @@ public final class MemberCalls {
   }
 
   /// Ends all calls, because this node stops.
-  public void close() {
+  @Override
+  public void stop() {
     enabled = false;
     server = null;
     List.copyOf(sent.keySet()).forEach(id -> end(id, new Outcome.Lost()));

@@ -6,6 +6,7 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.env.Env;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.protocol.FrameKind;
+import io.concordkv.node.protocol.NodeComponent;
 import io.concordkv.node.table.Member;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
@@ -23,7 +24,7 @@ import java.util.function.Supplier;
 ///
 /// A member sends its card until the receiver has answered with its own one. So a member that
 /// restarts gets all cards again. Older releases never answer.
-public final class MemberIntroductions {
+public final class MemberIntroductions implements NodeComponent {
 
   private static final Duration RETRY = Duration.ofMillis(200);
 
@@ -72,6 +73,7 @@ public final class MemberIntroductions {
   }
 
   /// Does the periodic work. On the loop.
+  @Override
   public void sweep() {
     if (version == 0 || env.clock().nanos() - sentNanos < RETRY.toNanos()) {
       return;
@@ -100,11 +102,13 @@ public final class MemberIntroductions {
     transport.send(to, FrameKind.CARD.frame(ShardMap.DEFAULT_SHARD, payload));
   }
 
-  /// Handles a frame with a card. Returns false for all others. On the loop.
-  public boolean receive(long from, Frame frame) {
-    if (!FrameKind.CARD.matches(frame)) {
-      return false;
-    }
+  @Override
+  public List<FrameKind> frameKinds() {
+    return List.of(FrameKind.CARD);
+  }
+
+  @Override
+  public void receive(long from, Frame frame) {
     if (version > 0 && others().contains(from)) {
       var in = new ByteReader(frame.payload());
       boolean reply = in.flag();
@@ -117,6 +121,5 @@ public final class MemberIntroductions {
         informed.add(from);
       }
     }
-    return true;
   }
 }

@@ -8,6 +8,7 @@ import io.concordkv.base.env.Env;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.journal.SinkState;
 import io.concordkv.node.protocol.FrameKind;
+import io.concordkv.node.protocol.NodeComponent;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.node.table.Member;
 import io.concordkv.replica.Replica;
@@ -25,7 +26,7 @@ import java.util.stream.Collectors;
 /// A member without a majority cannot learn of that start. But it can rule one out while its
 /// replica of `default` shows neither users nor a restore that may bring them, because it has then
 /// confirmed nothing.
-public final class UserReplication {
+public final class UserReplication implements NodeComponent {
   /// The time for which a member may rely on finding that authentication is off.
   public static final Duration LEASE = Duration.ofSeconds(1);
 
@@ -151,14 +152,15 @@ public final class UserReplication {
     }
   }
 
-  /// Handles a question or a confirmation. Returns false for all other frames.
-  public boolean receive(long from, Frame frame) {
-    if (!FrameKind.USERS_STORED.matches(frame)) {
-      return false;
-    }
+  @Override
+  public List<FrameKind> frameKinds() {
+    return List.of(FrameKind.USERS_STORED);
+  }
+
+  @Override
+  public void receive(long from, Frame frame) {
     var in = new ByteReader(frame.payload());
     handle(from, in.flag(), in.varint());
-    return true;
   }
 
   private void handle(long from, boolean confirms, long index) {
@@ -170,7 +172,8 @@ public final class UserReplication {
   }
 
   /// Ends the open questions, because this node stops.
-  public void close() {
+  @Override
+  public void stop() {
     closed = true;
   }
 }

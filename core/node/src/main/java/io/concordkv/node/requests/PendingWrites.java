@@ -137,9 +137,8 @@ public final class PendingWrites implements ShardComponent {
     this.memberRefusal = memberRefusal;
     forwarding = new LeaderForwarding(group, transport, proposals);
     var firstStep = new RequestId(self, ~incarnation, sequence);
-    steps = new TransactionSteps(config, clock, group, firstStep, proposals);
+    steps = new TransactionSteps(config, clock, group, firstStep, proposals, shard.journal());
     leaderLostNanos = clock.nanos() - config.requestTimeout().toNanos();
-    steps.follow(shard);
     shard.transactions().observeReleases(this::retryLocked);
   }
 

@@ -11,7 +11,6 @@ import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.node.command.RequestId;
 import io.concordkv.node.journal.ShardJournal;
-import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.txn.StepResult;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -28,6 +27,7 @@ public final class TransactionSteps {
   private final long group;
   private final RequestId first;
   private final LeaderProposals proposals;
+  private final ShardJournal journal;
   private final LinkedHashMap<Long, Consumer<StepResult>> waiting = new LinkedHashMap<>();
   private KnownLeader leadership = KnownLeader.UNKNOWN;
   private long sequence;
@@ -36,21 +36,21 @@ public final class TransactionSteps {
   /// The sequence number of the last step that stores pending writes.
   private long lastIntent;
 
-  private ShardJournal journal = new ShardJournal();
-
   /// @param first the id before the first step; no other request has its incarnation
   TransactionSteps(
-      NodeConfig config, Clock clock, long group, RequestId first, LeaderProposals proposals) {
+      NodeConfig config,
+      Clock clock,
+      long group,
+      RequestId first,
+      LeaderProposals proposals,
+      ShardJournal journal) {
+    this.journal = journal;
     this.config = config;
     this.clock = clock;
     this.group = group;
     this.first = first;
     this.proposals = proposals;
     sequence = first.sequence();
-  }
-
-  void follow(ShardStateMachine shard) {
-    journal = shard.journal();
   }
 
   /// The journal that records the steps.

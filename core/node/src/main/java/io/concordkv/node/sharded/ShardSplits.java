@@ -14,6 +14,7 @@ import io.concordkv.node.cluster.ShardMapUpdate;
 import io.concordkv.node.cluster.SplitPlans;
 import io.concordkv.node.command.SplitCommand;
 import io.concordkv.node.control.KeyspaceChanges;
+import io.concordkv.node.protocol.NodeComponent;
 import io.concordkv.node.requests.ShardContext;
 import java.time.Duration;
 import java.util.List;
@@ -39,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 /// Invariants:
 /// - The halves serve only after the parent has frozen, and they have all its rows.
 /// - A frozen parent serves again only after the shard map has deleted the reserved halves.
-public final class ShardSplits {
+public final class ShardSplits implements NodeComponent {
   /// Time between two attempts to split the same shard because of its size.
   private static final Duration RETRY = Duration.ofMinutes(10);
 
@@ -118,6 +119,7 @@ public final class ShardSplits {
   }
 
   /// Drives the running splits. On the loop, as are the following methods.
+  @Override
   public void sweep() {
     var map = host.map().get();
     for (var half : map.reserved()) {
@@ -250,7 +252,8 @@ public final class ShardSplits {
   }
 
   /// No job reads a state any more, because this node stops.
-  public void close() {
+  @Override
+  public void stop() {
     jobs.values().forEach(SplitJob::end);
   }
 

@@ -13,6 +13,7 @@ import io.concordkv.node.journal.CopyErrors;
 import io.concordkv.node.journal.PairRole;
 import io.concordkv.node.journal.PairState;
 import io.concordkv.node.journal.SinkShard;
+import io.concordkv.node.protocol.NodeComponent;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Builds and drives a member's parts for the replication between primary and standby. Identifiers
 /// call these two clusters a `pair`.
-public final class ClusterPair implements Standby {
+public final class ClusterPair implements Standby, NodeComponent {
   /// A compaction between the two hashes of a shard makes them differ.
   private static final int HASH_ATTEMPTS = 5;
 
@@ -73,6 +74,7 @@ public final class ClusterPair implements Standby {
   }
 
   /// Does the periodic work. On the loop.
+  @Override
   public void sweep() {
     if (closed) {
       return;
@@ -132,7 +134,8 @@ public final class ClusterPair implements Standby {
   }
 
   /// Stops the job. On the loop.
-  public void close() {
+  @Override
+  public void stop() {
     closed = true;
     driver.sweep(false);
   }

@@ -12,6 +12,8 @@ import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.intent.ReadBarriers;
 import io.concordkv.node.members.FeatureLevels;
 import io.concordkv.node.protocol.ClusterFeature;
+import io.concordkv.node.protocol.FrameKind;
+import io.concordkv.node.protocol.NodeComponent;
 import io.concordkv.node.transaction.ShardPolls.Findings;
 import io.concordkv.node.transaction.ShardPolls.Inquiry;
 import io.concordkv.node.transaction.TransactionFrames.Attempt;
@@ -32,6 +34,7 @@ import io.concordkv.txn.TransactionMessage;
 import io.concordkv.txn.TransactionRank;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -49,7 +52,7 @@ import org.jspecify.annotations.Nullable;
 ///   participant.
 /// - A message for a shard goes to the node that leads it ([ShardRoutes]). A node that does not
 ///   lead it passes the message on, once. All messages may be lost.
-public final class TransactionDriver implements Transactions {
+public final class TransactionDriver implements Transactions, NodeComponent {
   /// The period of the timer while a transaction is open here.
   private static final Duration TICK = Duration.ofMillis(10);
 
@@ -209,17 +212,16 @@ public final class TransactionDriver implements Transactions {
     };
   }
 
-  /// Handles a frame if it is about a transaction.
-  ///
-  /// @return whether it is
-  public boolean receive(Frame frame) {
-    if (!TransactionFrames.has(frame)) {
-      return false;
-    }
+  @Override
+  public List<FrameKind> frameKinds() {
+    return List.copyOf(EnumSet.range(FrameKind.PREPARE, FrameKind.FINDINGS));
+  }
+
+  @Override
+  public void receive(long from, Frame frame) {
     if (!closed) {
       receive(frame.group(), TransactionFrames.decode(frame));
     }
-    return true;
   }
 
   private void receive(long shard, Envelope envelope) {
@@ -408,7 +410,8 @@ public final class TransactionDriver implements Transactions {
   }
 
   /// Ends all requests, because this node stops.
-  public void close() {
+  @Override
+  public void stop() {
     closed = true;
     if (timer != null) {
       timer.cancel();

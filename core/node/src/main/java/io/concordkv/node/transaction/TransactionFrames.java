@@ -61,11 +61,6 @@ final class TransactionFrames {
 
   record OfLocks(LockMessage message) implements Content {}
 
-  static boolean has(Frame frame) {
-    return frame.kind() >= FrameKind.PREPARE.number()
-        && frame.kind() <= FrameKind.FINDINGS.number();
-  }
-
   /// Returns `content` without the additions of format 11, which an older member takes for damage.
   static Content inFormat10(Content content) {
     if (content instanceof Result(var number, AttemptResult.Interrupted _)) {

@@ -20,7 +20,7 @@ final class HeldSinkTest {
   void data_that_the_previous_release_cannot_read_is_refused() {
     var rules = new MemberRules(true, 1, 0, MemberRules.REPLACE_AFTER, null, 0, false);
     var nodes = TestNodes.of(1, NodeConfig.builder().members(rules).build());
-    var context = nodes.startUpgraded("n0").node().copies().context();
+    var context = nodes.startUpgraded("n0").node().journals().context();
     nodes.settle();
 
     adopt(context, ClusterFeature.EARLY_BUMPS);
@@ -31,7 +31,7 @@ final class HeldSinkTest {
   @Test
   void a_new_cluster_asks_for_a_retry_until_its_founders_have_started() {
     var nodes = TestNodes.of(3, NodeConfig.builder().build());
-    var context = nodes.start("n0").node().copies().context();
+    var context = nodes.start("n0").node().journals().context();
     nodes.start("n1");
     nodes.settle();
 

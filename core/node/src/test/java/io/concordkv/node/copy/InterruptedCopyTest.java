@@ -118,7 +118,7 @@ final class InterruptedCopyTest {
 
   @Test
   void a_cancelled_promotion_does_not_take_the_state_of_the_next_restore_for_its_success() {
-    var copies = member.node().copies().context().copies();
+    var copies = member.node().journals().context().copies();
     var first = open("first");
     var promotion = this.<Boolean>start(reply -> first.promote(List.of(), reply));
     var _ = start(first::cancel);

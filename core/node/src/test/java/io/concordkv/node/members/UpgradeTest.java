@@ -272,7 +272,7 @@ final class UpgradeTest {
     assertThat(finalizeAt(nodes.one("n1"))).isTrue();
 
     assertThat(createSeries(nodes.one("n1")).keyspace("m")).isNotNull();
-    nodes.until("it has ids", () -> nodes.leader().node().copies().context().ids().isKnown());
+    nodes.until("it has ids", () -> nodes.leader().node().journals().context().ids().isKnown());
   }
 
   @Test
@@ -333,7 +333,7 @@ final class UpgradeTest {
     nodes.start("n2");
 
     assertThat(storedLevels()).containsOnly(NEWEST);
-    assertThat(nodes.leader().node().copies().context().ids().isKnown()).isTrue();
+    assertThat(nodes.leader().node().journals().context().ids().isKnown()).isTrue();
   }
 
   /// As after a `snapshot restore` of this release for servers of the previous one.

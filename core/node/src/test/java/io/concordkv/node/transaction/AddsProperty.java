@@ -65,7 +65,7 @@ final class AddsProperty {
       for (var member : ShardedBank.MEMBERS) {
         bank.nodes.one(member).delays =
             (_, frame) ->
-                faulty && TransactionFrames.has(frame) && gen.below(30) == 0
+                faulty && TransactionTraffic.includes(frame) && gen.below(30) == 0
                     ? Duration.ofMillis(gen.below(4000))
                     : Duration.ZERO;
       }

@@ -82,7 +82,7 @@ final class SlowCommitsTest {
   void late_votes_are_no_conflicts(int millisPerHop) {
     for (var member : ShardedBank.MEMBERS) {
       bank.nodes.one(member).delays =
-          (_, frame) -> Duration.ofMillis(TransactionFrames.has(frame) ? millisPerHop : 0);
+          (_, frame) -> Duration.ofMillis(TransactionTraffic.includes(frame) ? millisPerHop : 0);
     }
     closedLoop(12, 10_000, 40);
     assertThat(conflicts).isZero();

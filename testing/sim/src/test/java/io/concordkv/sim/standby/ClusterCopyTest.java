@@ -23,7 +23,6 @@ import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.SitePolicy;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.copy.ClusterCall;
-import io.concordkv.node.copy.ClusterJournals;
 import io.concordkv.node.copy.ClusterLink;
 import io.concordkv.node.copy.ClusterSink;
 import io.concordkv.node.copy.ClusterSource;
@@ -307,7 +306,7 @@ class ClusterCopyTest {
         reply -> node(west).standby().follow("east", Duration.ZERO, Set.of(), reply));
     sites.until(() -> west.is(PairState::complete));
     // The cut gets an item that only lost replicas have staged.
-    var context = ((ClusterJournals) node(west).journals()).context();
+    var context = node(west).journals().context();
     var shard = context.copies().liveShards().getLast();
     var ahead = shard.at(shard.items() + 1, shard.position() + 1, shard.revision() + 1);
     sites.<Boolean>call(reply -> context.update(() -> List.of(ClusterCopies.row(ahead)), reply));
