@@ -4,6 +4,8 @@ import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.concordkv.base.budget.MemoryBudget;
+import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.edge.call.ClusterAuthentication;
 import io.concordkv.edge.keyspace.HostedKeyspaces;
 import io.concordkv.edge.keyspace.KeyspaceMethods;
@@ -228,7 +230,7 @@ final class SnapshotReadsIT {
     var result = new CompletableFuture<ReadResponse>();
     Consumer<Status> failed = status -> result.completeExceptionally(status.asException());
 
-    try (var memory = AssembledAnswer.ofHeap();
+    try (var memory = new AssembledAnswer(MemoryBudget.unlimited().account(MemoryUse.ANSWERS, ""));
         var inOrder = Executors.newSingleThreadExecutor()) {
       methods.searchWith(
           (name, found, refused) -> inOrder.execute(() -> evading.find(name, found, refused)));

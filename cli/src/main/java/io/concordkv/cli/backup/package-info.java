@@ -1,4 +1,4 @@
-/// The command `concord backup`, and the test restores of a member.
+/// The command `concord backup`.
 ///
 /// This package is internal.
 @NullMarked

@@ -1,4 +1,4 @@
-/// Runs a node as a process, from its settings to its shutdown.
+/// The commands that run a member as a process, or work on its stopped data directory.
 ///
 /// This package is internal.
 @NullMarked

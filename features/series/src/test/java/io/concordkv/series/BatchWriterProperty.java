@@ -110,7 +110,7 @@ final class BatchWriterProperty {
           }
           return answer.build();
         },
-        AssembledAnswer.ofHeap());
+        new AssembledAnswer(MemoryBudget.unlimited().account(MemoryUse.ANSWERS, "")));
   }
 
   private static Map<SeriesName, Map<Long, Double>> read(

@@ -1,4 +1,4 @@
-/// The command `concord backup`, and the test restores of a member.
+/// The test restores with which a member proves its backups.
 ///
 /// This package is internal.
 @NullMarked

@@ -1,5 +1,5 @@
-/// The setting `join` on a real network: the calls at the peer port, the wait of an empty member,
-/// and `concord cluster init`. The rules are in `node.join`.
+/// The setting `join` on a real network: the calls at the peer port, and the wait of an empty
+/// member. The rules are in `node.join`.
 ///
 /// This package is internal.
 @NullMarked

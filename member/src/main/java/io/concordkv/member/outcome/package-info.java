@@ -1,4 +1,4 @@
-/// The end of a command: exit codes, failures and the program version.
+/// The classification of errors that servers return.
 ///
 /// This package is internal.
 @NullMarked

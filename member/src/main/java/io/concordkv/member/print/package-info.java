@@ -1,4 +1,4 @@
-/// Output formats. The output equals that of etcdctl to the byte, for people and for programs.
+/// Text forms of bytes and values: as Go prints them, as JSON, and safe for a terminal.
 ///
 /// This package is internal.
 @NullMarked

@@ -1,4 +1,4 @@
-/// Runs a node as a process, from its settings to its shutdown.
+/// Assembles a running member from its settings: TLS, listeners, peers and the node.
 ///
 /// This package is internal.
 @NullMarked

@@ -1,4 +1,4 @@
-/// Decodes external text: arguments and lines, with all their bytes.
+/// Converts between bytes and text without loss, and parses integers as Go does.
 ///
 /// This package is internal.
 @NullMarked

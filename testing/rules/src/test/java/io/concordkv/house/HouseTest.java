@@ -117,6 +117,25 @@ class HouseTest {
   }
 
   @Test
+  void each_module_has_one_root_package() {
+    assertThat(ProjectLayout.folders().map(NamingRules::outsideRootPackage).flatMap(List::stream))
+        .isEmpty();
+  }
+
+  @Test
+  void a_class_in_the_package_of_another_module_is_noticed(@TempDir Path directory)
+      throws IOException {
+    var module = directory.resolve("core/edge");
+    var sources = module.resolve("src/main/java/io/concordkv");
+    Files.createFile(Files.createDirectories(sources.resolve("edge/call")).resolve("Own.java"));
+    var foreign = Files.createDirectories(sources.resolve("server")).resolve("Foreign.java");
+
+    assertThat(NamingRules.outsideRootPackage(module)).isEmpty();
+    Files.createFile(foreign);
+    assertThat(NamingRules.outsideRootPackage(module)).containsExactly(foreign);
+  }
+
+  @Test
   void no_two_classes_have_the_same_name() {
     var production = sources().stream().map(source -> source.resolve("main")).toList();
     assertThat(NamingRules.repeatedNames(production)).isEmpty();

@@ -15,7 +15,17 @@ import java.util.function.Predicate;
 final class ImportRules {
   /// Packages that may use gRPC. `bench` acts as a client.
   private static final List<String> GRPC =
-      List.of("transport.grpc", "proto", "server", "client", "spring", "bench");
+      List.of(
+          "transport.grpc",
+          "proto",
+          "edge",
+          "index.service",
+          "series",
+          "inspection",
+          "server",
+          "client",
+          "spring",
+          "bench");
 
   private static final List<String> PLATFORM =
       List.of("java.", "javax.crypto.", "org.jspecify.annotations.");
@@ -27,6 +37,7 @@ final class ImportRules {
           new LayoutRule("internal_packages_keep_their_order", ImportRules::layers),
           new LayoutRule("storage_packages_keep_their_order", ImportRules::storageOrder),
           new LayoutRule("node_packages_keep_their_order", ImportRules::nodeOrder),
+          new LayoutRule("lucene_code_knows_no_node", ImportRules::lucene),
           new LayoutRule("remote_calls_appear_at_the_doors_only", ImportRules::grpc),
           new LayoutRule("the_ground_uses_nothing_but_the_platform", ImportRules::thirdParty));
 
@@ -79,6 +90,16 @@ final class ImportRules {
           int from = house.nodePosition(dependency.getOriginClass());
           return from >= 0 && from < house.nodePosition(dependency.getTargetClass());
         });
+  }
+
+  /// Only the service of the module `index` uses the store and the network.
+  private static List<String> lucene(ProjectLayout house, JavaClasses classes) {
+    return dependencies(
+        classes,
+        dependency ->
+            house.isIn(dependency.getOriginClass(), List.of("index"))
+                && !house.isIn(dependency.getOriginClass(), List.of("index.service"))
+                && house.isIn(dependency.getTargetClass(), List.of("edge", "node", "mvcc")));
   }
 
   private static List<String> cycles(ProjectLayout house, JavaClasses classes) {

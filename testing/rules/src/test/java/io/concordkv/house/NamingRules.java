@@ -100,6 +100,16 @@ final class NamingRules {
         .toList();
   }
 
+  /// Returns the main sources of the module in `folder` that are outside its root package.
+  static List<Path> outsideRootPackage(Path folder) {
+    var sources = folder.resolve("src/main/java");
+    var root =
+        sources.resolve("io/concordkv/" + ProjectLayout.rootPackage(folder).replace('.', '/'));
+    return javaFiles(List.of(sources)).stream()
+        .filter(file -> !file.startsWith(root) && !file.endsWith("module-info.java"))
+        .toList();
+  }
+
   /// Returns the names that several files below `directories` have.
   static List<String> repeatedNames(List<Path> directories) {
     return javaFiles(directories).stream()

@@ -14,8 +14,6 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /// The modules of the project below one root package. A module owns the package with its name.
-/// `edge` and the features share the package `server`, and `member` shares `cli`. Maven keeps their
-/// order.
 ///
 /// @param root prefix of all packages
 record ProjectLayout(String root) {
@@ -48,18 +46,55 @@ record ProjectLayout(String root) {
     SEES.put("shadow", List.of("base", "node", "proto"));
     // Contains only the files of the web console.
     SEES.put("console", List.of());
-    SEES.put("index", List.of("base", "proto"));
+    SEES.put("edge", List.of("plugin", "node", "proto", "base", "mvcc", "txn", "backup", "tls"));
+    SEES.put("index", List.of("edge", "node", "proto", "base", "mvcc"));
+    SEES.put("series", List.of("edge", "node", "proto", "base", "mvcc"));
+    SEES.put(
+        "inspection", List.of("edge", "node", "proto", "base", "mvcc", "txn", "backup", "tls"));
     SEES.put(
         "server",
         List.of(
-            "plugin", "node", "shadow", "index", "proto", "base", "mvcc", "txn", "backup", "tls"));
+            "edge",
+            "index",
+            "series",
+            "inspection",
+            "plugin",
+            "node",
+            "shadow",
+            "proto",
+            "base",
+            "mvcc",
+            "txn",
+            "backup",
+            "tls"));
     SEES.put("client", List.of("proto", "tls"));
     SEES.put("embedded", List.of("base", "storage", "mvcc", "txn"));
+    SEES.put(
+        "member",
+        List.of(
+            "plugin",
+            "server",
+            "edge",
+            "backup",
+            "client",
+            "proto",
+            "node",
+            "replica",
+            "storage",
+            "base",
+            "transport",
+            "tls",
+            "raft",
+            "mvcc",
+            "txn"));
     SEES.put(
         "cli",
         List.of(
             "plugin",
+            "member",
             "server",
+            "edge",
+            "series",
             "shadow",
             "backup",
             "client",
@@ -107,9 +142,9 @@ record ProjectLayout(String root) {
             "mvcc",
             "node"));
     SEES.put("spring", List.of("client", "proto", "tls"));
-    // These packages of `cli` start a member, and are in the module `member`.
     SEES.put(
-        "junit", List.of("client", "proto", "cli.config", "cli.options", "cli.process", "node"));
+        "junit",
+        List.of("client", "proto", "member.config", "member.options", "member.process", "node"));
     // Contains only tests, each in the package that it tests.
     SEES.put("stress", List.of());
   }
@@ -251,6 +286,18 @@ record ProjectLayout(String root) {
   /// Returns the module that the class directory `path` belongs to.
   static String module(Path path) {
     return path.getName(path.getNameCount() - 3).toString();
+  }
+
+  /// The root package of the module in `folder`. It has the name of the folder, except for the Java
+  /// client and the plugins.
+  static String rootPackage(Path folder) {
+    var name = folder.getFileName().toString();
+    return switch (folder.getParent().getFileName() + "/" + name) {
+      case "clients/java" -> "client";
+      case "plugins/api" -> "plugin";
+      case "plugins/json-schema" -> "plugins.schema";
+      default -> folder.getParent().endsWith("plugins") ? "plugins." + name : name;
+    };
   }
 
   /// Returns the module of a class, or nothing for a foreign class.

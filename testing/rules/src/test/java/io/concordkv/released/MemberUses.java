@@ -32,7 +32,6 @@ import java.util.stream.Stream;
 ///
 /// A method or constructor is used if any class calls it or has a method reference to it. A
 /// top-level class is used if another one names it, or if it is a service or has a `main` method.
-/// Uses by deprecated classes do not count.
 ///
 /// These need no use: overrides, the accessors of records, the generated methods of enums,
 /// annotation types, and members that frameworks find by an annotation or as a service.
@@ -60,9 +59,7 @@ final class MemberUses {
         }
       }
     }
-    scanned.values().stream()
-        .filter(type -> nesting(type).noneMatch(MemberUses::isDeprecated))
-        .forEach(this::addUses);
+    scanned.values().forEach(this::addUses);
   }
 
   private void addUses(ClassModel user) {
@@ -88,8 +85,8 @@ final class MemberUses {
         .forEach(usedClasses::add);
   }
 
-  /// Returns the public classes, methods and constructors without a use that are not deprecated,
-  /// such as `a.Door`, `a.Door.open(int, String)` and `a.Door.new()`.
+  /// Returns the public classes, methods and constructors without a use, such as `a.Door`,
+  /// `a.Door.open(int, String)` and `a.Door.new()`.
   ///
   /// @param checked selects classes by their binary name
   SortedSet<String> unused(Predicate<String> checked) {
@@ -98,8 +95,7 @@ final class MemberUses {
       var shown = name(type).replace('/', '.');
       if (!checked.test(shown)
           || type.flags().has(AccessFlag.ANNOTATION)
-          || nesting(type)
-              .anyMatch(each -> isDeprecated(each) || !each.flags().has(AccessFlag.PUBLIC))) {
+          || nesting(type).anyMatch(each -> !each.flags().has(AccessFlag.PUBLIC))) {
         continue;
       }
       var top = nesting(type).toList().getLast();
@@ -126,7 +122,6 @@ final class MemberUses {
     var name = method.methodName().stringValue();
     if (!method.flags().has(AccessFlag.PUBLIC)
         || method.flags().has(AccessFlag.SYNTHETIC)
-        || isDeprecated(method)
         || isAnnotated(method)
         || name.equals("main")) {
       return false;
@@ -187,10 +182,6 @@ final class MemberUses {
             name -> !name.isEmpty(),
             name -> name.substring(0, Math.max(0, name.lastIndexOf('$'))))
         .flatMap(name -> Stream.ofNullable(scanned.get(name)));
-  }
-
-  private static boolean isDeprecated(AttributedElement element) {
-    return element.findAttribute(Attributes.deprecated()).isPresent();
   }
 
   private static boolean isAnnotated(AttributedElement element) {

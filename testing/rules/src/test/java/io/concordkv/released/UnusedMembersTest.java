@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Outside the types of `api.txt`, each public class, method and constructor has a use, is
-/// deprecated, or is listed in `uncalled.txt`.
+/// Outside the types of `api.txt`, each public class, method and constructor has a use, or is
+/// listed in `uncalled.txt`.
 ///
 /// Uses in the main code of any module count, also in the simulator and the benchmarks. Tests do
 /// not count, since a build may leave them out. [MemberUses] defines a use.
@@ -29,7 +29,7 @@ final class UnusedMembersTest {
   private static final Pattern TOOLS = Pattern.compile("io\\.concordkv\\.(testkit|sim|bench)\\..*");
 
   @Test
-  void each_public_member_outside_the_api_is_used_or_deprecated() throws IOException {
+  void each_public_member_outside_the_api_is_used() throws IOException {
     var api = Set.copyOf(Files.readAllLines(LISTS.resolve("api.txt")));
     var listed =
         Files.readAllLines(LISTS.resolve("uncalled.txt")).stream()
@@ -50,7 +50,7 @@ final class UnusedMembersTest {
             """)
         .isEmpty();
     assertThat(listed.stream().filter(member -> !unused.contains(member)))
-        .as("These members are used, deprecated or gone: remove their lines from uncalled.txt")
+        .as("These members are used or gone: remove their lines from uncalled.txt")
         .isEmpty();
   }
 
@@ -81,8 +81,6 @@ final class UnusedMembersTest {
           public void open(String unused) {}
           public void referenced() {}
           public void inherited() {}
-          public void onlyForOld() {}
-          @Deprecated public void old() {}
           @java.beans.Transient public void annotated() {}
           @Override public int compareTo(Door other) { return 0; }
           @Override public String toString() { return ""; }
@@ -94,7 +92,6 @@ final class UnusedMembersTest {
         "public class Gate extends Door {}",
         "public class Lonely { public static Lonely self() { return new Lonely(); } }",
         "public class Service {}",
-        "public class Old { @Deprecated class Part { { new Door().onlyForOld(); } } }",
         """
         public class Main {
           private Main() {}
@@ -103,7 +100,6 @@ final class UnusedMembersTest {
             new Door().open();
             new Gate().inherited();
             new Door.Size(1);
-            new Old();
           }
         }\
         """);
@@ -112,11 +108,7 @@ final class UnusedMembersTest {
 
     assertThat(new MemberUses(List.of(directory)).unused(_ -> true))
         .containsExactlyInAnyOrder(
-            "Door.new(int)",
-            "Door.open(String)",
-            "Door.onlyForOld()",
-            "Door$Size.unused()",
-            "Lonely");
+            "Door.new(int)", "Door.open(String)", "Door$Size.unused()", "Lonely");
   }
 
   private static void compile(Path directory, String... classes) throws IOException {

@@ -46,10 +46,6 @@ public final class RequestProxy implements MetricSource {
   private final BiFunction<ServerServiceDefinition, String, ServerServiceDefinition> audited;
   private final LongAdder calls = new LongAdder();
 
-  public RequestProxy(NodeChannels channels, MemoryBudget budget) {
-    this(channels, budget, (_, _) -> {}, (service, _) -> service);
-  }
-
   /// @param describe adds the client of a call to the headers for the next node
   /// @param audited adds the audit log to a service of a keyspace
   public RequestProxy(

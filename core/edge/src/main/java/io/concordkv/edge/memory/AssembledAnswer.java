@@ -4,9 +4,7 @@ import com.google.protobuf.MessageLite;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryAccount;
-import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryReservation;
-import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.edge.wire.ErrorStatuses;
 import io.concordkv.node.requests.AnswerMemory;
 import io.concordkv.proto.etcdserverpb.DeleteRangeResponse;
@@ -69,12 +67,6 @@ public final class AssembledAnswer implements AutoCloseable {
   public synchronized void cancelWith(Consumer<ConcordException> task) {
     cancel = task;
     reservation.cancelWith(task);
-  }
-
-  /// With a budget of its own, for the whole heap.
-  public static AssembledAnswer ofHeap() {
-    return new AssembledAnswer(
-        MemoryBudget.ofHeap(Runtime.getRuntime().maxMemory()).account(MemoryUse.ANSWERS, ""));
   }
 
   /// The memory of one answer of a shard.

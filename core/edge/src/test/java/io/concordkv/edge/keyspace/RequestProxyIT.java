@@ -39,7 +39,8 @@ final class RequestProxyIT {
       new NodeChannels(
           node -> NetworkUrl.parse("http://127.0.0.1:" + nodes.get((int) node).getPort()),
           url -> NettyChannelBuilder.forAddress(url.host(), url.port()).usePlaintext().build());
-  private final RequestProxy proxy = new RequestProxy(channels, MemoryBudget.unlimited());
+  private final RequestProxy proxy =
+      new RequestProxy(channels, MemoryBudget.unlimited(), (_, _) -> {}, (service, _) -> service);
 
   /// Answers with the length of the key.
   private static final class Replica extends KVGrpc.KVImplBase {

@@ -30,10 +30,6 @@ public record PlacementNode(
     FORCED
   }
 
-  public PlacementNode(long id, String zone, String machine, State state, boolean ready) {
-    this(id, zone, machine, state, ready, "");
-  }
-
   /// @param lost whether other nodes are to replace the node
   /// @param connected whether the node can receive a replica
   public static PlacementNode of(ShardMap map, long id, boolean lost, boolean connected) {

@@ -1,4 +1,4 @@
-/// The connection of parts that need each other.
+/// The connection of parts: callbacks, and late binding for parts that need each other.
 ///
 /// This package is internal.
 @NullMarked

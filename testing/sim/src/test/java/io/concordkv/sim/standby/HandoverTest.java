@@ -172,7 +172,7 @@ class HandoverTest {
   void a_primary_that_an_older_release_has_detached_without_a_response_warns() {
     var stored = ClusterCopies.row(PairState.of(PairRole.ALONE, 1, 1, "west", 0, 3000));
     sites.<Boolean>call(
-        reply -> node(east).copies().context().update(() -> List.of(stored), reply));
+        reply -> node(east).journals().context().update(() -> List.of(stored), reply));
     assertThat(node(east).standby().warnings())
         .singleElement()
         .asString()
