@@ -144,9 +144,7 @@ public final class FollowerTerm {
         .setSwitchedMillis(decided.getSwitchedMillis())
         .setSwitchedRevision(decided.getSwitchedRevision())
         .setPauseMillis(decided.getPauseMillis())
-        .setAcknowledged(decided.getAcknowledged())
-        .setRepeatsWithWait(decided.getRepeatsWithWait())
-        .setRepeatsWithoutWait(decided.getRepeatsWithoutWait());
+        .setAcknowledged(decided.getAcknowledged());
     if (!decided.getReversed() && decided.getPhase() != Phase.SWITCHED) {
       stored.clearRunningMembers();
     }

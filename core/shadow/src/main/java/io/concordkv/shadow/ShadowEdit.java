@@ -148,9 +148,6 @@ public final class ShadowEdit {
   /// the old etcd, and the earlier differences.
   boolean reverse(ShadowHost host, EtcdAccess etcd, ResponseHeader header) {
     FollowerTerm.closeDifferences(report);
-    if (report.getRunningMembersCount() > 0) {
-      report.setRepeatsWithWait(true).setRepeatsWithoutWait(true);
-    }
     report
         .setReversed(true)
         .setBases(1)
@@ -195,8 +192,6 @@ public final class ShadowEdit {
     report
         .setReversed(true)
         .setForced(true)
-        .setRepeatsWithWait(true)
-        .setRepeatsWithoutWait(true)
         .setSwitchedMillis(nowMillis)
         .setEtcdRevision(Math.min(limit, report.getEtcdRevision()))
         .setSwitchedRevision(report.getEtcdRevision())
@@ -211,7 +206,7 @@ public final class ShadowEdit {
   boolean reopen() {
     boolean allowed = ShadowReports.hasReturned(report);
     FollowerTerm.closeDifferences(report);
-    report.setReversed(false).setForced(false).setRepeatsWithWait(true).setRepeatsWithoutWait(true);
+    report.setReversed(false).setForced(false);
     report.clearRunningMembers().addAllRunningMembers(report.getMemberAddressesList());
     report.getOldEtcdBuilder().setRevision(report.getSwitchedRevision());
     owner = 0;

@@ -28,8 +28,7 @@ public final class SwitchRequest {
     terminal = operator.terminal();
   }
 
-  /// During reverse replication, this is the deprecated form of [#rollBack], unless it may be the
-  /// repetition of a command that has not reported a complete switch.
+  /// Moves the clients from etcd to the keyspace. Fails once reverse replication has started.
   ///
   /// @param wait how long to wait for the old etcd to stop; null: the command has no such option
   /// @param probe as [EtcdAccess#probe], from the machine of the command
@@ -38,26 +37,14 @@ public final class SwitchRequest {
     var first = operator.current();
     var report = first.getReport();
     if (report.getReversed()) {
-      if (wait == null ? report.getRepeatsWithoutWait() : report.getRepeatsWithWait()) {
-        throw repetition(first);
-      }
-      terminal.say(
-          "Warning: `switch` after `reverse` rolls back. Use `concord shadow rollback` for that.");
-      rollBack(first, _ -> {});
-      return;
+      throw repetition(first);
     }
-    Consumer<ShadowReport.Builder> unfinished =
-        next ->
-            next.setRepeatsWithWait(true)
-                .setRepeatsWithoutWait(wait == null || next.getRepeatsWithoutWait());
-    var status = execute(first, unfinished);
+    var status = execute(first);
     announce("The keyspace is open", status.getReport());
     status =
         ShadowReports.isOver(report)
             ? recheck(status, probe)
             : awaitStop(status, wait == null ? DEFAULT_WAIT : wait);
-    requireComplete(status, report);
-    status = store(report, next -> next.clearRepeatsWithWait().clearRepeatsWithoutWait());
     requireComplete(status, report);
     terminal.say("The old etcd " + ShadowReports.oldEtcd(status) + ". The switch is complete.");
   }
@@ -81,12 +68,7 @@ public final class SwitchRequest {
               ? "no etcd follows the keyspace: run `concord shadow reverse` first"
               : "the clients still use etcd. `concord shadow abort` ends an unfinished switch");
     }
-    rollBack(first, next -> next.setRepeatsWithWait(true).setRepeatsWithoutWait(true));
-  }
-
-  private void rollBack(ShadowStatus first, Consumer<ShadowReport.Builder> note)
-      throws InterruptedException {
-    var status = execute(first, note);
+    var status = execute(first);
     if (status.getReport().getForced()) {
       throw ShadowObstacle.incomplete(
           "a forced rollback has closed the keyspace. Repeat `concord shadow rollback --force` for its result");
@@ -118,8 +100,7 @@ public final class SwitchRequest {
   }
 
   /// Requests the switch unless it has begun. Returns the state after it.
-  private ShadowStatus execute(ShadowStatus first, Consumer<ShadowReport.Builder> note)
-      throws InterruptedException {
+  private ShadowStatus execute(ShadowStatus first) throws InterruptedException {
     var report = first.getReport();
     boolean begun = report.getPhase() == Phase.SWITCHED || ShadowReports.isSwitching(report);
     if (!begun) {
@@ -132,7 +113,7 @@ public final class SwitchRequest {
       terminal.confirm(effect(report));
     }
     try {
-      return follow(report, begun ? store(report, note) : request(report, note));
+      return follow(report, begun ? operator.current() : request(report));
     } catch (ShadowObstacle known) {
       throw known;
     } catch (RuntimeException silent) {
@@ -164,20 +145,16 @@ public final class SwitchRequest {
   }
 
   /// The consent is for the shadow in `confirmed`.
-  private ShadowStatus request(ShadowReport confirmed, Consumer<ShadowReport.Builder> note) {
-    var _ =
-        operator
-            .keyspace()
-            .update(edit -> {
-              ShadowOperator.requireSame(
-                  isSame(edit.before.getReport(), confirmed)
-                      && (edit.phase() == Phase.FOLLOWING
-                          || edit.report.getAttempt() != confirmed.getAttempt()));
-              note.accept(edit.report);
-              return edit.request(maxPause, passwordsAreSet);
-            });
-    // Another command may have been first.
-    return store(confirmed, note);
+  private ShadowStatus request(ShadowReport confirmed) {
+    return operator
+        .keyspace()
+        .update(edit -> {
+          ShadowOperator.requireSame(
+              isSame(edit.before.getReport(), confirmed)
+                  && (edit.phase() == Phase.FOLLOWING
+                      || edit.report.getAttempt() != confirmed.getAttempt()));
+          return edit.request(maxPause, passwordsAreSet);
+        });
   }
 
   private ShadowStatus follow(ShadowReport shadow, ShadowStatus first) throws InterruptedException {

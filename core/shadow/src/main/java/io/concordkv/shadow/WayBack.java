@@ -124,9 +124,6 @@ public record WayBack(ShadowOperator operator, EtcdAccess etcd, Checks checks) {
       } else if (report.getRunningMembersCount() > 0 && !old.getReused()) {
         old.setUnverified(!OldMembers.hasJustStopped(old, host));
       }
-      if (report.getRunningMembersCount() > 0) {
-        report.setRepeatsWithWait(true).setRepeatsWithoutWait(true);
-      }
       old.setReused(true).setCheckedMillis(host.millis());
       report.clearRunningMembers();
       if (inPlace) {

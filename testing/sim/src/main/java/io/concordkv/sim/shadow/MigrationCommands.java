@@ -204,14 +204,9 @@ final class MigrationCommands {
         current(),
         (operator, keyspace, etcd) -> {
           request(operator).switchOver(wait, etcd::probe);
-          if (ShadowReports.hasReturned(world.report())) {
-            world.simulation.reached("shadow/rollback by switch");
-            returned("switch");
-          } else {
-            long nanos = world.simulation.nanos();
-            world.checkStopped();
-            world.checkComplete(keyspace.keys(keyspace.status().getRevision()), nanos, "switch");
-          }
+          long nanos = world.simulation.nanos();
+          world.checkStopped();
+          world.checkComplete(keyspace.keys(keyspace.status().getRevision()), nanos, "switch");
         });
   }
 

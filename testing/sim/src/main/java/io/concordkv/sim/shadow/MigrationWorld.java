@@ -151,11 +151,6 @@ final class MigrationWorld {
       story.accept("the shadow is " + ShadowReports.phase(report));
       returnedNanos = simulation.nanos();
     }
-    // After a `switch` has reported its completion, the next one is the older form of `rollback`.
-    rollbackWanted |=
-        before.getRepeatsWithWait()
-            && !report.getRepeatsWithWait()
-            && report.getRunningMembersCount() == 0;
     Violation.unless(
         report.getLossesCount() >= before.getLossesCount(),
         "shadow.loss-kept",

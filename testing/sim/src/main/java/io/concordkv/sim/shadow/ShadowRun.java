@@ -68,7 +68,6 @@ public final class ShadowRun {
             "switch/REFUSED",
             "rollback",
             "rollback/INCOMPLETE",
-            "rollback by switch",
             "force",
             "force/INCOMPLETE",
             "reopen/INCOMPLETE",
@@ -167,7 +166,7 @@ public final class ShadowRun {
       commands.switchOver();
     } else if (!left.isEmpty()) {
       retire(left);
-    } else if (switched && report.getRepeatsWithWait() && random.nextInt(4) > 0) {
+    } else if (switched && !report.getReversed() && random.nextInt(3) == 0) {
       commands.switchOver();
     } else if (switched && reuses && report.getLossesCount() == 0) {
       world.old().members.forEach(member -> move(member, 3379));
