@@ -14,8 +14,15 @@ final class GoFlags {
     for (var i = 0; i < arguments.size(); i++) {
       var argument = arguments.get(i);
       if (!argument.startsWith("-") || argument.equals("-") || argument.equals("--")) {
+        var previous = i == 0 ? "" : arguments.get(i - 1);
+        boolean afterSwitch = UnsupportedFlags.isSwitch(previous.replaceFirst("^--?", ""));
         throw new ConfigException(
-            "unexpected argument \"" + argument + "\": a server takes flags only");
+            "unexpected argument \"%s\": a server takes flags only%s"
+                .formatted(
+                    argument,
+                    afterSwitch
+                        ? ". Join a switch and its value, as in " + previous + "=false"
+                        : ""));
       }
       var text = argument.substring(argument.startsWith("--") ? 2 : 1);
       var equals = text.indexOf('=');
@@ -25,7 +32,7 @@ final class GoFlags {
       }
       if (equals >= 0) {
         flags.put(name, text.substring(equals + 1));
-      } else if (UnsupportedFlags.isSwitch(name) && !hasSeparateValue(name, arguments, i + 1)) {
+      } else if (UnsupportedFlags.isSwitch(name)) {
         flags.put(name, "true");
       } else if (i + 1 < arguments.size()) {
         i++;
@@ -35,13 +42,6 @@ final class GoFlags {
       }
     }
     return flags;
-  }
-
-  /// Released versions read the next argument as the value of `--audit-log-required`.
-  private static boolean hasSeparateValue(String name, List<String> arguments, int next) {
-    return name.equals(ServerSetting.AUDIT_LOG_REQUIRED.key())
-        && next < arguments.size()
-        && !arguments.get(next).startsWith("-");
   }
 
   static boolean known(String key) {

@@ -144,8 +144,9 @@ final class ServerSettingsTest {
         assertThat(settings.text(setting)).as(setting.key()).isEqualTo("true");
       }
     }
-    assertThat(GoFlags.parse(List.of("--audit-log-required", "false")))
-        .isEqualTo(Map.of("audit-log-required", "false"));
+    assertThatThrownBy(() -> GoFlags.parse(List.of("--audit-log-required", "false")))
+        .hasMessageContainingAll(
+            "unexpected argument \"false\"", "as in --audit-log-required=false");
   }
 
   @Test

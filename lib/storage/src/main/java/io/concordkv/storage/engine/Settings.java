@@ -8,7 +8,6 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /// The settings of an engine, given or by default, all within their ranges.
 public final class Settings {
@@ -26,16 +25,6 @@ public final class Settings {
     var texts = new TreeMap<>(given);
     for (var setting : known) {
       var text = texts.remove(setting.name());
-      var alias = alias(setting);
-      if (alias != null && texts.containsKey(alias)) {
-        if (text != null) {
-          throw new ConcordException(
-              ErrorCode.BAD_SETTING,
-              "%s and %s are the same setting of engine %s: give only one of them"
-                  .formatted(setting.name(), alias, engine));
-        }
-        text = texts.remove(alias);
-      }
       settings.values.put(
           setting.name(), text == null ? setting.defaults() : setting.parse(engine, text));
     }
@@ -51,11 +40,6 @@ public final class Settings {
               + (names.isEmpty() ? "none" : names));
     }
     return settings;
-  }
-
-  /// The earlier name of a setting, which stays valid.
-  private static @Nullable String alias(Setting setting) {
-    return setting.name().equals("tombstone-density") ? "crowded-deletions" : null;
   }
 
   /// The name of the engine.

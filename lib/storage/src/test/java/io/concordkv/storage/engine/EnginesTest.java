@@ -84,16 +84,6 @@ final class EnginesTest {
   }
 
   @Test
-  void a_renamed_setting_accepts_either_name_but_not_both() {
-    var known = new LsmProvider().settings();
-    for (var name : List.of("tombstone-density", "crowded-deletions")) {
-      var settings = Settings.parse("lsm", known, Map.of(name, "7"));
-      assertThat(settings.of(named(known, "tombstone-density"))).isEqualTo(7);
-    }
-    refused(Map.of("tombstone-density", "7", "crowded-deletions", "8"), "the same setting");
-  }
-
-  @Test
   void a_destroyed_engine_is_empty_after_reopening() {
     for (var name : engines.names()) {
       var engine = open(name, Map.of());
