@@ -8,38 +8,14 @@ SEEDS ?= 1-100
 NODES ?= 0
 SECONDS ?= 30
 RUNS ?= 10
-SEED ?=
-CLIENTS ?=
-KEEP ?=
-MINUTES ?=
-OFF ?=
-ON ?=
-BEYOND ?=
 MVN ?= mvn
-ROUNDS ?=
 MB ?= 1024
-COUNT ?=
-TARGETS ?=
-CACHE ?=
-WORKLOADS ?=
-ROWS ?=
-ENGINE ?=
-TIMES ?=
-DRAWS ?=
-MODULE ?=
-CLASS ?=
-OPTIONS ?=
-PROPERTY ?=
 AMOUNT ?= full
 $(if $(filter small sample full,$(AMOUNT)),,$(error AMOUNT must be sample or full))
-AREA ?=
 # The commit of the last release. testing/kubernetes reads this line, too.
 FROM ?= 6909269c
 ROTATION ?= $(shell tr -cd 0-9 <.ci/rotation)
 RESULTS ?= $@
-BASE ?=
-RUNTIME ?=
-VERSION ?=
 jar := cli/target/concord.jar
 sim-jar := testing/sim/target/concord-sim.jar
 bench-jar := bench/target/concord-bench.jar
@@ -54,16 +30,8 @@ commit = $$(git describe --always --dirty --abbrev=12 --exclude='*' 2>/dev/null 
 # Maven with a suitable JDK, or one clear message if there is none.
 maven = JAVA_HOME=$$(bin/find-jdk) && MAVEN_OPTS="$${MAVEN_OPTS-$(maven-options)}" && export JAVA_HOME MAVEN_OPTS && \
   $(MVN) -B -ntp -Dbuild.commit=$(commit)
-# Packages with the options $(1), and prints a line for each module, and all warnings and errors.
-# Maven ends with codes for the terminal, and without a line end.
-package-with = { $(maven) -T 2 -Dstyle.color=never $(1) package; printf '\nexit %s\n' $$?; } | \
-  while read -r first rest; do \
-  case "$$first $$rest" in \
-    exit\ *) exit "$$rest" ;; \
-    '[INFO] Building '*/*]) echo "  $$rest" ;; \
-    ' ' | *'[0m ' | '[INFO] '* | '[WARNING] Overwriting '* | *'reading dependency state'* | *'JAR will be empty'*) ;; \
-    *) echo "$$first $$rest" ;; \
-  esac; done
+# Packages with the options $(1), and prints only warnings and errors.
+package-with = $(maven) -q -T 2 $(1) package
 # Packages the modules $(1) without tests.
 package = $(call package-with,-Dmaven.test.skip=true -pl $(1) -am)
 # Class paths include all jars of these folders, so they must not keep other versions of modules or libraries.
@@ -156,14 +124,12 @@ clean: ## delete all build results
 
 ##@ Run
 
-# Not empty if config.env has a setting of servers. It may be in UTF-16.
-describes-nodes = $(shell cat config.env 2>/dev/null | tr -d '\000' | tr '\r' '\n' | cut -d '$(hash)' -f 1 | grep -aiE 'SERVER_[A-Z_]+ *=')
-
 server: cache ## run the nodes of config.env in the foreground, or else a single node with data in ./data
-	@exec bin/concord $(if $(describes-nodes),cluster run,server)
+	@nodes=$$(bin/concord cluster configured-endpoints) && \
+	  if [ -n "$$nodes" ]; then exec bin/concord cluster run; else exec bin/concord server; fi
 
 client: build ## open an interactive prompt to a running node
-	@$(if $(describes-nodes),CLIENT_SERVERS="$$(bin/concord cluster endpoints)") bin/concord shell
+	@nodes=$$(bin/concord cluster configured-endpoints) && CLIENT_SERVERS=$${nodes:-$$CLIENT_SERVERS} bin/concord shell
 
 cluster: cache ## start nodes in the background, three or as config.env says; DATACENTERS=3 or STANDBY=true for several sites
 	@bin/concord cluster start $(if $(DATACENTERS),'--datacenters=$(DATACENTERS)') $(if $(STANDBY),'--standby=$(STANDBY)') \

@@ -16,7 +16,7 @@ lint-typescript: $(compiled) ## lint the TypeScript client and the console, and 
 
 lint-ci: ## lint the GitHub workflows and the shell scripts; .ci/install provides actionlint and shellcheck
 	@PATH="$$PWD/target/tools/bin:$$PATH" && actionlint .github/workflows/*.yml && \
-	  shellcheck --severity=warning .ci/run .ci/install bin/* $$(git ls-files '*.sh')
+	  shellcheck --severity=warning .ci/run .ci/install $$(find bin -maxdepth 1 -type f) $$(git ls-files '*.sh')
 
 lint-queries: ## check types and lint of the scripts of bench-queries
 	@bench/queries/run.sh lint

@@ -30,6 +30,9 @@ public final class LocalSettings {
   /// Directory to which relative paths of the file refer.
   private Path fileDirectory = Path.of("");
 
+  /// Whether the file has a setting of servers, even if a flag or a variable replaces it.
+  private boolean describesNodes;
+
   private LocalSettings() {}
 
   /// @param flags values by flag name, without dashes
@@ -70,6 +73,7 @@ public final class LocalSettings {
           if (setting.isPresent()) {
             values.put(setting.get(), value);
             ofFile.add(setting.get());
+            describesNodes |= name.startsWith("SERVER_");
           } else if (name.startsWith("SERVER_") || name.startsWith("CLIENT_")) {
             throw new ConfigException(value.origin() + " is unknown" + similar(name));
           } else {
@@ -98,6 +102,11 @@ public final class LocalSettings {
         ? Optional.empty()
         : Optional.ofNullable(Path.of(launcher).toAbsolutePath().normalize().getParent())
             .map(Path::getParent);
+  }
+
+  /// Whether the file has a setting of servers.
+  public boolean fileDescribesNodes() {
+    return describesNodes;
   }
 
   /// Notes about values without effect, one line each.

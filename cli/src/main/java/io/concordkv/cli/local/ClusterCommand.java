@@ -77,6 +77,11 @@ public final class ClusterCommand {
           case "run" -> () -> runInForeground(start);
           case "stop" -> pair.exists() ? () -> pair.stop(sites) : cluster::stop;
           case "endpoints" -> () -> System.out.println(endpoints(settings, cluster));
+          // For the Makefile, which runs a single node unless the file describes a cluster.
+          case "configured-endpoints" ->
+              () ->
+                  System.out.println(
+                      settings.fileDescribesNodes() ? endpoints(settings, cluster) : "");
           case "delete" -> pair.exists() ? pair::delete : cluster::delete;
           case "cut", "heal" -> () -> links.cut(sites);
           case "relay" -> () -> links.serve(plan.roundTripMillis());

@@ -54,6 +54,15 @@ final class LocalSettingsTest {
   }
 
   @Test
+  void only_a_setting_of_servers_in_the_file_describes_nodes() throws IOException {
+    var variable = Map.of("SERVER_NODE_COUNT", "3");
+    var clients = file("CLIENT_SERVERS=a:1\n# SERVER_NODE_COUNT=1\n");
+    assertThat(LocalSettings.of(Map.of(), variable, clients).fileDescribesNodes()).isFalse();
+    var servers = file("export server_node_count = 1\n");
+    assertThat(LocalSettings.of(Map.of(), variable, servers).fileDescribesNodes()).isTrue();
+  }
+
+  @Test
   void relative_paths_of_the_file_start_at_its_directory() throws IOException {
     var settings = LocalSettings.of(Map.of(), Map.of(), file("SERVER_DATA_BASE_PATH=a b/c"));
     assertThat(settings.path(LocalSetting.SERVER_DATA_BASE_PATH)).contains(home.resolve("a b/c"));

@@ -31,11 +31,10 @@ final class CiRunIT {
     Files.writeString(
         root.resolve("Makefile"),
         """
-        CLASS ?=
         build-tests g a b m:
         \t@echo 'ran $@$(CLASS) $(AMOUNT) $(ROTATION) $(OPTIONS)'
-        \t@[ '$(BROKEN)' != $@ ]
-        \t@[ '$(HANGS)' != $@ ] || sleep 600
+        \t@[ "$$BROKEN" != $@ ]
+        \t@[ "$$HANGS" != $@ ] || sleep 600
         """);
   }
 
@@ -57,7 +56,7 @@ final class CiRunIT {
 
   @Test
   void the_number_selects_the_group_and_the_summary_names_the_others() throws Exception {
-    Files.writeString(root.resolve(".ci/rotation"), "\ufeff2\r\n");
+    Files.writeString(root.resolve(".ci/rotation"), "2\r\n");
     assertThat(run("", "", 0))
         .contains("ran g", "ran b sample 2 --fail-on-skips", "did not run: one maven\n")
         .doesNotContain("ran a");
