@@ -13,6 +13,8 @@ import io.concordkv.testkit.Simulation;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Prefix scans of tables with prefix filters.
 final class PrefixFilterTest {
@@ -130,5 +132,30 @@ final class PrefixFilterTest {
         .isInstanceOf(ConcordException.class)
         .hasMessageContaining("prefix-bytes=4")
         .hasMessageContaining("leave one");
+  }
+
+  /// Filters above 16 KiB are loaded late, or never, if the cache has no room for them.
+  @ParameterizedTest
+  @ValueSource(ints = {4 << 10, 64 << 10, 1 << 20})
+  void a_table_whose_large_filters_are_not_loaded_is_still_read(int cacheBytes) {
+    int prefixes = 20_000;
+    var settings =
+        "prefix-delimiter=47 table-bytes=67108864 memtable-bytes=67108864 block-cache-bytes=";
+    try (var engine = open(settings + cacheBytes)) {
+      var batch = new WriteBatch();
+      for (int prefix = 0; prefix < prefixes; prefix++) {
+        batch.put(key(prefix, 0), Bytes.of("value"));
+      }
+      engine.write(batch.mark(1));
+      engine.sync();
+      assertThat(engine.files()).hasSize(1);
+    }
+    try (var engine = open(settings + cacheBytes);
+        var view = engine.view()) {
+      for (int prefix = 0; prefix < prefixes; prefix += 97) {
+        assertThat(keys(view, range(prefix), Order.ASCENDING)).containsExactly(key(prefix, 0));
+        assertThat(view.get(key(prefix, 0))).isNotNull();
+      }
+    }
   }
 }
