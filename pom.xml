@@ -65,13 +65,10 @@
     <!-- The Makefile sets it. -->
     <build.commit>unknown</build.commit>
 
-    <!-- 1.86 needs a newer Netty than the older supported releases of Spring Boot have. -->
-    <grpc.version>1.85.1</grpc.version>
-    <grpc.generator.version>1.83.1</grpc.generator.version>
-    <!-- Compiled with 4.37, generated code calls a method that the runtimes of Spring Boot lack. -->
+    <grpc.version>1.86.0</grpc.version>
+    <grpc.generator.version>1.85.1</grpc.generator.version>
+    <!-- The version that Spring Boot imposes on its applications. Code from a newer generator, or compiled with 4.37, fails on it. -->
     <protobuf.version>4.36.2</protobuf.version>
-    <!-- Generated code refuses an older runtime. Spring Boot 4.1.0 imposes this one, the oldest of all supported releases. -->
-    <protobuf.generator.version>4.34.2</protobuf.generator.version>
     <netty.version>4.2.22.Final</netty.version>
     <!-- The version in netty-bom. -->
     <tcnative.version>2.0.86.Final</tcnative.version>
@@ -253,7 +250,7 @@
           <artifactId>protobuf-maven-plugin</artifactId>
           <version>5.1.14</version>
           <configuration>
-            <protoc>${protobuf.generator.version}</protoc>
+            <protoc>${protobuf.version}</protoc>
             <plugins>
               <plugin kind="binary-maven">
                 <groupId>io.grpc</groupId>
@@ -265,7 +262,7 @@
           <executions>
             <execution>
               <!-- The plugin has one cache for each ID, and would not notice another version of a generator. -->
-              <id>protoc-${protobuf.generator.version}-grpc-${grpc.generator.version}</id>
+              <id>protoc-${protobuf.version}-grpc-${grpc.generator.version}</id>
               <goals><goal>generate</goal></goals>
             </execution>
           </executions>
@@ -470,25 +467,14 @@
               <!-- packaging/java-api.txt and the generated messages; SupportedApiTest compares the lists. -->
               <sourceFileIncludes>
                 <sourceFileInclude>io/concordkv/client/*.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/client/connect/ProxyRule.java</sourceFileInclude>
                 <sourceFileInclude>io/concordkv/client/coordination/*.java</sourceFileInclude>
                 <sourceFileInclude>io/concordkv/client/history/*.java</sourceFileInclude>
                 <sourceFileInclude>io/concordkv/client/index/*.java</sourceFileInclude>
                 <sourceFileInclude>io/concordkv/client/inspection/*.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/client/kv/Guarded.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/client/kv/IsolationLevel.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/client/kv/KeyScan.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/client/kv/KvBatch.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/client/kv/LockLostException.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/client/kv/OptimisticTransaction.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/client/kv/PrefixRange.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/client/kv/*.java</sourceFileInclude>
                 <sourceFileInclude>io/concordkv/client/series/*.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/client/site/StandbyClient.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/client/transaction/ClientTransaction.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/client/transaction/StoreCalls.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/client/transaction/TransactionConflictException.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/client/transaction/TransactionIsolation.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/client/transaction/TransactionPriority.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/client/site/*.java</sourceFileInclude>
+                <sourceFileInclude>io/concordkv/client/transaction/*.java</sourceFileInclude>
                 <sourceFileInclude>io/concordkv/client/validation/*.java</sourceFileInclude>
                 <sourceFileInclude>io/concordkv/tls/TlsException.java</sourceFileInclude>
                 <sourceFileInclude>io/concordkv/tls/TlsProtocols.java</sourceFileInclude>

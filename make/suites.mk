@@ -21,7 +21,7 @@ test-e2e: $(compiled) ## run etcdctl, jetcd and the launchers against a real clu
 test-go: build ## lint and test the Go client with this build, and with ETCD=path or the etcd in the PATH
 	@clients/go/check.sh '$(ETCD)'
 
-test-java: install build ## try the Java client on Java 17 with the libraries of Spring Boot, the example plugin, and an OIDC login
+test-java: install build ## try the Java client with the libraries of Spring Boot, the example plugin, and an OIDC login
 	@packaging/java/check.sh
 
 test-contract: build ## run the contract of all clients with the Java client; the targets of the other clients include it
@@ -64,8 +64,7 @@ test-python: build ## the same for the Python client
 test-typescript: build ## the same for the TypeScript client
 	@clients/typescript/check.sh '$(ETCD)'
 
-test-spring: install build ## install the Spring Boot starter, test it with the oldest releases of Boot, and run two instances of its example while members are killed
-	@packaging/spring/check.sh
+test-spring: install build ## install the Spring Boot starter, and run two instances of its example while members are killed
 	@examples/spring/check.sh
 
 test-clients: test-contract test-go test-cpp test-python test-typescript test-spring ## run the tests of all these

@@ -12,10 +12,6 @@
   <name>ConcordKV API</name>
   <description>The messages and gRPC services of ConcordKV and etcd.</description>
 
-  <properties>
-    <maven.compiler.release>17</maven.compiler.release>
-  </properties>
-
   <dependencies>
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId></dependency>
     <dependency>

@@ -45,15 +45,12 @@ if [ "${1:-}" = --lint ]; then
   find include src tests -name '*.?pp' -exec clang-format-22 --dry-run --Werror {} +
   cmake -G Ninja -S . -B "$out/lint" $unity -DCMAKE_EXPORT_COMPILE_COMMANDS=ON >/dev/null
   cmake --build "$out/lint" --target concordkv_messages concordkv_released
-  releases=$(../released.sh)
-  for commit in $releases; do
-    old=$root/target/released/$commit
-    # The first check compares all names, and the second the signatures that two programs use.
-    { "$out/lint/tests/concordkv_released" "$old/clients/cpp/include/concordkv" include/concordkv &&
-      nice c++ -std=c++23 -fsyntax-only -I include -DCONCORDKV_HEADERS='""' \
-        "$old/examples/failover/counter.cpp" "$old/clients/cpp/tests/driver.cpp"; } ||
-      { echo "The C++ client breaks the API of commit $commit. Break a documented name only where users gain, with the upgrade step in the changelog." >&2; exit 1; }
-  done
+  old=$(../released.sh)
+  # The first check compares all names, and the second the signatures that two programs use.
+  { "$out/lint/tests/concordkv_released" "$old/clients/cpp/include/concordkv" include/concordkv &&
+    nice c++ -std=c++23 -fsyntax-only -I include -DCONCORDKV_HEADERS='""' \
+      "$old/examples/failover/counter.cpp" "$old/clients/cpp/tests/driver.cpp"; } ||
+    { echo "The C++ client breaks the API of the last release. Break a documented name only where users gain, with the upgrade step in the changelog." >&2; exit 1; }
   # Clang would take the standard library of the system's GCC, which may be older than the compiler.
   library=--gcc-install-dir=$(dirname "$(c++ -print-libgcc-file-name)")
   find "$out/lint" -name 'unity_*.cxx' -print0 |

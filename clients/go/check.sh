@@ -17,17 +17,14 @@ nice go run honnef.co/go/tools/cmd/staticcheck@v0.8.2 ./...
 # apidiff prints incompatible changes, but its exit code is 0.
 apidiff() { nice go run golang.org/x/exp/cmd/apidiff@v0.0.0-20261211212107-2c960c75c82f -m "$@"; }
 module=$(go list -m)
-releases=$(../released.sh)
-for commit in $releases; do
-  old=../../target/released/$commit
-  (cd "$old/clients/go" && apidiff -w api "$module")
-  breaks=$(apidiff -incompatible "$old/clients/go/api" "$module" 2>"$old/apidiff.log") ||
-    { cat "$old/apidiff.log" >&2 && exit 1; }
-  # The changelog has the upgrade step for this break.
-  breaks=$(printf '%s' "$breaks" | sed '/(\*Client)\.PutMany: changed from .* \[\]PutResult to .* (\[\]PutResult, error)$/d')
-  [ -z "$breaks" ] ||
-    { printf '%s\n' "$breaks" "The Go client breaks the API of commit $commit. Break a documented name only where users gain, with the upgrade step in the changelog." >&2 && exit 1; }
-done
+old=$(../released.sh)
+(cd "$old/clients/go" && apidiff -w api "$module")
+breaks=$(apidiff -incompatible "$old/clients/go/api" "$module" 2>"$old/apidiff.log") ||
+  { cat "$old/apidiff.log" >&2 && exit 1; }
+# The changelog has the upgrade step for this break.
+breaks=$(printf '%s' "$breaks" | sed '/(\*Client)\.PutMany: changed from .* \[\]PutResult to .* (\[\]PutResult, error)$/d')
+[ -z "$breaks" ] ||
+  { printf '%s\n' "$breaks" "The Go client breaks the API of the last release. Break a documented name only where users gain, with the upgrade step in the changelog." >&2 && exit 1; }
 [ "${1:-}" != --lint ] || exit 0
 
 etcd=$(command -v "${1:-etcd}") || etcd=

@@ -12,7 +12,6 @@
   <artifactId>client</artifactId>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
     <test.compiler.level>1</test.compiler.level>
   </properties>
 

@@ -24,10 +24,8 @@ python hatch_build.py
 ruff format --check --no-cache . ../../examples/failover/counter.py ../../bench/clients.py
 ruff check --no-cache . ../../examples/failover/counter.py ../../bench/clients.py
 mypy
-releases=$(../released.sh)
-for commit in $releases; do
-  python tests/released.py "../../target/released/$commit"
-done
+old=$(../released.sh)
+python tests/released.py "$old"
 [ "${1:-}" != --lint ] || exit 0
 driver="env PYTHONPATH='$PWD/src' '$tools/bin/python' '$PWD/tests/driver.py'"
 export CONCORD_TEST_SERVER=''

@@ -12,8 +12,6 @@
   <artifactId>concordkv-spring-boot-starter</artifactId>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
-    <maven.compiler.testRelease>25</maven.compiler.testRelease>
     <test.compiler.level>1</test.compiler.level>
   </properties>
 

@@ -17,14 +17,11 @@ npm run --silent prepack
 tsc -p test
 biome ci --error-on-warnings --colors=off
 publint --strict
-releases=$(../released.sh)
+old=$(../released.sh)
 remedy='Break a documented name only where users gain, with the upgrade step in the changelog.'
-for commit in $releases; do
-  old=../../target/released/$commit
-  buf breaking ../../proto/src/main/protobuf --against "$old/proto/src/main/protobuf" ||
-    { echo "The .proto files break the API of commit $commit. $remedy" >&2; exit 1; }
-  node test/released.mjs "$old" || { echo "The TypeScript client breaks the API of commit $commit. $remedy" >&2; exit 1; }
-done
+buf breaking ../../proto/src/main/protobuf --against "$old/proto/src/main/protobuf" ||
+  { echo "The .proto files break the API of the last release. $remedy" >&2; exit 1; }
+node test/released.mjs "$old" || { echo "The TypeScript client breaks the API of the last release. $remedy" >&2; exit 1; }
 [ "${1:-}" != --lint ] || exit 0
 CONCORD_TEST_SERVER='' node --test-reporter=spec build/all.js
 ../with-standby.sh node --test-reporter=spec build/standby.js

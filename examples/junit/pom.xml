@@ -8,10 +8,10 @@
   <version>1.0</version>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <concord.version>1.2.1-SNAPSHOT</concord.version>
-    <boot.version>3.5.16</boot.version>
+    <boot.version>4.2.1</boot.version>
   </properties>
 
   <!-- Selects the versions of Netty, gRPC, protobuf and JUnit as in a Spring Boot application. -->

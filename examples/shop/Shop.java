@@ -7,11 +7,12 @@ import io.concordkv.client.kv.PrefixRange;
 
 void main(String[] arguments) throws Exception {
   var addresses = System.getenv().getOrDefault("CONCORD_ENDPOINTS", "127.0.0.1:2401");
-  var endpoints = ClientOptions.of(addresses.split(",")).endpoints();
   // Six members and the shop may share a small machine.
   var timeout = Duration.ofSeconds(30);
   var options =
-      new ClientOptions(endpoints, timeout, timeout)
+      ClientOptions.of(addresses.split(","))
+          .withDialTimeout(timeout)
+          .withCallTimeout(timeout)
           .withKeyspace("shop")
           .withMemberRefresh(Duration.ofSeconds(5));
   try (var client = ConcordClient.open(options)) {

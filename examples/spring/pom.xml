@@ -11,6 +11,10 @@
   <artifactId>shop</artifactId>
   <version>1</version>
 
+  <properties>
+    <java.version>25</java.version>
+  </properties>
+
   <dependencyManagement>
     <dependencies>
       <dependency><groupId>org.springframework.cloud</groupId><artifactId>spring-cloud-dependencies</artifactId><version>2026.0.0</version><type>pom</type><scope>import</scope></dependency>

@@ -13,11 +13,6 @@
   <name>ConcordKV TLS</name>
   <description>Certificates, keys and TLS settings of servers and clients.</description>
 
-  <properties>
-    <maven.compiler.release>17</maven.compiler.release>
-    <maven.compiler.testRelease>25</maven.compiler.testRelease>
-  </properties>
-
   <dependencies>
     <dependency><groupId>io.netty</groupId><artifactId>netty-handler</artifactId></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-tcnative-classes</artifactId><optional>true</optional></dependency>

@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 
-/** The parts of the client that depend most on Netty and the JDK. check.sh starts the server. */
+/** The parts of the client that depend most on Netty. check.sh starts the server. */
 class ConnectionsTest {
   private static final String WORK = System.getenv("CHECK_DIRECTORY");
   private static final String SECURE = System.getenv("CHECK_SECURE_URL");
@@ -20,7 +20,7 @@ class ConnectionsTest {
   private static ClientOptions at(String... urls) {
     var patience = Duration.ofSeconds(60);
     var endpoints = Arrays.stream(urls).map(Endpoint::parse).toList();
-    return new ClientOptions(endpoints, patience, patience).withUser("root", "secret");
+    return ClientOptions.of(endpoints).withDialTimeout(patience).withCallTimeout(patience).withUser("root", "secret");
   }
 
   private static void writeAndRead(ClientOptions options) {
@@ -29,11 +29,6 @@ class ConnectionsTest {
       client.kv().put("large", value);
       assertEquals(value, client.kv().get("large").orElseThrow().getValue().toStringUtf8());
     }
-  }
-
-  @Test
-  void the_tests_run_on_java_17() {
-    assertEquals(17, Runtime.version().feature());
   }
 
   @Test

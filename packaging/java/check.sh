@@ -1,21 +1,17 @@
 #!/bin/sh
-# Tries the installed Java modules as their users do, outside the checkout and on Java 17: the READMEs of examples/plugin
+# Tries the installed Java modules as their users do, outside the checkout: the READMEs of examples/plugin
 # and examples/junit, the tests of the client, and a login with a token of the npm package oidc-provider.
-# It needs `make install`, etcdctl, npm and openssl. JAVA17_HOME names the JDK. It uses four ports from
+# It needs `make install`, etcdctl, npm and openssl. It uses four ports from
 # CONCORD_TEST_PORT (26100) on.
 set -eu
 root=$(CDPATH='' cd -- "$(dirname -- "$0")/../.." && pwd -P)
 port=${CONCORD_TEST_PORT:-26100}
 url=http://127.0.0.1:$port
 issuer=http://127.0.0.1:$((port + 3))
-CONCORD_JAVA_HOME=$("$root/bin/find-jdk")
-for JAVA_HOME in "${JAVA17_HOME:-}" /usr/lib/jvm/*-17-* ''; do
-  [ -z "$JAVA_HOME" ] || [ ! -x "$JAVA_HOME/bin/javac" ] || break
-done
-[ -n "$JAVA_HOME" ] || { echo "test-java needs a JDK 17: install one, or set JAVA17_HOME" >&2; exit 1; }
+JAVA_HOME=$("$root/bin/find-jdk")
 
 work=$(mktemp -d) pids=''
-export CONCORD_JAVA_HOME JAVA_HOME PATH="$root/bin:$PATH"
+export JAVA_HOME PATH="$root/bin:$PATH"
 export CHECK_DIRECTORY="$work" CHECK_SECURE_URL="https://127.0.0.1:$((port + 1))"
 trap 'kill -9 $pids 2>/dev/null || true; rm -rf "$work"' EXIT
 trap 'exit 1' HUP INT TERM
@@ -79,9 +75,4 @@ expect 'authentication failed' etcdctl --user="ci/job:$(token other)" put greeti
 
 echo "test-java: the tests of the client, and @ConcordTest with the libraries of Spring Boot"
 readme junit 1
-# 3.5.0 is the oldest supported release. 4.1.0 sets the oldest versions of protobuf and gRPC.
-for boot in 3.5.0 4.1.0; do
-  echo "test-java: connections and @ConcordTest with the libraries of Spring Boot $boot"
-  mvn -B -ntp -q -f junit test -Dboot.version="$boot" '-Dtest=example/*'
-done
 echo "test-java: passed"

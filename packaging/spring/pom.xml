@@ -11,6 +11,10 @@
   <artifactId>trial</artifactId>
   <version>1</version>
 
+  <properties>
+    <java.version>25</java.version>
+  </properties>
+
   <repositories>
     <repository><id>concordkv</id><url>file://${concord.home}/maven</url></repository>
   </repositories>

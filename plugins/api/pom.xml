@@ -11,11 +11,6 @@
   </parent>
   <artifactId>plugin</artifactId>
 
-  <properties>
-    <maven.compiler.release>17</maven.compiler.release>
-    <maven.compiler.testRelease>25</maven.compiler.testRelease>
-  </properties>
-
   <dependencies>
     <dependency><groupId>io.concordkv</groupId><artifactId>testkit</artifactId><scope>test</scope></dependency>
   </dependencies>

@@ -14,29 +14,16 @@ for module in "$@"; do
   echo "$module/target/classes:$module/target/test-classes:$(cat "$module/target/test-classpath")"
 done | tr : '\n' | awk 'NF && !seen[$0]++' | paste -sd : - | sed 's/.*/-cp "&"/' >"$work/options"
 
-# The Java version of the sources in $1/src/$2. Some checks suggest features of that version.
-release() {
-  if grep -q 'compiler.release>17' "$1/pom.xml" && { [ "$2" = main ] || ! grep -q testRelease "$1/pom.xml"; }; then
-    echo 17
-  else
-    echo 25
-  fi
-}
-
-failed=0
-for version in 17 25; do
-  # Several modules may have a package, and so its package-info.java.
-  for module in "$@"; do
-    for kind in main test; do
-      [ ! -d "$module/src/$kind/java" ] || [ "$(release "$module" $kind)" != $version ] || find "$module/src/$kind/java" -name '*.java'
-    done
-  done | awk -F '/src/[a-z]+/java/' '$2 !~ /package-info.java$/ || !seen[$2]++' >"$work/sources"
-  [ -s "$work/sources" ] || continue
-  echo "lint: $(wc -l <"$work/sources") files for Java $version"
-  # shellcheck disable=SC2046,SC2086,SC2116 # the lists are split into words
-  "$jdk/bin/javac" $(sed -n 's/^--add/-J&/p' .mvn/jvm.config) -J-XX:+UseSerialGC -J-Xmn512m -J-Xms2g -J-Xmx4g \
-    --release $version -encoding UTF-8 -parameters -proc:none -Werror -Xmaxwarns 1000 -d "$work/classes" \
-    -XDcompilePolicy=simple --should-stop=ifError=FLOW --should-stop=ifNoError=FLOW -XDaddTypeAnnotationsToSymbol=true \
-    -processorpath "$(cat "$work/checkers")" "-Xplugin:ErrorProne $(echo $checks)" "@$work/options" "@$work/sources" || failed=1
-done
-exit $failed
+# Several modules may have a package, and so its package-info.java.
+for module in "$@"; do
+  for kind in main test; do
+    [ ! -d "$module/src/$kind/java" ] || find "$module/src/$kind/java" -name '*.java'
+  done
+done | awk -F '/src/[a-z]+/java/' '$2 !~ /package-info.java$/ || !seen[$2]++' >"$work/sources"
+[ -s "$work/sources" ] || exit 0
+echo "lint: $(wc -l <"$work/sources") files"
+# shellcheck disable=SC2046,SC2086,SC2116 # the lists are split into words
+"$jdk/bin/javac" $(sed -n 's/^--add/-J&/p' .mvn/jvm.config) -J-XX:+UseSerialGC -J-Xmn512m -J-Xms2g -J-Xmx4g \
+  --release 25 -encoding UTF-8 -parameters -proc:none -Werror -Xmaxwarns 1000 -d "$work/classes" \
+  -XDcompilePolicy=simple --should-stop=ifError=FLOW --should-stop=ifNoError=FLOW -XDaddTypeAnnotationsToSymbol=true \
+  -processorpath "$(cat "$work/checkers")" "-Xplugin:ErrorProne $(echo $checks)" "@$work/options" "@$work/sources"

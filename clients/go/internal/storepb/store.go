@@ -84,7 +84,7 @@ type Write struct {
 	DeleteRange *pb.DeleteRangeRequest `protobuf:"bytes,3,opt,name=delete_range,proto3"`
 	Add         *Add                   `protobuf:"bytes,4,opt,name=add,proto3"`
 
-	// ExpiringAdd is an add with a TTL or a lease. Older members reject it, but would ignore these fields in Add.
+	// ExpiringAdd is an add with a TTL or a lease.
 	ExpiringAdd *Add `protobuf:"bytes,5,opt,name=expiring_add,proto3"`
 }
 

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.coordination.Locks;
-import io.concordkv.client.transaction.TransactionIsolation;
 import io.concordkv.junit.ConcordTest;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -38,13 +37,11 @@ class StockTest {
   void a_sale_changes_two_keys(ConcordClient client, ClientOptions options) {
     var shop = options.keyspace();
     client.kv().put("stock/pears", "3");
-    client.transact(
-        TransactionIsolation.SERIALIZABLE,
-        tx -> {
-          tx.put(shop, "sold/pears", tx.getForUpdate(shop, "stock/pears").orElseThrow());
-          tx.delete(shop, "stock/pears");
-          return true;
-        });
+    client.transact(tx -> {
+      tx.in(shop).put("sold/pears", tx.in(shop).getForUpdate("stock/pears").orElseThrow());
+      tx.in(shop).delete("stock/pears");
+      return true;
+    });
     assertTrue(client.kv().get("sold/pears").isPresent());
     assertFalse(client.kv().scanPrefix("stock/").iterator().hasNext());
   }

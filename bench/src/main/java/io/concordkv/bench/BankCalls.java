@@ -1,6 +1,6 @@
 package io.concordkv.bench;
 
-import io.concordkv.client.kv.OptimisticTransaction;
+import io.concordkv.client.transaction.Transaction;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 
@@ -15,11 +15,11 @@ final class BankCalls {
   }
 
   /// Reads and writes both keys.
-  static Function<OptimisticTransaction, Long> transfer(String from, String to) {
+  static Function<Transaction, Long> transfer(String from, String to) {
     return tx -> change(tx, from, -1) + change(tx, to, 1);
   }
 
-  static Function<OptimisticTransaction, Long> transferByAdds(String from, String to) {
+  static Function<Transaction, Long> transferByAdds(String from, String to) {
     return tx -> {
       tx.add(from, -1);
       tx.add(to, 1);
@@ -28,7 +28,7 @@ final class BankCalls {
   }
 
   /// Reads and writes one key.
-  static long change(OptimisticTransaction tx, String key, long delta) {
+  static long change(Transaction tx, String key, long delta) {
     long sum = Long.parseLong(tx.get(key).orElse("0")) + delta;
     tx.put(key, Long.toString(sum));
     return sum;

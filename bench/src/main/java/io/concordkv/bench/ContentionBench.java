@@ -4,9 +4,7 @@ import io.concordkv.base.Check;
 import io.concordkv.bench.report.TablePrinter;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
-import io.concordkv.client.kv.IsolationLevel;
-import io.concordkv.client.kv.OptimisticTransaction;
-import io.concordkv.client.kv.TransactionLoop;
+import io.concordkv.client.transaction.Transaction;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.Partitioning;
 import java.io.IOException;
@@ -35,7 +33,7 @@ final class ContentionBench {
       String name,
       BenchCluster cluster,
       ConcordClient client,
-      Consumer<Function<OptimisticTransaction, Long>> transact,
+      Consumer<Function<Transaction, Long>> transact,
       boolean adds) {}
 
   void run() throws IOException {
@@ -44,18 +42,13 @@ final class ContentionBench {
     if (etcd != null) {
       try (var cluster = start("etcd", etcd);
           var client = ConcordClient.open(options(cluster))) {
-        measure(new Target("etcd", cluster, client, block -> stm(client, block), false));
+        measure(new Target("etcd", cluster, client, client::transact, false));
       }
     }
     if (!before.isEmpty()) {
       measureBuild("earlier build", Path.of(before).toAbsolutePath(), false);
     }
     measureBuild("ConcordKV", BenchCluster.root().resolve("bin/etcd"), true);
-  }
-
-  private static void stm(ConcordClient client, Function<OptimisticTransaction, Long> block) {
-    new TransactionLoop(request -> client.kv().txn(request))
-        .run(IsolationLevel.SERIALIZABLE, block, IllegalStateException::new);
   }
 
   private static BenchCluster start(String name, Path binary) {

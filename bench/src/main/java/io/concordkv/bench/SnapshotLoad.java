@@ -3,7 +3,6 @@ package io.concordkv.bench;
 import io.concordkv.bench.report.TablePrinter;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.kv.PrefixRange;
-import io.concordkv.client.transaction.TransactionIsolation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
@@ -70,18 +69,17 @@ final class SnapshotLoad {
 
   private void transfer() {
     var _ =
-        client.transact(
-            TransactionIsolation.SERIALIZABLE,
-            tx -> {
-              for (int amount : List.of(-1, 1)) {
-                var key = "account/" + anyNumber();
-                tx.put(
-                    keyspace,
+        client.transact(tx -> {
+          for (int amount : List.of(-1, 1)) {
+            var key = "account/" + anyNumber();
+            tx.in(keyspace)
+                .put(
                     key,
-                    Integer.toString(Integer.parseInt(tx.get(keyspace, key).orElse("0")) + amount));
-              }
-              return true;
-            });
+                    Integer.toString(
+                        Integer.parseInt(tx.in(keyspace).get(key).orElse("0")) + amount));
+          }
+          return true;
+        });
   }
 
   private void audit() {

@@ -10,13 +10,13 @@ import org.rocksdb.BloomFilter;
 import org.rocksdb.CompressionType;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.LRUCache;
-import org.rocksdb.OptimisticTransactionDB;
 import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Status;
+import org.rocksdb.TransactionDB;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
@@ -67,7 +67,7 @@ final class RocksTarget implements BenchTarget {
         own(
             checked(() ->
                 way.transactional()
-                    ? OptimisticTransactionDB.open(options, path)
+                    ? TransactionDB.open(options, path)
                     : RocksDB.open(options, path)));
     if (log && !way.synced()) {
       AutoCloseable _ = own(this::syncLog);
@@ -86,7 +86,7 @@ final class RocksTarget implements BenchTarget {
   @Override
   public void exchange(Bytes one, Bytes other) {
     while (true) {
-      try (var tx = ((OptimisticTransactionDB) db).beginTransaction(writing)) {
+      try (var tx = ((TransactionDB) db).beginTransaction(writing)) {
         var first = tx.getForUpdate(reading, BenchTarget.array(one), true);
         tx.put(BenchTarget.array(one), tx.getForUpdate(reading, BenchTarget.array(other), true));
         tx.put(BenchTarget.array(other), first);

@@ -113,7 +113,7 @@ public final class ShadowBench {
   private void measureFollowing(ShadowPair pair) {
     var follower = pair.follow(PacedPuts.fill(pair.etcd, sizes.getFirst()));
     long warm = PacedPuts.run(pair.etcd, rate, phase.multipliedBy(3)).revision();
-    pair.await(follower, () -> pair.keyspace.shadow().status().getRevision() >= warm);
+    pair.await(follower, () -> pair.keyspace.internal().shadow().status().getRevision() >= warm);
     measureLag("lag of the shadow", pair.etcd, pair.keyspace);
   }
 

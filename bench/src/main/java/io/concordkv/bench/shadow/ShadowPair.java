@@ -66,7 +66,7 @@ final class ShadowPair implements AutoCloseable {
     await(
         follower,
         () -> {
-          var status = keyspace.shadow().status();
+          var status = keyspace.internal().shadow().status();
           return status.getReport().getPhase() == ShadowReport.Phase.FOLLOWING
               && status.getRevision() >= revision;
         });
@@ -113,7 +113,7 @@ final class ShadowPair implements AutoCloseable {
             "--listen-peer-urls=" + peer,
             "--listen-client-urls=" + url,
             "--advertise-client-urls=" + url);
-    await(follower, () -> keyspace.shadow().status().getOwner() != 0);
+    await(follower, () -> keyspace.internal().shadow().status().getOwner() != 0);
     rollBack();
   }
 
@@ -136,7 +136,7 @@ final class ShadowPair implements AutoCloseable {
 
   /// Returns the report, unless it has a difference.
   ShadowReport requireEqual() {
-    var report = keyspace.shadow().status().getReport();
+    var report = keyspace.internal().shadow().status().getReport();
     if (report.getDifferences() > 0) {
       throw new IllegalStateException("the stores differ: " + report.getDifferenceNotesList());
     }

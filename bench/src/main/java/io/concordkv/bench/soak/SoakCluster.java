@@ -128,7 +128,10 @@ final class SoakCluster implements AutoCloseable {
 
   private ClientOptions options(String certificate) {
     var endpoints = ClientOptions.of(members.endpoints().split(",", -1)).endpoints();
-    return new ClientOptions(endpoints, PATIENCE, PATIENCE).withTls(tls(certificate));
+    return ClientOptions.of(endpoints)
+        .withDialTimeout(PATIENCE)
+        .withCallTimeout(PATIENCE)
+        .withTls(tls(certificate));
   }
 
   List<URI> clientUrls() {

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.concordkv.bench.ClientChannels;
 import io.concordkv.bench.ClientWatches;
 import io.concordkv.bench.RawMethods;
-import io.concordkv.client.transaction.StoreTransactions;
+import io.concordkv.client.internal.transaction.StoreTransactions;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;

@@ -1,7 +1,8 @@
 package io.concordkv.cli.command;
 
 import io.concordkv.cli.text.NumberArguments;
-import io.concordkv.client.kv.AtomicAdds;
+import io.concordkv.client.internal.transaction.AtomicAdds;
+import io.concordkv.client.kv.AddOptions;
 import io.concordkv.member.text.ByteText;
 import io.concordkv.proto.v1.Add;
 import java.util.List;
@@ -51,13 +52,14 @@ final class AddArguments {
     var key = ByteText.encode(arguments.getFirst());
     long delta = integer("the delta", arguments.getLast());
     long id = NumberArguments.leaseId(lease, "bad lease ID");
+    var bounds = AddOptions.DEFAULT.withMin(lowest).withMax(highest);
     if (timeToLive == null) {
-      return AtomicAdds.of(key, delta, lowest, highest, id);
+      return AtomicAdds.of(key, delta, bounds.withLease(id));
     }
     if (id != 0) {
       throw ClientCommand.badArguments("--ttl gives the key a new lease: leave out --lease");
     }
-    return AtomicAdds.of(key, delta, lowest, highest, PutArguments.period(timeToLive));
+    return AtomicAdds.of(key, delta, bounds.withTimeToLive(PutArguments.period(timeToLive)));
   }
 
   private static long integer(String name, String text) {

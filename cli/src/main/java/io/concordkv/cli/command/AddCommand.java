@@ -2,6 +2,7 @@ package io.concordkv.cli.command;
 
 import io.concordkv.cli.print.FieldsText;
 import io.concordkv.cli.print.OutputFormat;
+import io.concordkv.client.kv.AddOptions;
 import io.concordkv.member.print.JsonText;
 import java.time.Duration;
 import picocli.CommandLine.Command;
@@ -24,10 +25,12 @@ final class AddCommand extends ClientCommand {
     long min = add.hasMin() ? add.getMin() : Long.MIN_VALUE;
     long max = add.hasMax() ? add.getMax() : Long.MAX_VALUE;
     var kv = idempotency.kv(client());
+    var options = AddOptions.DEFAULT.withMin(min).withMax(max).withLease(add.getLease());
     long sum =
-        add.getTtl() > 0
-            ? kv.add(add.getKey(), add.getDelta(), min, max, Duration.ofSeconds(add.getTtl()))
-            : kv.add(add.getKey(), add.getDelta(), min, max, add.getLease());
+        kv.add(
+            add.getKey(),
+            add.getDelta(),
+            add.getTtl() > 0 ? options.withTimeToLive(Duration.ofSeconds(add.getTtl())) : options);
     switch (format()) {
       case JSON -> out().line(new JsonText().open('{').name("sum").raw(sum).close('}').toString());
       case FIELDS -> new FieldsText(out(), false).raw("Sum", sum);

@@ -179,13 +179,15 @@ public final class GlobalOptions {
         duration("--command-timeout", first(environment, commandTimeout, "COMMAND_TIMEOUT", "5s"));
     var dial = duration("--dial-timeout", first(environment, dialTimeout, "DIAL_TIMEOUT", "0"));
     var options =
-        new ClientOptions(
-            endpoints(found.isEmpty() ? addresses(environment) : found),
-            dial.isZero() ? command : dial,
-            command,
-            credentials(session),
-            files,
-            selection(environment, givenKeyspace(), "KEYSPACE"));
+        ClientOptions.of(endpoints(found.isEmpty() ? addresses(environment) : found))
+            .withDialTimeout(dial.isZero() ? command : dial)
+            .withCallTimeout(command)
+            .withCredentials(credentials(session))
+            .withTls(files);
+    var keyspace = selection(environment, givenKeyspace(), "KEYSPACE");
+    if (!keyspace.isEmpty()) {
+      options = options.withKeyspace(keyspace);
+    }
     // Some commands open a client for each endpoint, which must then decide alike.
     return options.withEndpoints(options.endpoints().stream().map(options::protect).toList());
   }

@@ -2,7 +2,7 @@ package io.concordkv.cli.command;
 
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.KvClient;
-import io.concordkv.client.StoreClient;
+import io.concordkv.client.internal.RawStoreCalls;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -23,8 +23,9 @@ public final class IdempotencyOption {
   }
 
   /// As [#kv], for a commit.
-  public StoreClient store(ConcordClient client) {
-    return key == null ? client.store() : keyed(key, client.store()::withIdempotencyKey);
+  public RawStoreCalls store(ConcordClient client) {
+    var store = client.internal().store();
+    return key == null ? store : keyed(key, store::withIdempotencyKey);
   }
 
   private static <T> T keyed(String key, Function<String, T> view) {

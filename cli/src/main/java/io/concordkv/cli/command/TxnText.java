@@ -4,7 +4,7 @@ import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.text.QuotedText;
 import io.concordkv.cli.text.WordSplitter;
-import io.concordkv.client.kv.AtomicAdds;
+import io.concordkv.client.internal.transaction.AtomicAdds;
 import io.concordkv.member.text.ByteText;
 import io.concordkv.proto.etcdserverpb.Compare;
 import io.concordkv.proto.etcdserverpb.Compare.CompareResult;

@@ -7,7 +7,6 @@ import io.concordkv.client.Endpoint;
 import io.concordkv.client.KvClient;
 import io.concordkv.client.kv.KvBatch;
 import io.concordkv.client.kv.PrefixRange;
-import io.concordkv.client.transaction.TransactionIsolation;
 import io.concordkv.proto.authpb.Permission;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.Partitioning;
@@ -33,7 +32,7 @@ public final class SampleData {
 
   /// @throws ClientException if the cluster refuses a call or does not answer
   public static void write(List<Endpoint> members) {
-    var options = new ClientOptions(members, PATIENCE, PATIENCE);
+    var options = ClientOptions.of(members).withDialTimeout(PATIENCE).withCallTimeout(PATIENCE);
     try (var client = ConcordClient.open(options);
         var inventory = ConcordClient.open(options.withKeyspace(INVENTORY));
         var orders = ConcordClient.open(options.withKeyspace(ORDERS))) {
@@ -56,17 +55,13 @@ public final class SampleData {
       }
       inventory.kv().txn(stock);
       orders.kv().txn(sold);
-      client.transact(
-          TransactionIsolation.READ_COMMITTED,
-          tx -> {
-            for (int i = 0; i < SampleValues.SESSIONS; i++) {
-              tx.put(
-                  SESSIONS,
-                  SampleValues.sessionKey(i),
-                  SampleValues.session(i % SampleValues.PRODUCTS));
-            }
-            return null;
-          });
+      client.transact(tx -> {
+        for (int i = 0; i < SampleValues.SESSIONS; i++) {
+          tx.in(SESSIONS)
+              .put(SampleValues.sessionKey(i), SampleValues.session(i % SampleValues.PRODUCTS));
+        }
+        return null;
+      });
     }
   }
 

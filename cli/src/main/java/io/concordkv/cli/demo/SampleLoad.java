@@ -10,7 +10,6 @@ import io.concordkv.client.coordination.Locks;
 import io.concordkv.client.kv.KvBatch;
 import io.concordkv.client.kv.LockLostException;
 import io.concordkv.client.transaction.TransactionConflictException;
-import io.concordkv.client.transaction.TransactionIsolation;
 import io.concordkv.client.transaction.TransactionPriority;
 import java.time.Duration;
 import java.util.List;
@@ -68,7 +67,11 @@ public final class SampleLoad {
             .mapToObj(i -> members.get((member + i) % members.size()))
             .toList();
     var patience = Duration.ofSeconds(5);
-    return ConcordClient.open(new ClientOptions(order, patience, patience).withKeyspace(keyspace));
+    return ConcordClient.open(
+        ClientOptions.of(order)
+            .withDialTimeout(patience)
+            .withCallTimeout(patience)
+            .withKeyspace(keyspace));
   }
 
   /// One instance of each service. They register, read their settings, and compete for a lock and a
@@ -145,21 +148,17 @@ public final class SampleLoad {
     int half = SampleValues.PRODUCTS / 2;
     repeat(round -> {
       int product = skewed(half);
-      client.transact(
-          TransactionIsolation.SERIALIZABLE,
-          tx -> {
-            var key = SampleValues.stockKey(product);
-            int left = count(tx.get(SampleData.INVENTORY, key));
-            tx.put(
-                SampleData.INVENTORY,
-                key,
-                Integer.toString(left > 0 ? left - 1 : SampleData.FULL_STOCK));
-            tx.put(
-                SampleData.ORDERS,
+      client.transact(tx -> {
+        var key = SampleValues.stockKey(product);
+        int left = count(tx.in(SampleData.INVENTORY).get(key));
+        tx.in(SampleData.INVENTORY)
+            .put(key, Integer.toString(left > 0 ? left - 1 : SampleData.FULL_STOCK));
+        tx.in(SampleData.ORDERS)
+            .put(
                 SampleValues.orderKey(SampleValues.PRODUCTS + round),
                 SampleValues.order(product, 1));
-            return null;
-          });
+        return null;
+      });
       pace(700);
     });
     var priorities = List.of(TransactionPriority.values());
@@ -168,15 +167,14 @@ public final class SampleLoad {
         // Each priority has its own products, which no order changes.
         int product = half + (3 * round + priorities.indexOf(priority)) % half;
         client.transact(
-            TransactionIsolation.SERIALIZABLE,
             priority,
             tx -> {
               int stock =
-                  count(tx.getForUpdate(SampleData.INVENTORY, SampleValues.stockKey(product)));
+                  count(tx.in(SampleData.INVENTORY).getForUpdate(SampleValues.stockKey(product)));
               var report = "stock-count/" + SampleValues.product(product);
-              tx.getForUpdate(SampleData.ORDERS, report);
+              tx.in(SampleData.ORDERS).getForUpdate(report);
               LockSupport.parkNanos(Duration.ofMillis(1500 + skewed(2500)).toNanos());
-              tx.put(SampleData.ORDERS, report, Integer.toString(stock));
+              tx.in(SampleData.ORDERS).put(report, Integer.toString(stock));
               return null;
             });
       });

@@ -63,7 +63,7 @@ record TenantReadiness(CertificateBinding binding, List<String> endpoints, List<
   }
 
   private static List<String> ofData(ConcordClient keyspace, String name) {
-    if (!keyspace.shadow().status().getMode().equals(ShadowMode.OPEN.name())) {
+    if (!keyspace.internal().shadow().status().getMode().equals(ShadowMode.OPEN.name())) {
       return List.of(
           "The keyspace is a shadow of etcd, and rejects writes. See  concord --keyspace=%s shadow status"
               .formatted(name));

@@ -297,10 +297,9 @@ public final class LocalCluster {
   private static ConcordClient client(
       List<LocalNode> nodes, Duration dialTimeout, Duration callTimeout) {
     return ConcordClient.open(
-        new ClientOptions(
-            nodes.stream().map(node -> Endpoint.parse(node.clientUrl())).toList(),
-            dialTimeout,
-            callTimeout));
+        ClientOptions.of(nodes.stream().map(node -> Endpoint.parse(node.clientUrl())).toList())
+            .withDialTimeout(dialTimeout)
+            .withCallTimeout(callTimeout));
   }
 
   private void explain(List<LocalNode> nodes) {

@@ -4,7 +4,7 @@ import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.Endpoint;
-import io.concordkv.client.failure.RetryBackoff;
+import io.concordkv.client.internal.failure.RetryBackoff;
 import io.concordkv.member.outcome.TransientFailures;
 import java.net.InetAddress;
 import java.time.Duration;

@@ -1,8 +1,8 @@
 package io.concordkv.cli.members;
 
 import io.concordkv.client.Endpoint;
-import io.concordkv.client.failure.ConnectFailure;
-import io.concordkv.client.failure.ConnectFailure.Cause;
+import io.concordkv.client.internal.failure.ConnectFailure;
+import io.concordkv.client.internal.failure.ConnectFailure.Cause;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;

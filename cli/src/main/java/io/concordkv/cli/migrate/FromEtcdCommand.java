@@ -139,7 +139,9 @@ final class FromEtcdCommand implements Callable<Integer> {
     var log = new MigrationLog(session.err());
     var from = root.options().client(session).withCallTimeout(CALL_TIMEOUT);
     var cluster =
-        new ClientOptions(GlobalOptions.endpoints(to), from.dialTimeout(), from.callTimeout())
+        ClientOptions.of(GlobalOptions.endpoints(to))
+            .withDialTimeout(from.dialTimeout())
+            .withCallTimeout(from.callTimeout())
             .withTls(targetTls(from));
     var into = toKeyspace.isEmpty() ? cluster : cluster.withKeyspace(toKeyspace);
     var user =

@@ -81,7 +81,7 @@ final class RevisionRaise {
   /// Returns null if the target is an etcd, which has no shadows.
   private @Nullable ShadowStatus status() throws InterruptedException {
     try {
-      return target.call(client -> client.shadow().status());
+      return target.call(client -> client.internal().shadow().status());
     } catch (ClientException.Rejected e) {
       if (ServerErrors.isDenied(e)) {
         throw new CommandFailure(
@@ -111,7 +111,7 @@ final class RevisionRaise {
     var out = new ByteWriter();
     command.write(out);
     var encoded = ByteString.copyFrom(out.finish().toByteBuffer());
-    return target.call(client -> client.shadow().apply(encoded));
+    return target.call(client -> client.internal().shadow().apply(encoded));
   }
 
   /// Ensures that the target refuses each watch that resumes after `sourceRevision` or earlier.

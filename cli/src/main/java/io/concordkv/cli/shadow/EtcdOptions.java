@@ -64,7 +64,12 @@ final class EtcdOptions {
         GlobalOptions.credentials(
             login, "", name -> session.password("etcd " + name, "Password of --etcd-user: "));
     var addresses = GlobalOptions.endpoints(endpoints).stream().distinct().toList();
-    var options = new ClientOptions(addresses, TIMEOUT, TIMEOUT.multipliedBy(2), credentials, tls);
+    var options =
+        ClientOptions.of(addresses)
+            .withDialTimeout(TIMEOUT)
+            .withCallTimeout(TIMEOUT.multipliedBy(2))
+            .withCredentials(credentials)
+            .withTls(tls);
     return options.withEndpoints(addresses.stream().map(options::protect).toList());
   }
 }

@@ -5,9 +5,9 @@ import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Endpoint;
-import io.concordkv.client.connect.ProxyRule;
-import io.concordkv.client.failure.ConnectFailure;
-import io.concordkv.client.failure.ConnectFailure.Cause;
+import io.concordkv.client.ProxyRule;
+import io.concordkv.client.internal.failure.ConnectFailure;
+import io.concordkv.client.internal.failure.ConnectFailure.Cause;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import io.concordkv.shadow.EtcdAccess;
 import io.concordkv.tls.TlsSettings;
@@ -50,7 +50,11 @@ final class EtcdProbes implements AutoCloseable {
       boolean first = client == null;
       if (client == null) {
         client =
-            ConcordClient.open(new ClientOptions(List.of(endpoint), TIMEOUT, TIMEOUT).withTls(tls));
+            ConcordClient.open(
+                ClientOptions.of(List.of(endpoint))
+                    .withDialTimeout(TIMEOUT)
+                    .withCallTimeout(TIMEOUT)
+                    .withTls(tls));
       }
       var sighting = ask(client, endpoint, address);
       if (first && sighting.reach() == EtcdAccess.Reach.IDENTIFIED) {

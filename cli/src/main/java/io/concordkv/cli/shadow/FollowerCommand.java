@@ -89,7 +89,7 @@ abstract class FollowerCommand extends ShadowClientCommand {
   /// Only ConcordKV has the service `Shadows`, and its cluster id tells the keyspaces apart.
   static void requireTwoStores(EtcdCluster etcd, ShadowKeyspace keyspace) {
     try {
-      var _ = etcd.client().shadow().status();
+      var _ = etcd.client().internal().shadow().status();
     } catch (ClientException.Rejected other) {
       return;
     }

@@ -77,7 +77,7 @@ final class ShadowKeyspace implements ShadowStore, AutoCloseable {
 
   @Override
   public ShadowStatus status() {
-    return call(client -> client.shadow().status());
+    return call(client -> client.internal().shadow().status());
   }
 
   @Override
@@ -85,7 +85,7 @@ final class ShadowKeyspace implements ShadowStore, AutoCloseable {
     var out = new ByteWriter();
     command.write(out);
     var encoded = ByteString.copyFrom(out.finish().toByteBuffer());
-    return call(client -> client.shadow().apply(encoded));
+    return call(client -> client.internal().shadow().apply(encoded));
   }
 
   @Override
@@ -134,7 +134,7 @@ final class ShadowKeyspace implements ShadowStore, AutoCloseable {
 
   private ShadowLeasesResponse leases(long fromId, int limit) {
     var request = ShadowLeasesRequest.newBuilder().setFromId(fromId).setLimit(limit).build();
-    return call(client -> client.shadow().leases(request));
+    return call(client -> client.internal().shadow().leases(request));
   }
 
   /// As [RevisionReads#read].

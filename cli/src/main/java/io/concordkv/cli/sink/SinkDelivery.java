@@ -3,7 +3,7 @@ package io.concordkv.cli.sink;
 import io.concordkv.base.Sha256;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.client.failure.RetryBackoff;
+import io.concordkv.client.internal.failure.RetryBackoff;
 import io.concordkv.member.print.ShownText;
 import io.concordkv.plugin.ChangeSink;
 import io.concordkv.plugin.ChangeSinkFactory;

@@ -96,7 +96,10 @@ public final class TrainingLoad {
   }
 
   private static ClientOptions options(String endpoint, TlsSettings tls) {
-    var options = new ClientOptions(List.of(Endpoint.parse(endpoint)), LIMIT, LIMIT);
+    var options =
+        ClientOptions.of(List.of(Endpoint.parse(endpoint)))
+            .withDialTimeout(LIMIT)
+            .withCallTimeout(LIMIT);
     return endpoint.startsWith("https") ? options.withTls(tls) : options;
   }
 

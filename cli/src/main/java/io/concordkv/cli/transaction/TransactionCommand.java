@@ -38,7 +38,7 @@ public final class TransactionCommand {
               .filter(member -> member.getClientURLsCount() > 0)
               .map(member -> endpointsOf(member, given).getFirst())
               .toList();
-      var store = session().client(given.withEndpoints(members)).store();
+      var store = session().client(given.withEndpoints(members)).internal().store();
       var found = new ArrayList<OpenTransaction>();
       int silent = 0;
       for (var member : members) {

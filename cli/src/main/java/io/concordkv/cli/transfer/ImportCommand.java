@@ -5,7 +5,7 @@ import io.concordkv.cli.rows.RowFile;
 import io.concordkv.cli.rows.RowOptions;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
-import io.concordkv.client.shard.ShardTable;
+import io.concordkv.client.internal.shard.ShardTable;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import java.io.IOException;
 import java.util.List;

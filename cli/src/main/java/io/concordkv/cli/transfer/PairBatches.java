@@ -3,7 +3,7 @@ package io.concordkv.cli.transfer;
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.rows.RowFile;
 import io.concordkv.client.ClientException;
-import io.concordkv.client.shard.ShardTable;
+import io.concordkv.client.internal.shard.ShardTable;
 import io.concordkv.member.outcome.ServerErrors;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import java.util.ArrayList;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.base.Bytes;
-import io.concordkv.client.shard.ShardTable;
+import io.concordkv.client.internal.shard.ShardTable;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.KeyspaceDescriptor.HashInput;

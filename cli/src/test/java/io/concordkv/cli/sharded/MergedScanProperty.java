@@ -3,9 +3,9 @@ package io.concordkv.cli.sharded;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.client.internal.scan.ScannedShard;
 import io.concordkv.client.kv.KeyScan;
 import io.concordkv.client.kv.PrefixRange;
-import io.concordkv.client.kv.ScannedShard;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
 import io.concordkv.proto.mvccpb.KeyValue;

@@ -1,12 +1,12 @@
 package io.concordkv.client;
 
-import io.concordkv.client.connect.CallTrace;
-import io.concordkv.client.failure.CallFailure;
-import io.concordkv.client.failure.ErrorNames;
-import io.concordkv.client.failure.FailureText;
-import io.concordkv.client.failure.RetryBackoff;
-import io.concordkv.client.failure.TransportRefusals;
-import io.concordkv.client.thread.ClientTimer;
+import io.concordkv.client.internal.connect.CallTrace;
+import io.concordkv.client.internal.failure.CallFailure;
+import io.concordkv.client.internal.failure.ErrorNames;
+import io.concordkv.client.internal.failure.FailureText;
+import io.concordkv.client.internal.failure.RetryBackoff;
+import io.concordkv.client.internal.failure.TransportRefusals;
+import io.concordkv.client.internal.thread.ClientTimer;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Deadline;

@@ -1,10 +1,10 @@
 package io.concordkv.client;
 
-import io.concordkv.client.failure.HedgeBudget;
-import io.concordkv.client.site.NearestSite;
-import io.concordkv.client.text.Utf8Text;
-import io.concordkv.client.thread.ClientThreads;
-import io.concordkv.client.thread.ClientTimer;
+import io.concordkv.client.internal.failure.HedgeBudget;
+import io.concordkv.client.internal.site.NearestSite;
+import io.concordkv.client.internal.text.Utf8Text;
+import io.concordkv.client.internal.thread.ClientThreads;
+import io.concordkv.client.internal.thread.ClientTimer;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;
 import io.concordkv.proto.etcdserverpb.AuthenticateRequest;
 import io.concordkv.proto.etcdserverpb.AuthenticateResponse;
@@ -17,7 +17,8 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.nio.NioEventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.time.Duration;
 import java.util.List;
@@ -121,9 +122,9 @@ final class CallRouter implements MemberOrder, AutoCloseable {
     this.watches = other.watches;
   }
 
-  @SuppressWarnings("deprecation") // Netty 4.1, which Spring Boot 3 selects, lacks the successor.
   private static EventLoopGroup networkThread() {
-    return new NioEventLoopGroup(1, new DefaultThreadFactory("concord-client", true));
+    return new MultiThreadIoEventLoopGroup(
+        1, new DefaultThreadFactory("concord-client", true), NioIoHandler.newFactory());
   }
 
   /// Returns the same connections with another time limit for each call.

@@ -1,9 +1,9 @@
 package io.concordkv.client;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.client.failure.CounterTrailers;
-import io.concordkv.client.failure.ErrorNames;
-import io.concordkv.client.failure.FailureText;
+import io.concordkv.client.internal.failure.CounterTrailers;
+import io.concordkv.client.internal.failure.ErrorNames;
+import io.concordkv.client.internal.failure.FailureText;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import io.concordkv.proto.etcdserverpb.WatchResponse;
 import io.grpc.Metadata;
@@ -99,7 +99,7 @@ public abstract sealed class ClientException extends RuntimeException {
     }
 
     /// For `ALREADY_COMMITTED`, the
-    /// [result][io.concordkv.client.kv.OptimisticTransaction#setResult(ByteString)] of the run that
+    /// [result][io.concordkv.client.transaction.Transaction#setResult(ByteString)] of the run that
     /// has committed. Empty if that run has set none, and for other errors.
     public ByteString earlierResult() {
       return earlierResult;

@@ -3,16 +3,15 @@ package io.concordkv.client;
 import io.concordkv.client.index.IndexClient;
 import io.concordkv.client.inspection.BackupClient;
 import io.concordkv.client.inspection.InspectionClient;
-import io.concordkv.client.inspection.JournalClient;
-import io.concordkv.client.inspection.ShadowClient;
-import io.concordkv.client.kv.AtomicAdds;
-import io.concordkv.client.kv.IsolationLevel;
-import io.concordkv.client.kv.OptimisticTransaction;
+import io.concordkv.client.internal.InternalCalls;
+import io.concordkv.client.internal.JournalClient;
+import io.concordkv.client.internal.ShadowClient;
+import io.concordkv.client.internal.transaction.AtomicAdds;
+import io.concordkv.client.internal.transaction.StoreTransactions;
 import io.concordkv.client.series.SeriesClient;
 import io.concordkv.client.site.StandbyClient;
-import io.concordkv.client.transaction.ClientTransaction;
-import io.concordkv.client.transaction.StoreTransactions;
-import io.concordkv.client.transaction.TransactionIsolation;
+import io.concordkv.client.transaction.Transaction;
+import io.concordkv.client.transaction.TransactionOptions;
 import io.concordkv.client.transaction.TransactionPriority;
 import io.concordkv.client.validation.ValidatorClient;
 import io.concordkv.proto.v1.IndexDeclaration;
@@ -29,7 +28,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A client of one cluster. It is thread-safe and keeps one connection per endpoint, opened on
@@ -43,7 +41,6 @@ public final class ConcordClient implements AutoCloseable {
   private final MaintenanceClient maintenance;
   private final AuthClient auth;
   private final KeyspaceClient keyspaces;
-  private final StoreClient store;
   private final TransactionRequests requests;
   private final StoreTransactions transactions;
   private final PlacementClient placement;
@@ -58,11 +55,8 @@ public final class ConcordClient implements AutoCloseable {
     this.maintenance = new MaintenanceClient(calls);
     this.auth = new AuthClient(calls);
     this.keyspaces = new KeyspaceClient(calls);
-    this.store = new StoreClient(calls);
     this.requests = new TransactionRequests(calls);
-    this.transactions =
-        new StoreTransactions(
-            requests, requests::commitWithoutLocks, calls.options().callTimeout());
+    this.transactions = new StoreTransactions(calls.options().callTimeout(), calls::aborted);
     this.placement = new PlacementClient(calls);
     this.inspection = new InspectionClient(calls::leaderless);
     calls.followMembers();
@@ -170,11 +164,6 @@ public final class ConcordClient implements AutoCloseable {
         : calls.blocking(method, request, repeatable);
   }
 
-  /// Reads and atomic commits over several keyspaces.
-  public StoreClient store() {
-    return store;
-  }
-
   /// Commands for a primary cluster and its standby. Use it with a client of the default keyspace.
   public StandbyClient standby() {
     return new StandbyClient(calls::leaderless);
@@ -185,22 +174,19 @@ public final class ConcordClient implements AutoCloseable {
     return placement;
   }
 
-  /// The raw calls of backups and standby clusters.
-  public JournalClient journals() {
-    return (request, writes, timeout) ->
-        writes
-            ? calls.withCallTimeout(timeout).write(JournalsGrpc.getWriteMethod(), request)
-            : calls.withCallTimeout(timeout).read(JournalsGrpc.getReadMethod(), request);
+  /// Internal: the calls of the command line and the members. They can change in any release.
+  public InternalCalls internal() {
+    JournalClient journals =
+        (request, writes, timeout) ->
+            writes
+                ? calls.withCallTimeout(timeout).write(JournalsGrpc.getWriteMethod(), request)
+                : calls.withCallTimeout(timeout).read(JournalsGrpc.getReadMethod(), request);
+    return new InternalCalls(new StoreClient(calls), journals, new ShadowClient(calls::blocking));
   }
 
   /// Shows the state of the running cluster, also without a quorum.
   public InspectionClient inspection() {
     return inspection;
-  }
-
-  /// The state of this client's keyspace as the shadow of an etcd.
-  public ShadowClient shadow() {
-    return new ShadowClient(calls::blocking);
   }
 
   /// The schedules of backups.
@@ -218,122 +204,46 @@ public final class ConcordClient implements AutoCloseable {
   /// @throws ClientException.OutcomeUnknown if the commit may have been applied. It takes effect at
   ///   most once, and is first resent for up to 2 minutes. In one shard of a sharded keyspace, it
   ///   is resent until the call timeout
-  public <T extends @Nullable Object> T transact(Function<OptimisticTransaction, T> block) {
-    return transact(IsolationLevel.SERIALIZABLE_SNAPSHOT, block);
+  public <T extends @Nullable Object> T transact(Function<Transaction, T> block) {
+    return transact(TransactionOptions.DEFAULT, block);
   }
 
-  /// As [#transact(Function)], at another isolation level.
+  /// As [#transact(Function)], with any combination of a priority, a deadline and an idempotency
+  /// key. [TransactionOptions] describes their errors.
   public <T extends @Nullable Object> T transact(
-      IsolationLevel level, Function<OptimisticTransaction, T> block) {
-    return transact(requests, level, TransactionPriority.NORMAL, block);
-  }
-
-  /// As [#transact(Function)], with a priority for locks and under overload. Another priority than
-  /// `NORMAL` needs ConcordKV.
-  public <T extends @Nullable Object> T transact(
-      TransactionPriority priority, Function<OptimisticTransaction, T> block) {
-    return transact(requests, IsolationLevel.SERIALIZABLE_SNAPSHOT, priority, block);
-  }
-
-  /// As [#transact(Function)], with a deadline for the whole transaction: its waits for turns and
-  /// locks, its reads, all its attempts and its commit. After the deadline, no read or commit is
-  /// sent and no attempt starts. A running block is not interrupted.
-  ///
-  /// @param timeout the time until the deadline. Each request still has the call timeout
-  /// @throws IllegalArgumentException if `timeout` is not positive
-  /// @throws ClientException.Overdue if the deadline has passed, and nothing was written
-  /// @throws ClientException.OutcomeUnknown if the commit is unresolved at the deadline
-  public <T extends @Nullable Object> T transact(
-      Duration timeout, Function<OptimisticTransaction, T> block) {
-    return transact(TransactionPriority.NORMAL, timeout, block);
-  }
-
-  /// As [#transact(Duration, Function)], with a [priority][#transact(TransactionPriority,
-  /// Function)].
-  public <T extends @Nullable Object> T transact(
-      TransactionPriority priority, Duration timeout, Function<OptimisticTransaction, T> block) {
-    return transact(
-        requests.within(timeout), IsolationLevel.SERIALIZABLE_SNAPSHOT, priority, block);
-  }
-
-  /// As [#transact(Function)], but commits at most once for an idempotency key, also if another
-  /// process repeats the call. The cluster keeps the key for 24 hours after the commit. A
-  /// transaction that writes nothing does not use up its key. It needs ConcordKV 1.2.
-  ///
-  /// @param idempotencyKey names the transaction, such as the ID of an order. It belongs to the
-  ///   keyspace and the user of this client
-  /// @throws IllegalArgumentException unless the key has 1 to 255 bytes in UTF-8, or if it starts
-  ///   with `concord.`
-  /// @throws ClientException.Rejected with `ALREADY_COMMITTED` if a transaction with this key has
-  ///   committed, whatever the block returns or throws this time. It has the
-  ///   [result][OptimisticTransaction#setResult(String)] of that commit
-  /// @throws ClientException.OutcomeUnknown if the commit is unresolved, or if the block has
-  ///   written nothing and the key cannot be looked up. Repeat the call with the same key
-  public <T extends @Nullable Object> T transact(
-      String idempotencyKey, Function<OptimisticTransaction, T> block) {
-    return transact(new KeyedBlock(idempotencyKey), requests, TransactionPriority.NORMAL, block);
-  }
-
-  /// As [#transact(String, Function)], with a [priority and a
-  /// deadline][#transact(TransactionPriority, Duration, Function)]. No key is looked up after the
-  /// deadline, so the call then throws [ClientException.OutcomeUnknown].
-  public <T extends @Nullable Object> T transact(
-      String idempotencyKey,
-      TransactionPriority priority,
-      Duration timeout,
-      Function<OptimisticTransaction, T> block) {
-    return transact(new KeyedBlock(idempotencyKey), requests.within(timeout), priority, block);
-  }
-
-  private <T extends @Nullable Object> T transact(
-      KeyedBlock keyed,
-      TransactionRequests unkeyed,
-      TransactionPriority priority,
-      Function<OptimisticTransaction, T> block) {
+      TransactionOptions options, Function<Transaction, T> block) {
+    var unkeyed = options.timeout().map(requests::within).orElse(requests);
+    var keyed = options.idempotencyKey().map(KeyedBlock::new).orElse(null);
+    if (keyed == null) {
+      return run(unkeyed, options.priority(), block);
+    }
     var route = unkeyed.of(keyed);
-    return keyed.run(
-        route, () -> transact(route, IsolationLevel.SERIALIZABLE_SNAPSHOT, priority, block));
+    return keyed.run(route, () -> run(route, options.priority(), block));
   }
 
-  private <T extends @Nullable Object> T transact(
-      TransactionRequests route,
-      IsolationLevel level,
-      TransactionPriority priority,
-      Function<OptimisticTransaction, T> block) {
-    var view = transactions.with(route, route::commitWithoutLocks);
-    return rejectingFailedAdds(() -> view.run(route, level, priority, block, calls::aborted));
-  }
-
-  /// An older form of [#transact(Function)], whose reads and writes each name their keyspace.
-  /// Several keyspaces each need the setting `transactions`. If another client has changed a key
-  /// that the block has read, the block is retried, for at most 100 attempts, so it must have no
-  /// side effects. [TransactionIsolation#READ_COMMITTED] omits this check. An exception from the
-  /// block ends the transaction without a write.
-  ///
-  /// If the commit gets no response, the client resends it for up to 2 minutes. It takes effect at
-  /// most once.
-  ///
-  /// @throws ClientException.Rejected with the code `ABORTED` if every attempt had a conflict
-  /// @throws ClientException.OutcomeUnknown if the outcome is still unknown after that time, or the
-  ///   client was closed or a keyspace dropped in the meantime
+  /// Short for a transaction whose only option is [a priority][TransactionOptions#withPriority].
   public <T extends @Nullable Object> T transact(
-      TransactionIsolation isolation, Function<ClientTransaction, T> block) {
-    return transact(isolation, TransactionPriority.NORMAL, block);
+      TransactionPriority priority, Function<Transaction, T> block) {
+    return transact(TransactionOptions.DEFAULT.withPriority(priority), block);
   }
 
-  /// As [#transact(TransactionIsolation, Function)], with a priority.
+  /// Short for a transaction whose only option is [a deadline][TransactionOptions#withTimeout].
+  public <T extends @Nullable Object> T transact(Duration timeout, Function<Transaction, T> block) {
+    return transact(TransactionOptions.DEFAULT.withTimeout(timeout), block);
+  }
+
+  /// Short for a transaction whose only option is [a key][TransactionOptions#withIdempotencyKey].
   public <T extends @Nullable Object> T transact(
-      TransactionIsolation isolation,
-      TransactionPriority priority,
-      Function<ClientTransaction, T> block) {
-    return rejectingFailedAdds(() -> transactions.run(isolation, priority, block, calls::aborted));
+      String idempotencyKey, Function<Transaction, T> block) {
+    return transact(TransactionOptions.DEFAULT.withIdempotencyKey(idempotencyKey), block);
   }
 
-  /// Gives an add that the client has computed the exception of one that the server has rejected.
-  private <T extends @Nullable Object> T rejectingFailedAdds(Supplier<T> transaction) {
+  private <T extends @Nullable Object> T run(
+      TransactionRequests route, TransactionPriority priority, Function<Transaction, T> block) {
     try {
-      return transaction.get();
+      return transactions.run(route, priority, block);
     } catch (AtomicAdds.Failure failure) {
+      // An add that the client has computed fails like one that the server has rejected.
       throw ClientException.Rejected.of(failure, calls.preferred());
     }
   }

@@ -1,6 +1,6 @@
 package io.concordkv.client;
 
-import io.concordkv.client.text.Utf8Text;
+import io.concordkv.client.internal.text.Utf8Text;
 import java.util.function.Supplier;
 
 /// Identifies a client to a cluster with authentication. The texts of these values never contain a

@@ -1,7 +1,7 @@
 package io.concordkv.client;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.client.thread.ClientThreads;
+import io.concordkv.client.internal.thread.ClientThreads;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.PutResponse;
 import java.util.ArrayList;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.concordkv.client.ClientException.OutcomeUnknown;
 import io.concordkv.client.ClientException.Rejected;
-import io.concordkv.client.failure.ErrorNames;
-import io.concordkv.client.failure.RetryBackoff;
+import io.concordkv.client.internal.failure.ErrorNames;
+import io.concordkv.client.internal.failure.RetryBackoff;
 import io.concordkv.proto.v1.KeyedKVGrpc;
 import io.concordkv.proto.v1.StoreGrpc;
 import io.grpc.Deadline;

@@ -1,6 +1,6 @@
 package io.concordkv.client;
 
-import io.concordkv.client.shard.LockNameAdvice;
+import io.concordkv.client.internal.shard.LockNameAdvice;
 import io.concordkv.proto.v1.AlterKeyspaceRequest;
 import io.concordkv.proto.v1.BindCertificateRequest;
 import io.concordkv.proto.v1.CertificateBinding;

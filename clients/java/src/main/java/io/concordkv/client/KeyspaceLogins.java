@@ -1,6 +1,6 @@
 package io.concordkv.client;
 
-import io.concordkv.client.failure.ErrorNames;
+import io.concordkv.client.internal.failure.ErrorNames;
 import io.concordkv.proto.etcdserverpb.AuthenticateRequest;
 import io.concordkv.proto.etcdserverpb.AuthenticateResponse;
 import io.grpc.Metadata;

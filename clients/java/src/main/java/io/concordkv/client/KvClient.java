@@ -1,12 +1,13 @@
 package io.concordkv.client;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.client.kv.AtomicAdds;
-import io.concordkv.client.kv.CursorText;
+import io.concordkv.client.internal.scan.CursorText;
+import io.concordkv.client.internal.text.Utf8Text;
+import io.concordkv.client.internal.transaction.AtomicAdds;
+import io.concordkv.client.kv.AddOptions;
 import io.concordkv.client.kv.KeyScan;
 import io.concordkv.client.kv.KvBatch;
 import io.concordkv.client.kv.PrefixRange;
-import io.concordkv.client.text.Utf8Text;
 import io.concordkv.proto.etcdserverpb.CompactionRequest;
 import io.concordkv.proto.etcdserverpb.CompactionResponse;
 import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
@@ -38,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 /// timeout. Each write has an idempotency key, and is resent until that timeout: it takes effect
 /// once, and returns the result of that execution. After [ClientException.OutcomeUnknown], it may
 /// have been applied, or may still be applied after a later read; [#withIdempotencyKey] asks again.
-/// etcd and releases before 1.2 have no such keys, so they never get a second copy of a write.
+/// etcd has no such keys, so it never gets a second copy of a write.
 ///
 /// An interrupt ends a blocking call with a [java.util.concurrent.CancellationException]. The
 /// outcome of a write is then unknown, too.
@@ -64,9 +65,9 @@ public final class KvClient {
   /// the write returns the first result and changes nothing, also in another process. The cluster
   /// keeps a result for 24 hours. Keys belong to the keyspace and the user.
   ///
-  /// Another write with the same key is rejected with `IDEMPOTENCY_KEY_REUSED`. With etcd and
-  /// releases before 1.2, each write [is unsupported][ClientException.Rejected#isUnsupported].
-  /// Reads ignore the key, and `putAll` and `compact` throw [IllegalArgumentException].
+  /// Another write with the same key is rejected with `IDEMPOTENCY_KEY_REUSED`. With etcd, each
+  /// write [is unsupported][ClientException.Rejected#isUnsupported]. Reads ignore the key, and
+  /// `putAll` and `compact` throw [IllegalArgumentException].
   ///
   /// @param key names the write, such as the ID of an order, or is the key of an [unknown
   ///   outcome][ClientException.OutcomeUnknown#idempotencyKey]. Other keys must not start with
@@ -131,7 +132,7 @@ public final class KvClient {
   /// Reads all pairs of a range in pages, from a snapshot: in a sharded keyspace, all shards are as
   /// of one point in time. Writers wait briefly while the snapshot is taken.
   ///
-  /// @throws ClientException if a shard is unavailable, or the members run an older release
+  /// @throws ClientException if a shard is unavailable
   public KeyScan scanSnapshot(PrefixRange range) {
     var count =
         RangeRequest.newBuilder()
@@ -208,62 +209,39 @@ public final class KvClient {
   /// Without a response, the client resends the add for up to 2 minutes. It takes effect at most
   /// once.
   ///
-  /// @throws ClientException.Rejected with `NOT_AN_INTEGER` or `INTEGER_OVERFLOW`, or with
-  ///   `ADD_TO_VALIDATED_KEY` if a validator checks the key. With etcd and members of release
-  ///   1.0.0, it [is unsupported][ClientException.Rejected#isUnsupported]
+  /// @throws IllegalArgumentException if the options are invalid
+  /// @throws ClientException.Rejected with `NOT_AN_INTEGER`, `INTEGER_OVERFLOW` or `OUT_OF_BOUNDS`,
+  ///   or with `ADD_TO_VALIDATED_KEY` if a validator checks the key. With etcd, it [is
+  ///   unsupported][ClientException.Rejected#isUnsupported]
   /// @throws ClientException.OutcomeUnknown if the outcome or the sum is still unknown after that
   ///   time
-  public long add(ByteString key, long delta) {
-    return add(key, delta, Long.MIN_VALUE, Long.MAX_VALUE);
+  public long add(ByteString key, long delta, AddOptions options) {
+    return new StoreClient(calls, routing.key()).add(AtomicAdds.of(key, delta, options));
   }
 
-  /// As [#add(ByteString, long)], with inclusive bounds for the sum.
-  ///
-  /// @param min `Long.MIN_VALUE` for none
-  /// @param max `Long.MAX_VALUE` for none
-  /// @throws ClientException.Rejected with `OUT_OF_BOUNDS` if the sum would be outside them
-  public long add(ByteString key, long delta, long min, long max) {
-    return new StoreClient(calls, routing.key()).add(AtomicAdds.of(key, delta, min, max));
+  /// Adds `delta` to the integer in a key, without bounds and expiry, and returns the sum.
+  public long add(ByteString key, long delta) {
+    return add(key, delta, AddOptions.DEFAULT);
+  }
+
+  /// As [#add(ByteString, long, AddOptions)], with the key encoded as UTF-8.
+  public long add(String key, long delta, AddOptions options) {
+    return add(Utf8Text.encode(key), delta, options);
   }
 
   /// As [#add(ByteString, long)], with the key encoded as UTF-8.
   public long add(String key, long delta) {
-    return add(Utf8Text.encode(key), delta);
+    return add(key, delta, AddOptions.DEFAULT);
   }
 
-  /// As [#add(ByteString, long, long, long)], with the key encoded as UTF-8.
+  /// Short for an add whose only options are inclusive bounds for the sum.
   public long add(String key, long delta, long min, long max) {
-    return add(Utf8Text.encode(key), delta, min, max);
+    return add(key, delta, AddOptions.DEFAULT.withMin(min).withMax(max));
   }
 
-  /// As [#add(ByteString, long, long, long)]. If the add creates the key, the cluster deletes it
-  /// after `timeToLive`. An existing key keeps its lease and its expiry.
-  ///
-  /// @param timeToLive rounded up to seconds; the cluster may grant more
-  /// @throws IllegalArgumentException if `timeToLive` is not positive
-  /// @throws ClientException.Rejected that [is unsupported][ClientException.Rejected#isUnsupported]
-  ///   with members of release 1.1.0 or older
-  public long add(ByteString key, long delta, long min, long max, Duration timeToLive) {
-    return new StoreClient(calls, routing.key())
-        .add(AtomicAdds.of(key, delta, min, max, timeToLive));
-  }
-
-  /// As [#add(ByteString, long, long, long, Duration)], with a lease in place of a time to live. If
-  /// the add would create the key and the lease has ended, it fails with `LEASE_NOT_FOUND`.
-  ///
-  /// @param lease the ID of the lease, or 0 for none
-  public long add(ByteString key, long delta, long min, long max, long lease) {
-    return new StoreClient(calls, routing.key()).add(AtomicAdds.of(key, delta, min, max, lease));
-  }
-
-  /// As [#add(ByteString, long, long, long, Duration)], with the key encoded as UTF-8.
-  public long add(String key, long delta, long min, long max, Duration timeToLive) {
-    return add(Utf8Text.encode(key), delta, min, max, timeToLive);
-  }
-
-  /// As [#add(String, long, long, long, Duration)], without bounds.
+  /// Short for an add whose only option is [a time to live][AddOptions#withTimeToLive].
   public long add(String key, long delta, Duration timeToLive) {
-    return add(key, delta, Long.MIN_VALUE, Long.MAX_VALUE, timeToLive);
+    return add(key, delta, AddOptions.DEFAULT.withTimeToLive(timeToLive));
   }
 
   ClientException aborted(String reason) {

@@ -1,7 +1,7 @@
 package io.concordkv.client;
 
-import io.concordkv.client.thread.ClientThreads;
-import io.concordkv.client.thread.ClientTimer;
+import io.concordkv.client.internal.thread.ClientThreads;
+import io.concordkv.client.internal.thread.ClientTimer;
 import io.concordkv.proto.etcdserverpb.LeaseKeepAliveResponse;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

@@ -1,7 +1,7 @@
 package io.concordkv.client;
 
-import io.concordkv.client.failure.RetryBackoff;
-import io.concordkv.client.kv.AtomicAdds;
+import io.concordkv.client.internal.failure.RetryBackoff;
+import io.concordkv.client.internal.transaction.AtomicAdds;
 import io.concordkv.proto.etcdserverpb.LeaseGrantRequest;
 import io.concordkv.proto.etcdserverpb.LeaseGrantResponse;
 import io.concordkv.proto.etcdserverpb.LeaseGrpc;

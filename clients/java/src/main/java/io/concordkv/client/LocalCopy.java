@@ -1,11 +1,11 @@
 package io.concordkv.client;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.client.failure.RetryBackoff;
+import io.concordkv.client.internal.failure.RetryBackoff;
+import io.concordkv.client.internal.text.Utf8Text;
+import io.concordkv.client.internal.thread.ClientThreads;
 import io.concordkv.client.kv.KeyScan;
 import io.concordkv.client.kv.PrefixRange;
-import io.concordkv.client.text.Utf8Text;
-import io.concordkv.client.thread.ClientThreads;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.mvccpb.Event;
 import io.concordkv.proto.mvccpb.KeyValue;

@@ -1,8 +1,8 @@
 package io.concordkv.client;
 
-import io.concordkv.client.failure.ErrorNames;
-import io.concordkv.client.thread.ClientThreads;
-import io.concordkv.client.thread.ClientTimer;
+import io.concordkv.client.internal.failure.ErrorNames;
+import io.concordkv.client.internal.thread.ClientThreads;
+import io.concordkv.client.internal.thread.ClientTimer;
 import io.concordkv.proto.etcdserverpb.AuthenticateRequest;
 import io.concordkv.proto.etcdserverpb.AuthenticateResponse;
 import java.util.List;

@@ -1,12 +1,11 @@
 package io.concordkv.client;
 
-import io.concordkv.client.connect.HostResolver;
-import io.concordkv.client.connect.IdleChannelRetry;
-import io.concordkv.client.connect.MadeUpStatuses;
-import io.concordkv.client.connect.ProxyRule;
-import io.concordkv.client.connect.StreamSlots;
-import io.concordkv.client.site.PrimaryGenerations;
-import io.concordkv.client.thread.ClientThreads;
+import io.concordkv.client.internal.connect.HostResolver;
+import io.concordkv.client.internal.connect.IdleChannelRetry;
+import io.concordkv.client.internal.connect.MadeUpStatuses;
+import io.concordkv.client.internal.connect.StreamSlots;
+import io.concordkv.client.internal.site.PrimaryGenerations;
+import io.concordkv.client.internal.thread.ClientThreads;
 import io.concordkv.tls.TlsContext;
 import io.concordkv.tls.TlsSettings;
 import io.grpc.ManagedChannel;

@@ -1,14 +1,13 @@
 package io.concordkv.client;
 
-import io.concordkv.client.connect.CallTrace;
-import io.concordkv.client.connect.ProxyRule;
-import io.concordkv.client.connect.StreamSlots;
-import io.concordkv.client.failure.CallFailure;
-import io.concordkv.client.failure.ErrorNames;
-import io.concordkv.client.failure.TransportRefusals;
-import io.concordkv.client.site.NearestSite;
-import io.concordkv.client.site.PrimaryGenerations;
-import io.concordkv.client.watch.SharedWatches;
+import io.concordkv.client.internal.connect.CallTrace;
+import io.concordkv.client.internal.connect.StreamSlots;
+import io.concordkv.client.internal.failure.CallFailure;
+import io.concordkv.client.internal.failure.ErrorNames;
+import io.concordkv.client.internal.failure.TransportRefusals;
+import io.concordkv.client.internal.site.NearestSite;
+import io.concordkv.client.internal.site.PrimaryGenerations;
+import io.concordkv.client.internal.watch.SharedWatches;
 import io.concordkv.proto.health.HealthCheckRequest;
 import io.concordkv.proto.health.HealthCheckResponse;
 import io.concordkv.proto.health.HealthGrpc;

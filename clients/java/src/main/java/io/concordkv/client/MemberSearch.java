@@ -1,8 +1,8 @@
 package io.concordkv.client;
 
 import io.concordkv.client.MemberConnection.Health;
-import io.concordkv.client.thread.ClientThreads;
-import io.concordkv.client.thread.ClientTimer;
+import io.concordkv.client.internal.thread.ClientThreads;
+import io.concordkv.client.internal.thread.ClientTimer;
 import io.grpc.Deadline;
 import io.grpc.Status;
 import java.util.HashMap;

@@ -1,6 +1,6 @@
 package io.concordkv.client;
 
-import io.concordkv.client.watch.WatchHistory;
+import io.concordkv.client.internal.watch.WatchHistory;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;

@@ -1,12 +1,12 @@
 package io.concordkv.client;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.client.failure.RetryBackoff;
+import io.concordkv.client.internal.failure.RetryBackoff;
+import io.concordkv.client.internal.scan.ScannedShard;
+import io.concordkv.client.internal.shard.ShardTable;
+import io.concordkv.client.internal.shard.SplitScans;
 import io.concordkv.client.kv.KeyScan;
 import io.concordkv.client.kv.PrefixRange;
-import io.concordkv.client.kv.ScannedShard;
-import io.concordkv.client.kv.SplitScans;
-import io.concordkv.client.shard.ShardTable;
 import io.concordkv.proto.etcdserverpb.RequestOp;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.proto.v1.KeyRange;
@@ -60,7 +60,7 @@ final class ShardDiscovery {
   static final Metadata.Key<String> MEMBER =
       Metadata.Key.of("concord-member", Metadata.ASCII_STRING_MARSHALLER);
 
-  /// The id of the shard's leader; 0: the member knows none. Older releases do not send it.
+  /// The id of the shard's leader, or 0 if the member knows none.
   private static final Metadata.Key<String> LEADER =
       Metadata.Key.of("concord-leader", Metadata.ASCII_STRING_MARSHALLER);
 

@@ -1,6 +1,6 @@
 package io.concordkv.client;
 
-import io.concordkv.client.kv.ScannedShard;
+import io.concordkv.client.internal.scan.ScannedShard;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import io.concordkv.proto.v1.Shard;
@@ -43,9 +43,6 @@ final class ShardRoute {
 
   /// The member for serializable reads.
   private final long replica;
-
-  /// The term of the latest answer. A later one has another leader.
-  private volatile long term;
 
   /// @param position identifies the shard in a cursor
   ShardRoute(CallRouter calls, ShardDiscovery routes, Shard shard, WatchPosition position) {
@@ -219,23 +216,9 @@ final class ShardRoute {
     }
     var placement = shard.getPlacementList();
     boolean forwarded = placement.contains(first) && answer.getMemberId() != first;
-    if (forwarded || !placement.contains(answer.getMemberId())) {
+    boolean leaderUnknown = leader() == 0 && !routes.isHinted(shard);
+    if (forwarded || leaderUnknown || !placement.contains(answer.getMemberId())) {
       routes.renew();
-    }
-    if (routes.isHinted(shard)) {
-      term = answer.getRaftTerm();
-    } else {
-      checkTerm(answer.getRaftTerm());
-    }
-  }
-
-  /// Without hints, only a new list of the shards names an unknown or a new leader.
-  private void checkTerm(long latest) {
-    long before = term;
-    boolean later = latest > before;
-    boolean renewed = ((later && before != 0) || leader() == 0) && routes.renew();
-    if (later && (before == 0 || renewed)) {
-      term = latest;
     }
   }
 

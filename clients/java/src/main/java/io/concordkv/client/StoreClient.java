@@ -1,11 +1,11 @@
 package io.concordkv.client;
 
-import static io.concordkv.client.kv.TransactionRun.range;
+import static io.concordkv.client.internal.transaction.TransactionRun.range;
 
-import io.concordkv.client.failure.ErrorNames;
-import io.concordkv.client.kv.AtomicAdds;
-import io.concordkv.client.transaction.StoreCalls;
-import io.concordkv.client.transaction.StoreTransactions;
+import io.concordkv.client.internal.RawStoreCalls;
+import io.concordkv.client.internal.failure.ErrorNames;
+import io.concordkv.client.internal.transaction.AtomicAdds;
+import io.concordkv.client.internal.transaction.StoreTransactions;
 import io.concordkv.proto.v1.Add;
 import io.concordkv.proto.v1.CommitRequest;
 import io.concordkv.proto.v1.CommitResponse;
@@ -19,17 +19,14 @@ import io.concordkv.proto.v1.ReadResponse;
 import io.concordkv.proto.v1.ReleaseRequest;
 import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.proto.v1.TransactionRank;
-import io.concordkv.proto.v1.Write;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Reads and atomic commits over several keyspaces. Most programs use
-/// [ConcordClient#transact(io.concordkv.client.transaction.TransactionIsolation,
-/// java.util.function.Function)].
-public final class StoreClient implements StoreCalls {
+/// Routes and resends the calls of the service `Store`.
+final class StoreClient implements RawStoreCalls {
   /// The time after which a commit without an answer is no longer sent again. Members remember an
   /// idempotency key for 15 minutes.
   static final Duration RESEND_LIMIT = Duration.ofMinutes(2);
@@ -51,11 +48,7 @@ public final class StoreClient implements StoreCalls {
     this.key = key;
   }
 
-  /// Returns a view for one commit with this idempotency key, under the rules of
-  /// [KvClient#withIdempotencyKey]. The key belongs to the client's keyspace and user. A commit
-  /// with a false condition does not use it up.
-  ///
-  /// @throws IllegalArgumentException unless the key has 1 to 255 bytes in UTF-8
+  @Override
   public StoreClient withIdempotencyKey(String key) {
     return new StoreClient(calls, WriteKeys.checked(key));
   }
@@ -153,23 +146,16 @@ public final class StoreClient implements StoreCalls {
     return ranges;
   }
 
-  /// Replaces the misleading errors of servers that do not know adds.
+  /// Replaces etcd's error for an unknown service.
   private static ClientException explainUnsupportedAdd(
       CommitRequest request, ClientException.Rejected rejected) {
-    boolean expiring = request.getWritesList().stream().anyMatch(Write::hasExpiringAdd);
-    if (!expiring && request.getWritesList().stream().noneMatch(Write::hasAdd)) {
+    boolean adds =
+        request.getWritesList().stream().anyMatch(each -> each.hasAdd() || each.hasExpiringAdd());
+    if (!adds || !rejected.isUnsupported() || !rejected.errorName().isEmpty()) {
       return rejected;
     }
-    String reason;
-    if (rejected.errorName().equals("KEY_NOT_FOUND")) {
-      var kind = expiring ? "add with a TTL or a lease" : "atomic add";
-      reason = "this member's release has no " + kind + ": upgrade the members";
-    } else if (rejected.isUnsupported() && rejected.errorName().isEmpty()) {
-      reason =
-          "this server has no atomic add, which needs ConcordKV: with etcd, add in a transaction";
-    } else {
-      return rejected;
-    }
+    var reason =
+        "this server has no atomic add, which needs ConcordKV: with etcd, add in a transaction";
     return ClientException.Rejected.of(
         Status.UNIMPLEMENTED.withDescription(reason), rejected.endpoint());
   }
@@ -238,7 +224,7 @@ public final class StoreClient implements StoreCalls {
     return calls.shards().startingAt(rank.getNode());
   }
 
-  /// The transaction can continue without locks, also with members that do not know them.
+  /// The transaction can continue without locks.
   @Override
   public boolean isLockFailure(RuntimeException failure) {
     return failure instanceof ClientException;
@@ -254,7 +240,7 @@ public final class StoreClient implements StoreCalls {
     return rejected.code() == Status.Code.ABORTED && !rejected.errorName().equals("LOCK_HELD");
   }
 
-  /// Lists the transactions that hold locks in the shards that one member leads.
+  @Override
   public List<OpenTransaction> transactions(Endpoint endpoint) {
     var request = ListTransactionsRequest.getDefaultInstance();
     return CallRouter.await(calls.readAt(endpoint, StoreGrpc.getListTransactionsMethod(), request))

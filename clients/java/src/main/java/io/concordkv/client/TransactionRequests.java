@@ -1,8 +1,7 @@
 package io.concordkv.client;
 
-import io.concordkv.client.failure.RetryBackoff;
-import io.concordkv.client.kv.TransactionLoop;
-import io.concordkv.client.transaction.StoreCalls;
+import io.concordkv.client.internal.failure.RetryBackoff;
+import io.concordkv.client.internal.transaction.TransactionRoute;
 import io.concordkv.proto.etcdserverpb.LeaseGrantRequest;
 import io.concordkv.proto.etcdserverpb.LeaseGrpc;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
@@ -30,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// @param block null: the transaction has no chosen idempotency key
 record TransactionRequests(
     CallRouter calls, StoreClient store, Duration timeout, @Nullable KeyedBlock block)
-    implements StoreCalls, TransactionLoop.Route {
+    implements TransactionRoute {
   /// A longer timeout would overflow the clock.
   private static final Duration MAX_TIMEOUT = Duration.ofDays(36_500);
 
@@ -40,9 +39,6 @@ record TransactionRequests(
 
   /// Returns the requests of a transaction that starts now, and has a deadline.
   TransactionRequests within(Duration timeout) {
-    if (timeout.isNegative() || timeout.isZero()) {
-      throw new IllegalArgumentException("the timeout is not positive: " + timeout);
-    }
     var limit = timeout.compareTo(MAX_TIMEOUT) < 0 ? timeout : MAX_TIMEOUT;
     var limited = calls.withDeadline(Deadline.after(limit.toNanos(), TimeUnit.NANOSECONDS));
     return new TransactionRequests(limited, new StoreClient(limited), limit, null);
@@ -179,7 +175,8 @@ record TransactionRequests(
     return commit(request, request.getRank().getNode());
   }
 
-  CommitResponse commitWithoutLocks(CommitRequest request) {
+  @Override
+  public CommitResponse commitWithoutLocks(CommitRequest request) {
     return commit(request, 0);
   }
 

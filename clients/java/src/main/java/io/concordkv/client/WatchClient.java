@@ -1,10 +1,10 @@
 package io.concordkv.client;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.client.kv.CursorText;
+import io.concordkv.client.internal.scan.CursorText;
+import io.concordkv.client.internal.text.Utf8Text;
 import io.concordkv.client.kv.KeyScan;
 import io.concordkv.client.kv.PrefixRange;
-import io.concordkv.client.text.Utf8Text;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.v1.WatchPosition;
 import java.time.Duration;

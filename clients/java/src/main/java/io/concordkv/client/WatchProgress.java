@@ -1,9 +1,9 @@
 package io.concordkv.client;
 
-import io.concordkv.client.watch.ShardCursor;
-import io.concordkv.client.watch.SharedWatches;
-import io.concordkv.client.watch.WatchBuffer;
-import io.concordkv.client.watch.WatchConnection;
+import io.concordkv.client.internal.watch.ShardCursor;
+import io.concordkv.client.internal.watch.SharedWatches;
+import io.concordkv.client.internal.watch.WatchBuffer;
+import io.concordkv.client.internal.watch.WatchConnection;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.etcdserverpb.WatchResponse;
@@ -28,7 +28,7 @@ final class WatchProgress {
   }
 
   private final WatchCreateRequest request;
-  private final io.concordkv.client.watch.WatchPosition position;
+  private final io.concordkv.client.internal.watch.WatchPosition position;
   private ShardCursor cursor;
   private Mode mode;
   private boolean mayLocate;
@@ -36,7 +36,8 @@ final class WatchProgress {
   /// @param start the position in each shard of a sharded keyspace; empty: `request` has the start
   WatchProgress(WatchCreateRequest request, List<WatchPosition> start) {
     this.request = request;
-    this.position = new io.concordkv.client.watch.WatchPosition(request.getStartRevision());
+    this.position =
+        new io.concordkv.client.internal.watch.WatchPosition(request.getStartRevision());
     this.cursor = new ShardCursor(start);
     this.mode = cursor.known() ? Mode.CURSOR : Mode.REVISION;
     // Only etcd's watch can request a progress notification.

@@ -1,12 +1,12 @@
 package io.concordkv.client;
 
-import io.concordkv.client.failure.CallFailure;
-import io.concordkv.client.failure.ErrorNames;
-import io.concordkv.client.failure.FailureText;
-import io.concordkv.client.watch.SharedWatches;
-import io.concordkv.client.watch.WatchBuffer;
-import io.concordkv.client.watch.WatchConnection;
-import io.concordkv.client.watch.WatchHistory;
+import io.concordkv.client.internal.failure.CallFailure;
+import io.concordkv.client.internal.failure.ErrorNames;
+import io.concordkv.client.internal.failure.FailureText;
+import io.concordkv.client.internal.watch.SharedWatches;
+import io.concordkv.client.internal.watch.WatchBuffer;
+import io.concordkv.client.internal.watch.WatchConnection;
+import io.concordkv.client.internal.watch.WatchHistory;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.etcdserverpb.WatchResponse;
@@ -33,10 +33,6 @@ final class WatchSession {
 
   /// Time limit of that check before another member is checked.
   private static final long PATIENCE_MILLIS = 1000;
-
-  /// Members of 1.0.0 end their errors with it. A watch that follows it misses events.
-  private static final String OLDER_ADVICE =
-      ": read the range, and start a new watch without a cursor";
 
   private final CallRouter calls;
   private final WatchCreateRequest request;
@@ -363,7 +359,7 @@ final class WatchSession {
           return;
         }
         throw new ClientException.Compacted(
-            FailureText.of(status.getStatus()).replace(OLDER_ADVICE, ""),
+            FailureText.of(status.getStatus()),
             failure.name().isEmpty() ? "COMPACTED" : failure.name());
       }
       default -> {

@@ -1,7 +1,7 @@
 package io.concordkv.client;
 
-import io.concordkv.client.failure.RetryBackoff;
-import io.concordkv.client.thread.ClientThreads;
+import io.concordkv.client.internal.failure.RetryBackoff;
+import io.concordkv.client.internal.thread.ClientThreads;
 import io.grpc.Deadline;
 import java.util.HashMap;
 import java.util.HashSet;

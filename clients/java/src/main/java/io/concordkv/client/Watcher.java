@@ -1,8 +1,8 @@
 package io.concordkv.client;
 
-import io.concordkv.client.kv.CursorText;
-import io.concordkv.client.watch.WatchBuffer;
-import io.concordkv.client.watch.WatchHistory;
+import io.concordkv.client.internal.scan.CursorText;
+import io.concordkv.client.internal.watch.WatchBuffer;
+import io.concordkv.client.internal.watch.WatchHistory;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.etcdserverpb.WatchResponse;
 import io.concordkv.proto.v1.WatchPosition;

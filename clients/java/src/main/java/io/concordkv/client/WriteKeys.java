@@ -1,8 +1,8 @@
 package io.concordkv.client;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.client.text.Utf8Text;
-import io.concordkv.client.transaction.StoreTransactions;
+import io.concordkv.client.internal.text.Utf8Text;
+import io.concordkv.client.internal.transaction.StoreTransactions;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HexFormat;

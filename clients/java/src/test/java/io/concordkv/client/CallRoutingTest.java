@@ -31,7 +31,9 @@ final class CallRoutingTest {
 
   private static ConcordClient client(Duration dial, Duration call, String... endpoints) {
     return ConcordClient.open(
-        new ClientOptions(Arrays.stream(endpoints).map(Endpoint::parse).toList(), dial, call));
+        ClientOptions.of(Arrays.stream(endpoints).map(Endpoint::parse).toList())
+            .withDialTimeout(dial)
+            .withCallTimeout(call));
   }
 
   private static ConcordClient client(String... endpoints) {
@@ -316,7 +318,10 @@ final class CallRoutingTest {
   @Test
   void a_restarted_member_is_reached_by_the_next_call() throws Exception {
     var before = new TestMember();
-    var options = new ClientOptions(List.of(Endpoint.parse(before.endpoint())), LONG, LONG);
+    var options =
+        ClientOptions.of(List.of(Endpoint.parse(before.endpoint())))
+            .withDialTimeout(LONG)
+            .withCallTimeout(LONG);
     try (var calls = new CallRouter(options, channel -> channel.offloadExecutor(Runnable::run))) {
       var kv = new KvClient(calls);
       kv.put("k", "v");

@@ -2,8 +2,7 @@ package io.concordkv.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.client.connect.ProxyRule;
-import io.concordkv.client.site.PrimaryGenerations;
+import io.concordkv.client.internal.site.PrimaryGenerations;
 import io.concordkv.proto.etcdserverpb.Member;
 import io.concordkv.tls.TlsContext;
 import io.concordkv.tls.TlsSettings;

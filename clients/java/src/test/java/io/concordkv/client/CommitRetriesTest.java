@@ -7,7 +7,6 @@ import static io.concordkv.client.ScriptedMember.responding;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.concordkv.client.transaction.TransactionIsolation;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.PutResponse;
@@ -48,7 +47,7 @@ final class CommitRetriesTest extends ScriptedClient {
   /// Loses the response to the first request, and returns the second request.
   private CommitRequest resend(CommitRequest.Builder request) {
     member.on(COMMIT, failing(Status.UNAVAILABLE, "TIMEOUT"), responding(COMMITTED));
-    assertThat(client.store().commit(request.build())).isEqualTo(COMMITTED);
+    assertThat(client.internal().store().commit(request.build())).isEqualTo(COMMITTED);
     var sent = member.received(COMMIT);
     assertThat(sent).hasSize(2);
     assertThat(sent.get(1).getIdempotencyKey())
@@ -83,7 +82,7 @@ final class CommitRetriesTest extends ScriptedClient {
         failing(Status.UNAVAILABLE, "TIMEOUT"),
         failing(Status.FAILED_PRECONDITION, name),
         responding(COMMITTED));
-    assertThatThrownBy(() -> client.store().commit(CommitRequest.getDefaultInstance()))
+    assertThatThrownBy(() -> client.internal().store().commit(CommitRequest.getDefaultInstance()))
         .isInstanceOf(ClientException.OutcomeUnknown.class);
     assertThat(member.received(COMMIT)).hasSize(2);
   }
@@ -95,7 +94,8 @@ final class CommitRetriesTest extends ScriptedClient {
         failing(Status.UNAVAILABLE, "TIMEOUT"),
         failing(Status.PERMISSION_DENIED, "PERMISSION_DENIED"),
         responding(COMMITTED));
-    assertThat(client.store().commit(CommitRequest.getDefaultInstance())).isEqualTo(COMMITTED);
+    assertThat(client.internal().store().commit(CommitRequest.getDefaultInstance()))
+        .isEqualTo(COMMITTED);
     assertThat(member.received(COMMIT))
         .hasSize(3)
         .map(CommitRequest::getIdempotencyKey)
@@ -134,10 +134,10 @@ final class CommitRetriesTest extends ScriptedClient {
   @Test
   void a_lost_lock_response_is_a_conflict() {
     member.on(StoreGrpc.getLockMethod(), failing(Status.UNAVAILABLE, "TIMEOUT"));
-    assertThatThrownBy(() -> client.store().lock(LockRequest.getDefaultInstance()))
+    assertThatThrownBy(() -> client.internal().store().lock(LockRequest.getDefaultInstance()))
         .isInstanceOfSatisfying(
             ClientException.Rejected.class,
-            rejected -> assertThat(client.store().isConflict(rejected)).isTrue());
+            rejected -> assertThat(client.internal().store().isConflict(rejected)).isTrue());
     assertThat(member.received(StoreGrpc.getLockMethod())).hasSize(1);
   }
 
@@ -159,13 +159,11 @@ final class CommitRetriesTest extends ScriptedClient {
     member.on(StoreGrpc.getLockMethod(), failing(Status.UNAVAILABLE, "TIMEOUT"));
     member.on(COMMIT, responding(CommitResponse.getDefaultInstance()), responding(COMMITTED));
     var seen =
-        client.transact(
-            TransactionIsolation.SERIALIZABLE,
-            tx -> {
-              var value = tx.get("a", "k").orElseThrow();
-              tx.put("a", "k", value + "!");
-              return value;
-            });
+        client.transact(tx -> {
+          var value = tx.in("a").get("k").orElseThrow();
+          tx.in("a").put("k", value + "!");
+          return value;
+        });
     assertThat(seen).isEqualTo("new");
     assertThat(member.received(StoreGrpc.getLockMethod())).isNotEmpty();
     assertThat(member.received(COMMIT))

@@ -2,9 +2,9 @@ package io.concordkv.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.client.failure.ConnectFailure;
-import io.concordkv.client.failure.ConnectFailure.Cause;
-import io.concordkv.client.failure.FailureText;
+import io.concordkv.client.internal.failure.ConnectFailure;
+import io.concordkv.client.internal.failure.ConnectFailure.Cause;
+import io.concordkv.client.internal.failure.FailureText;
 import io.grpc.Status;
 import java.net.ConnectException;
 import java.net.UnknownHostException;

@@ -2,6 +2,7 @@ package io.concordkv.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.client.kv.AddOptions;
 import io.concordkv.proto.v1.Add;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -9,24 +10,27 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /// The tables of rules in `clients/contract`, which all clients replay.
 public final class ContractTables {
   private ContractTables() {}
 
   /// The arguments of an add, which a table writes as `delta[,min[,max[,expiry]]]`.
-  public record Sum(long delta, long min, long max, @Nullable Duration ttl, long lease) {
+  public record Sum(long delta, AddOptions options) {
     public static Sum parse(String text) {
       var parts = (text + ",-,-,-").split(",", -1);
       var expiry = parts[3].split("/", -1);
       assertThat(expiry[0]).isIn("-", "ttl", "lease");
+      var options =
+          AddOptions.DEFAULT
+              .withMin(parts[1].equals("-") ? Long.MIN_VALUE : Long.parseLong(parts[1]))
+              .withMax(parts[2].equals("-") ? Long.MAX_VALUE : Long.parseLong(parts[2]))
+              .withLease(expiry[0].equals("lease") ? Long.parseLong(expiry[1]) : 0);
       return new Sum(
           Long.parseLong(parts[0]),
-          parts[1].equals("-") ? Long.MIN_VALUE : Long.parseLong(parts[1]),
-          parts[2].equals("-") ? Long.MAX_VALUE : Long.parseLong(parts[2]),
-          expiry[0].equals("ttl") ? Duration.ofSeconds(Long.parseLong(expiry[1])) : null,
-          expiry[0].equals("lease") ? Long.parseLong(expiry[1]) : 0);
+          expiry[0].equals("ttl")
+              ? options.withTimeToLive(Duration.ofSeconds(Long.parseLong(expiry[1])))
+              : options);
     }
   }
 

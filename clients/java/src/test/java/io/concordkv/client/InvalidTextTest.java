@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.client.internal.text.Utf8Text;
 import io.concordkv.client.kv.KvBatch;
 import io.concordkv.client.kv.PrefixRange;
-import io.concordkv.client.text.Utf8Text;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import java.util.List;
 import java.util.Map;

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.concordkv.client.transaction.TransactionPriority;
+import io.concordkv.client.transaction.TransactionOptions;
 import io.concordkv.proto.v1.CommitRequest;
 import io.concordkv.proto.v1.CommitResponse;
 import io.concordkv.proto.v1.StoreGrpc;
@@ -110,8 +110,10 @@ final class KeyedBlockTest extends ScriptedClient {
   @Test
   void the_outcome_is_unknown_if_the_deadline_prevents_the_lookup() {
     assertUnknown(
-        catchThrowable(
-            () -> client.transact(KEY, TransactionPriority.NORMAL, Duration.ofNanos(1), tx -> 7)));
+        catchThrowable(() ->
+            client.transact(
+                TransactionOptions.DEFAULT.withIdempotencyKey(KEY).withTimeout(Duration.ofNanos(1)),
+                tx -> 7)));
     assertThat(member.received(COMMIT)).isEmpty();
   }
 

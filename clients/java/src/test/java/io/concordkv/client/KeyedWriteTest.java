@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.concordkv.client.ClientException.OutcomeUnknown;
 import io.concordkv.client.ClientException.Rejected;
-import io.concordkv.client.failure.ErrorNames;
+import io.concordkv.client.internal.failure.ErrorNames;
 import io.concordkv.proto.etcdserverpb.CompactionRequest;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.PutResponse;

@@ -1,6 +1,6 @@
 package io.concordkv.client;
 
-import io.concordkv.client.thread.ClientThreads;
+import io.concordkv.client.internal.thread.ClientThreads;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;

@@ -36,7 +36,8 @@ final class ReconnectionIT {
   void reserve() throws IOException {
     port.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
     var endpoint = Endpoint.parse("http://127.0.0.1:" + port.getLocalPort());
-    options = new ClientOptions(List.of(endpoint), PATIENCE, PATIENCE);
+    options =
+        ClientOptions.of(List.of(endpoint)).withDialTimeout(PATIENCE).withCallTimeout(PATIENCE);
   }
 
   @AfterEach

@@ -43,7 +43,10 @@ final class RefusedCheckTest {
   }
 
   private static void put(TestMember member, int refusedChecks) {
-    var options = new ClientOptions(List.of(Endpoint.parse(member.endpoint())), LONG, LONG);
+    var options =
+        ClientOptions.of(List.of(Endpoint.parse(member.endpoint())))
+            .withDialTimeout(LONG)
+            .withCallTimeout(LONG);
     var refusing = new RefusingChecks(new AtomicInteger(refusedChecks));
     try (var client = ConcordClient.open(options, channel -> channel.intercept(refusing))) {
       client.kv().put("k", "v");

@@ -3,8 +3,8 @@ package io.concordkv.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.client.failure.ErrorNames;
-import io.concordkv.client.thread.ClientThreads;
+import io.concordkv.client.internal.failure.ErrorNames;
+import io.concordkv.client.internal.thread.ClientThreads;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.LeaseGrpc;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
@@ -169,7 +169,9 @@ final class ScriptedMember implements AutoCloseable {
   }
 
   ClientOptions options() {
-    return new ClientOptions(List.of(Endpoint.parse(server.endpoint())), LONG, LONG);
+    return ClientOptions.of(List.of(Endpoint.parse(server.endpoint())))
+        .withDialTimeout(LONG)
+        .withCallTimeout(LONG);
   }
 
   /// Handles the next requests with these steps, and all further ones with the last step.

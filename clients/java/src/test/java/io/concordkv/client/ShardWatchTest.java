@@ -1,17 +1,17 @@
 package io.concordkv.client;
 
 import static io.concordkv.client.ScriptedMember.bytes;
-import static io.concordkv.client.ScriptedMember.failing;
 import static io.concordkv.client.ScriptedMember.putEvent;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.concordkv.client.kv.CursorText;
+import io.concordkv.client.internal.scan.CursorText;
 import io.concordkv.client.kv.PrefixRange;
 import io.concordkv.proto.mvccpb.Event;
 import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.proto.v1.WatchPosition;
 import io.concordkv.proto.v1.WatchRangeResponse;
+import io.concordkv.proto.v1.WatchesResponse;
 import io.grpc.Status;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -33,16 +33,20 @@ final class ShardWatchTest extends ScriptedClient {
   }
 
   @Test
-  void a_member_without_shared_streams_serves_the_watch_on_a_stream_of_its_own() throws Exception {
-    member.on(StoreGrpc.getWatchesMethod(), failing(Status.UNIMPLEMENTED, ""));
+  void a_watch_resumes_after_its_last_event_and_reports_the_cursor_of_its_reader()
+      throws Exception {
     try (var watcher = resume()) {
-      var first = member.next(StoreGrpc.getWatchMethod());
-      assertThat(first.message().getCursorList()).containsExactly(lower(5), upper(9));
+      var first = member.next(StoreGrpc.getWatchesMethod());
+      assertThat(first.message().getRange().getCursorList()).containsExactly(lower(5), upper(9));
       first
           .call()
-          .send(WatchRangeResponse.newBuilder().addEvents(EVENT).addCursor(lower(6)).build());
+          .send(
+              WatchesResponse.newBuilder()
+                  .setId(first.message().getId())
+                  .setRange(WatchRangeResponse.newBuilder().addEvents(EVENT).addCursor(lower(6)))
+                  .build());
       first.call().fail(Status.UNAVAILABLE, "STOPPED");
-      assertThat(member.next(StoreGrpc.getWatchMethod()).message().getCursorList())
+      assertThat(member.next(StoreGrpc.getWatchesMethod()).message().getRange().getCursorList())
           .containsExactly(lower(6), upper(9));
       assertThat(watcher.cursor()).containsExactly(lower(5), upper(9));
       assertThat(watcher.next().getEventsList()).containsExactly(EVENT);

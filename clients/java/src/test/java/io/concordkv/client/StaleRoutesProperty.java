@@ -6,7 +6,7 @@ import static io.concordkv.client.ScriptedMember.responding;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.client.shard.ShardTable;
+import io.concordkv.client.internal.shard.ShardTable;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.PutResponse;

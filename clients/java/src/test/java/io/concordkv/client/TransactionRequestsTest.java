@@ -3,6 +3,7 @@ package io.concordkv.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.concordkv.client.transaction.TransactionOptions;
 import io.concordkv.client.transaction.TransactionPriority;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;
 import io.concordkv.proto.etcdserverpb.AuthenticateRequest;
@@ -91,13 +92,17 @@ final class TransactionRequestsTest {
                 own
                     ? options(member).withUser("ann", "secret")
                     : options(member).withUserOf("other", "ann", "secret"))) {
-      assertThatThrownBy(
-              () -> client.transact(TransactionPriority.HIGH, DEADLINE, tx -> tx.get("k")))
+      assertThatThrownBy(() ->
+              client.transact(
+                  TransactionOptions.DEFAULT
+                      .withPriority(TransactionPriority.HIGH)
+                      .withTimeout(DEADLINE),
+                  tx -> tx.get("k")))
           .isInstanceOf(ClientException.Overdue.class)
           .hasMessageContaining("nothing was written");
 
       logins.gate.complete(true);
-      assertThatThrownBy(() -> client.store().read(ReadRequest.getDefaultInstance()))
+      assertThatThrownBy(() -> client.internal().store().read(ReadRequest.getDefaultInstance()))
           .hasMessageContaining("Method not found");
       assertThat(logins.count).hasValue(1);
     }

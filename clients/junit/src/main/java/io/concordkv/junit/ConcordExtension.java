@@ -3,7 +3,6 @@ package io.concordkv.junit;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import java.lang.reflect.AnnotatedElement;
-import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.extension.ConditionEvaluationResult;
@@ -13,21 +12,11 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.platform.commons.support.AnnotationSupport;
 
-/// Resolves the parameters of a [ConcordTest], with JUnit 5 or 6.
-@SuppressWarnings("deprecation") // JUnit 5.12, which Spring Boot 3 selects, lacks the successors.
+/// Resolves the parameters of a [ConcordTest].
 final class ConcordExtension implements ExecutionCondition, ParameterResolver {
   private static final String SPRING_INJECTION = "org.springframework.beans.factory.annotation";
   private static final ExtensionContext.Namespace OWN =
       ExtensionContext.Namespace.create(ConcordExtension.class);
-
-  /// JUnit closes it at the end of the test, the class or the run.
-  private record Held(AutoCloseable value)
-      implements AutoCloseable, ExtensionContext.Store.CloseableResource {
-    @Override
-    public void close() throws Exception {
-      value.close();
-    }
-  }
 
   /// This is the only callback that precedes each start of a Spring context.
   @Override
@@ -92,11 +81,10 @@ final class ConcordExtension implements ExecutionCondition, ParameterResolver {
     return server.newKeyspace(shards(context));
   }
 
+  /// Returns a value that JUnit closes at the end of the test, the class or the run.
   private static AutoCloseable held(
       ExtensionContext context, Object key, Supplier<AutoCloseable> create) {
-    var held =
-        context.getStore(OWN).getOrComputeIfAbsent(key, same -> new Held(create.get()), Held.class);
-    return Objects.requireNonNull(held).value();
+    return context.getStore(OWN).computeIfAbsent(key, _ -> create.get(), AutoCloseable.class);
   }
 
   private static int shards(ExtensionContext context) {

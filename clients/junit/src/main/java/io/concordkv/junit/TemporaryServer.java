@@ -56,7 +56,10 @@ final class TemporaryServer implements AutoCloseable {
                       command.isEmpty() ? "concord" : command, flags, directory.resolve("log"))
                   .awaitPort(HOST, ports.get(0), PATIENCE);
       options =
-          new ClientOptions(List.of(Endpoint.parse(url)), PATIENCE, PATIENCE).withProxy("none");
+          ClientOptions.of(List.of(Endpoint.parse(url)))
+              .withDialTimeout(PATIENCE)
+              .withCallTimeout(PATIENCE)
+              .withProxy("none");
       admin = ConcordClient.open(options);
     } catch (IOException e) {
       throw new UncheckedIOException(e.getMessage(), e);

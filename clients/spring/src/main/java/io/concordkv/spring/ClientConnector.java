@@ -39,17 +39,16 @@ public final class ClientConnector {
     var endpoints =
         properties.endpoints().stream().filter(StringUtils::hasText).map(Endpoint::parse).toList();
     tls = bundle.isEmpty() ? null : context(bundles.get().getBundle(bundle));
-    options =
-        new ClientOptions(
-                endpoints,
-                properties.timeout(),
-                properties.timeout(),
-                credentials(properties),
-                null,
-                properties.keyspace().strip())
+    var all =
+        ClientOptions.of(endpoints)
+            .withDialTimeout(properties.timeout())
+            .withCallTimeout(properties.timeout())
+            .withCredentials(credentials(properties))
             .withProxy(properties.proxy().strip())
             .withMemberRefresh(properties.memberRefresh())
             .withTls(tls == null ? null : TlsSettings.DEFAULT);
+    var keyspace = properties.keyspace().strip();
+    options = keyspace.isEmpty() ? all : all.withKeyspace(keyspace);
   }
 
   /// As the constructor, but in a `@ConcordTest`, the test server replaces the configured cluster.

@@ -31,7 +31,9 @@ class ImportIT {
   }
 
   private static ClientOptions withoutKeyspace(ClientOptions options) {
-    return new ClientOptions(options.endpoints(), options.dialTimeout(), options.callTimeout());
+    return ClientOptions.of(options.endpoints())
+        .withDialTimeout(options.dialTimeout())
+        .withCallTimeout(options.callTimeout());
   }
 
   @Test

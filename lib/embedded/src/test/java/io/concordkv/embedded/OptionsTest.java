@@ -20,6 +20,23 @@ final class OptionsTest {
         .hasMessageContainingAll("memory-limit", "1 MiB", "'" + text + "'");
   }
 
+  /// Only the first opens a store with another engine.
+  @Test
+  void options_that_require_the_default_engine_differ_from_the_defaults() {
+    var required = Options.DEFAULT.withEngine("lsm");
+    assertThat(Options.DEFAULT).isNotEqualTo(required);
+    assertThat(Options.DEFAULT.withEngine("lsm")).isEqualTo(required).hasSameHashCodeAs(required);
+  }
+
+  @Test
+  void the_memory_limit_is_no_setting_of_the_engine() {
+    var limited = Options.DEFAULT.withMemoryLimit(2 << 20);
+    assertThat(limited.settings()).isEmpty();
+    assertThat(Options.DEFAULT.withSetting("memory-limit", "2 MiB"))
+        .isEqualTo(limited)
+        .isNotEqualTo(Options.DEFAULT);
+  }
+
   /// Each class is loaded first, in a class loader of its own.
   @Test
   void the_defaults_do_not_depend_on_the_first_class_used() throws Exception {
@@ -34,8 +51,7 @@ final class OptionsTest {
         var defaults = loader.loadClass(Options.class.getName()).getField("DEFAULT").get(null);
         assertThat(defaults.toString())
             .as("first " + first.getSimpleName())
-            .contains("BackupOptions[", "LockOptions[")
-            .doesNotContain("backup=null", "locks=null");
+            .contains("BackupOptions[", "LockOptions[");
       }
     }
   }

@@ -29,7 +29,8 @@ public record RemoteLink(ConcordClient client, Scheduler loop) implements Cluste
             .build();
     var _ =
         CompletableFuture.completedFuture(message)
-            .thenCompose(each -> client.journals().send(each, call.writes(), call.timeout()))
+            .thenCompose(
+                each -> client.internal().journals().send(each, call.writes(), call.timeout()))
             .whenComplete((answer, failure) ->
                 loop.post(() -> {
                   if (failure == null) {

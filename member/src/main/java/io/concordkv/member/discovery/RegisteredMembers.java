@@ -5,7 +5,7 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
-import io.concordkv.client.failure.RetryBackoff;
+import io.concordkv.client.internal.failure.RetryBackoff;
 import io.concordkv.member.options.DiscoveryOptions;
 import io.concordkv.member.outcome.TransientFailures;
 import io.concordkv.proto.etcdserverpb.RangeRequest;

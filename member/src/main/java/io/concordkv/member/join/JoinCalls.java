@@ -3,7 +3,7 @@ package io.concordkv.member.join;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.NetworkUrl;
-import io.concordkv.client.failure.ConnectFailure;
+import io.concordkv.client.internal.failure.ConnectFailure;
 import io.concordkv.member.options.JoinOptions;
 import io.concordkv.node.join.JoinMessage;
 import io.concordkv.tls.TlsContext;

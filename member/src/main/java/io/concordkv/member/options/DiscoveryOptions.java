@@ -64,12 +64,11 @@ public sealed interface DiscoveryOptions
           settings.list(ServerSetting.DISCOVERY_ENDPOINTS).stream().map(Endpoint::parse).toList();
       return new Registry(
           settings.text(ServerSetting.DISCOVERY_TOKEN),
-          new ClientOptions(
-              endpoints,
-              positive(settings, ServerSetting.DISCOVERY_DIAL_TIMEOUT),
-              positive(settings, ServerSetting.DISCOVERY_REQUEST_TIMEOUT),
-              credentials(settings),
-              tls(settings)));
+          ClientOptions.of(endpoints)
+              .withDialTimeout(positive(settings, ServerSetting.DISCOVERY_DIAL_TIMEOUT))
+              .withCallTimeout(positive(settings, ServerSetting.DISCOVERY_REQUEST_TIMEOUT))
+              .withCredentials(credentials(settings))
+              .withTls(tls(settings)));
     } catch (IllegalArgumentException e) {
       throw new ConfigException(
           settings.origin(ServerSetting.DISCOVERY_ENDPOINTS) + ": " + e.getMessage());

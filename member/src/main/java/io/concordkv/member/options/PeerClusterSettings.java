@@ -30,8 +30,11 @@ final class PeerClusterSettings {
         .forEach((name, endpoints) ->
             clusters.put(
                 name,
-                new ClientOptions(
-                    endpoints, TIMEOUT, TIMEOUT, credentials(settings), tls(settings))));
+                ClientOptions.of(endpoints)
+                    .withDialTimeout(TIMEOUT)
+                    .withCallTimeout(TIMEOUT)
+                    .withCredentials(credentials(settings))
+                    .withTls(tls(settings))));
     return Collections.unmodifiableSortedMap(clusters);
   }
 

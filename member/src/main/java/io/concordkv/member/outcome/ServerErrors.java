@@ -1,8 +1,8 @@
 package io.concordkv.member.outcome;
 
 import io.concordkv.base.ErrorCode;
-import io.concordkv.client.failure.ErrorNames;
-import io.concordkv.client.failure.TransportRefusals;
+import io.concordkv.client.internal.failure.ErrorNames;
+import io.concordkv.client.internal.failure.TransportRefusals;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletionException;

@@ -166,6 +166,6 @@ final class ForeignRevisions {
   private static ConcordException spansShards() {
     return ShardedRules.refusal(
         "this transaction reads one shard at the revision of another. Upgrade the Java client, or"
-            + " use client.transact(TransactionIsolation.SERIALIZABLE, block)");
+            + " use client.transact(block)");
   }
 }

@@ -138,7 +138,11 @@ class HouseTest {
   @Test
   void no_two_classes_have_the_same_name() {
     var production = sources().stream().map(source -> source.resolve("main")).toList();
-    assertThat(NamingRules.repeatedNames(production)).isEmpty();
+    // The client and the embedded store are separate libraries, and both APIs have this type.
+    assertThat(NamingRules.repeatedNames(production))
+        .singleElement()
+        .asString()
+        .startsWith("Transaction.java ");
   }
 
   @Test

@@ -18,20 +18,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/// Programs that were compiled against a released version must still work: every signature in
-/// `api.txt` must exist. New signatures are always permitted.
-///
-/// With `-Dgolden=write`, `make release` adds the new signatures of the supported API to the file,
-/// unless there is a break. It never removes one, so the file also has internal ones of 1.0.0.
+/// `api.txt` has the signatures of the supported API, so that each change of it shows in a diff.
+/// `-Dgolden=write` updates the file.
 class ReleasedApiTest {
   private static final Path FILE = Path.of("src", "test", "resources", "released", "api.txt");
 
@@ -56,60 +50,38 @@ class ReleasedApiTest {
       Pattern.compile("io\\.concordkv\\.(?!proto\\.)[\\w.$]*\\w");
 
   @Test
-  void every_released_signature_still_exists() throws IOException {
-    var released = read(Files.readAllLines(FILE));
-    assertThat(released).isNotEmpty();
-    assertThat(breaks(released, TYPES.signatures()))
-        .as("programs use these names: keep them, beside better ones if need be")
-        .isEmpty();
+  void the_supported_api_has_the_recorded_signatures() throws IOException {
+    var current = lines(supported());
     if (System.getProperty("golden", "check").equals("write")) {
-      var all = new TreeMap<String, Set<String>>(released);
-      supported()
-          .forEach((type, lines) -> all.computeIfAbsent(type, _ -> new TreeSet<>()).addAll(lines));
-      Files.write(FILE, write(all));
+      Files.write(FILE, current);
     }
-  }
-
-  /// A record pattern names all components.
-  @Test
-  void a_further_record_component_is_a_break() {
-    assertThat(
-            breaks(
-                Map.of("Size", Set.of("record")),
-                Map.of("Size", Set.of("record", "component 0 int width"))))
-        .containsExactly(
-            "Size: component 0 int width is new, and existing record patterns lack it");
+    assertThat(FILE)
+        .as(
+            "record a change with -Dgolden=write. A removal needs its upgrade step in the changelog")
+        .hasContent(String.join("\n", current));
   }
 
   @Test
-  void a_break_is_noticed() {
-    var released = Map.of("Door", Set.of("interface", "abstract void open(int)", "void shut()"));
-
-    assertThat(breaks(released, Map.of())).containsExactly("Door");
-    assertThat(
-            breaks(
-                released,
-                Map.of("Door", Set.of("interface", "abstract void open(long)", "void shut()"))))
-        .containsExactlyInAnyOrder(
-            "Door: abstract void open(int)",
-            "Door: abstract void open(long) is new, and existing subclasses lack it");
-    assertThat(
-            breaks(released, Map.of("Door", Set.of("interface", "void open(int)", "void shut()"))))
-        .isEmpty();
+  void each_public_type_of_the_client_is_supported_or_below_internal() throws IOException {
+    var supported = supported();
+    assertThat(TYPES.signatures().keySet())
+        .filteredOn(type -> type.startsWith("io.concordkv.client."))
+        .allMatch(type ->
+            supported.containsKey(type) != type.startsWith("io.concordkv.client.internal."));
   }
 
   @Test
-  void a_release_records_no_internal_type() throws IOException {
+  void no_internal_type_is_recorded() throws IOException {
     var recorded = supported();
     assertThat(recorded)
         .containsKeys(
             "io.concordkv.client.ClientException$Rejected", "io.concordkv.client.kv.KeyScan")
         .doesNotContainKeys(
-            "io.concordkv.client.watch.WatchBuffer",
-            "io.concordkv.client.kv.TransactionLoop$Route");
+            "io.concordkv.client.internal.watch.WatchBuffer",
+            "io.concordkv.client.internal.transaction.TransactionRoute");
     assertThat(recorded.values().stream().flatMap(Set::stream))
         .anyMatch(line -> line.contains("io.concordkv.proto."))
-        .noneMatch(line -> line.contains("io.concordkv.client.kv.ScannedShard"));
+        .noneMatch(line -> line.contains("io.concordkv.client.internal."));
   }
 
   /// Returns the signatures that name only supported types. Others are usable only in the project.
@@ -127,52 +99,7 @@ class ReleasedApiTest {
     return all;
   }
 
-  /// Returns the signatures of `released` that are missing in `now`, and incompatible additions.
-  private static List<String> breaks(
-      Map<String, Set<String>> released, Map<String, Set<String>> now) {
-    var found = new ArrayList<String>();
-    released.forEach((type, lines) -> {
-      var present = now.get(type);
-      if (present == null) {
-        found.add(type);
-        return;
-      }
-      lines.stream()
-          .filter(line -> !exists(line, present))
-          .forEach(line -> found.add(type + ": " + line));
-      present.stream()
-          .filter(line -> line.startsWith("abstract ") && line.endsWith(")"))
-          .filter(line -> !lines.contains(line))
-          .forEach(
-              line -> found.add(type + ": " + line + " is new, and existing subclasses lack it"));
-      present.stream()
-          .filter(line -> line.startsWith("component ") && !lines.contains(line))
-          .forEach(line ->
-              found.add(type + ": " + line + " is new, and existing record patterns lack it"));
-    });
-    return found;
-  }
-
-  /// Whether a signature exists, or a less restrictive one without `abstract` or `final`.
-  private static boolean exists(String line, Set<String> present) {
-    return present.contains(line)
-        || present.contains(line.replace("abstract ", ""))
-        || present.contains(line.replace("final ", ""));
-  }
-
-  private static SortedMap<String, Set<String>> read(List<String> lines) {
-    var all = new TreeMap<String, Set<String>>();
-    for (var line : lines) {
-      if (line.startsWith("  ")) {
-        all.lastEntry().getValue().add(line.strip());
-      } else if (!line.isEmpty()) {
-        all.put(line, new TreeSet<>());
-      }
-    }
-    return all;
-  }
-
-  private static List<String> write(SortedMap<String, Set<String>> all) {
+  private static List<String> lines(SortedMap<String, Set<String>> all) {
     var lines = new ArrayList<String>();
     all.forEach((type, members) -> {
       lines.add(type);

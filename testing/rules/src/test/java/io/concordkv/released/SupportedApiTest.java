@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The API in `packaging/java-api.txt` is documented, and all other shipped packages are marked as
-/// internal. [ReleasedApiTest] protects released signatures, whether or not they are listed there.
+/// internal. [ReleasedApiTest] records its signatures.
 class SupportedApiTest {
   private static final String SOURCES = "src/main/java/io/concordkv";
   private static final String INTERNAL = "This package is internal";

@@ -3,7 +3,7 @@ package io.concordkv.client.history;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
-import io.concordkv.client.watch.WatchHistory;
+import io.concordkv.client.internal.watch.WatchHistory;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.proto.v1.StoreGrpc;

@@ -1,8 +1,8 @@
 package io.concordkv.client.index;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.client.text.Utf8Text;
-import io.concordkv.client.thread.ClientThreads;
+import io.concordkv.client.internal.text.Utf8Text;
+import io.concordkv.client.internal.thread.ClientThreads;
 import io.concordkv.proto.v1.AggregateResponse;
 import io.concordkv.proto.v1.CreateIndexRequest;
 import io.concordkv.proto.v1.DropIndexRequest;

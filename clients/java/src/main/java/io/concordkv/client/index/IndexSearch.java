@@ -1,6 +1,6 @@
 package io.concordkv.client.index;
 
-import io.concordkv.client.text.Utf8Text;
+import io.concordkv.client.internal.text.Utf8Text;
 import io.concordkv.proto.v1.FieldCondition;
 import io.concordkv.proto.v1.GeoPoint;
 import io.concordkv.proto.v1.IndexQuery;

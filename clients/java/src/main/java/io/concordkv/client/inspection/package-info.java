@@ -1,4 +1,4 @@
-/// Cluster inspection, backup schedules, journals and the state of etcd shadows.
+/// Cluster inspection and backup schedules.
 @NullMarked
 package io.concordkv.client.inspection;
 

@@ -1,11 +1,13 @@
 package io.concordkv.client.kv;
 
+import io.concordkv.client.internal.scan.CursorText;
+import io.concordkv.client.internal.scan.ScannedShard;
+import io.concordkv.client.internal.text.Utf8Text;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
 import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.proto.v1.WatchPosition;
 import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -133,13 +135,7 @@ public final class KeyScan implements Iterable<KeyValue> {
 
   /// Reads all pages, and returns the keys and values as text, in key order.
   public Map<String, String> texts() {
-    return texts(this);
-  }
-
-  static Map<String, String> texts(Iterable<KeyValue> pairs) {
-    var texts = new LinkedHashMap<String, String>();
-    pairs.forEach(pair -> texts.put(pair.getKey().toStringUtf8(), pair.getValue().toStringUtf8()));
-    return texts;
+    return Utf8Text.decode(this);
   }
 
   @Override

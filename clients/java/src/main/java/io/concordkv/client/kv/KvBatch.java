@@ -1,7 +1,7 @@
 package io.concordkv.client.kv;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.client.text.Utf8Text;
+import io.concordkv.client.internal.text.Utf8Text;
 import io.concordkv.proto.etcdserverpb.Compare;
 import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
 import io.concordkv.proto.etcdserverpb.PutRequest;

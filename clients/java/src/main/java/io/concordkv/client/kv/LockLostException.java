@@ -1,7 +1,7 @@
 package io.concordkv.client.kv;
 
-/// A lock or a leadership is lost. A transaction whose [guard][OptimisticTransaction#guard] throws
-/// it has written nothing. If `close` throws it, another client may have held the lock meanwhile.
+/// A lock or a leadership is lost. A transaction whose [guard][Transaction#guard] throws it has
+/// written nothing. If `close` throws it, another client may have held the lock meanwhile.
 public final class LockLostException extends IllegalStateException {
   /// Internal: reports the loss at the release.
   public LockLostException(String key, Throwable reason) {
@@ -13,7 +13,8 @@ public final class LockLostException extends IllegalStateException {
         reason);
   }
 
-  LockLostException(String key) {
+  /// Internal: reports the loss in a guard.
+  public LockLostException(String key) {
     super(
         "the lock or leadership with the key "
             + key

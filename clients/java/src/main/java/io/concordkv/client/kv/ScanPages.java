@@ -1,8 +1,8 @@
 package io.concordkv.client.kv;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.client.failure.ErrorNames;
-import io.concordkv.client.failure.TransportRefusals;
+import io.concordkv.client.internal.failure.ErrorNames;
+import io.concordkv.client.internal.failure.TransportRefusals;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
 import io.concordkv.proto.mvccpb.KeyValue;

@@ -1,8 +1,4 @@
-/// Ranges, batches and optimistic transactions of a client. The classes build requests and read
-/// answers; [io.concordkv.client.ConcordClient] sends them.
-///
-/// This package is internal, except for `Guarded`, `IsolationLevel`, `KeyScan`, `KvBatch`,
-/// `LockLostException`, `OptimisticTransaction`, `PrefixRange`.
+/// Ranges, scans, batches and the options of adds.
 @NullMarked
 package io.concordkv.client.kv;
 

@@ -1,6 +1,4 @@
-/// Several datacenters: the commands for a standby cluster, and the choice of the members to call.
-///
-/// This package is internal, except for `StandbyClient`.
+/// The commands for a primary cluster and its standby.
 @NullMarked
 package io.concordkv.client.site;
 

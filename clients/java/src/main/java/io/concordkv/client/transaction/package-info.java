@@ -1,8 +1,5 @@
-/// Transactions over several keyspaces. Programs start them with
-/// [io.concordkv.client.ConcordClient#transact(TransactionIsolation, java.util.function.Function)].
-///
-/// This package is internal, except for `ClientTransaction`, `StoreCalls`,
-/// `TransactionConflictException`, `TransactionIsolation`, `TransactionPriority`.
+/// Transactions over keys in any shards and keyspaces. Programs start them with
+/// [io.concordkv.client.ConcordClient#transact(java.util.function.Function)].
 @NullMarked
 package io.concordkv.client.transaction;
 

@@ -6,12 +6,13 @@ import io.concordkv.client.ConcordClient;
 import io.concordkv.client.KvClient;
 import io.concordkv.client.Lease;
 import io.concordkv.client.PutResult;
+import io.concordkv.client.internal.thread.ClientThreads;
+import io.concordkv.client.kv.AddOptions;
 import io.concordkv.client.kv.Guarded;
 import io.concordkv.client.kv.KvBatch;
-import io.concordkv.client.kv.OptimisticTransaction;
 import io.concordkv.client.kv.PrefixRange;
-import io.concordkv.client.thread.ClientThreads;
-import io.concordkv.client.transaction.TransactionPriority;
+import io.concordkv.client.transaction.Transaction;
+import io.concordkv.client.transaction.TransactionOptions;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RequestOp;
@@ -142,7 +143,7 @@ record DataCommands(
 
   private String transact(boolean across, List<String> words) {
     boolean limited = !words.isEmpty() && words.get(0).startsWith("within:");
-    Function<OptimisticTransaction, String> block =
+    Function<Transaction, String> block =
         tx -> {
           if (across) {
             // Java has one call for both forms. Naming any other keyspace selects the second one.
@@ -158,10 +159,12 @@ record DataCommands(
     var timeout = Duration.ofMillis(Long.parseLong(words.get(0).split(":", 2)[1]));
     return idempotencyKey == null
         ? client.transact(timeout, block)
-        : client.transact(idempotencyKey, TransactionPriority.NORMAL, timeout, block);
+        : client.transact(
+            TransactionOptions.DEFAULT.withIdempotencyKey(idempotencyKey).withTimeout(timeout),
+            block);
   }
 
-  private String steps(OptimisticTransaction first, List<String> steps) {
+  private String steps(Transaction first, List<String> steps) {
     var read = new ArrayList<String>();
     var tx = first;
     for (var step : steps) {
@@ -208,32 +211,25 @@ record DataCommands(
 
   /// @param words the delta, the bounds and the expiry
   private long add(String key, List<String> words) {
-    long delta = number(words, 0, 0);
-    long min = number(words, 1, Long.MIN_VALUE);
-    long max = number(words, 2, Long.MAX_VALUE);
+    return kv().add(key, number(words, 0, 0), addOptions(words));
+  }
+
+  private void add(Transaction tx, String key, List<String> words) {
+    tx.add(key, number(words, 0, 0), addOptions(words));
+  }
+
+  private AddOptions addOptions(List<String> words) {
+    var bounds =
+        AddOptions.DEFAULT
+            .withMin(number(words, 1, Long.MIN_VALUE))
+            .withMax(number(words, 2, Long.MAX_VALUE));
     if (words.size() < 4) {
-      return kv().add(key, delta, min, max);
+      return bounds;
     }
     var expiry = words.get(3).split("/", 2);
     return expiry[0].equals("ttl")
-        ? kv().add(key, delta, min, max, ContractDriver.seconds(expiry[1]))
-        : kv().add(bytes(key), delta, min, max, ((Lease) handle(expiry[1])).id());
-  }
-
-  private void add(OptimisticTransaction tx, String key, List<String> words) {
-    long delta = number(words, 0, 0);
-    long min = number(words, 1, Long.MIN_VALUE);
-    long max = number(words, 2, Long.MAX_VALUE);
-    if (words.size() < 4) {
-      tx.add(key, delta, min, max);
-      return;
-    }
-    var expiry = words.get(3).split("/", 2);
-    if (expiry[0].equals("ttl")) {
-      tx.add(key, delta, min, max, ContractDriver.seconds(expiry[1]));
-    } else {
-      tx.add(bytes(key), delta, min, max, ((Lease) handle(expiry[1])).id());
-    }
+        ? bounds.withTimeToLive(ContractDriver.seconds(expiry[1]))
+        : bounds.withLease(((Lease) handle(expiry[1])).id());
   }
 
   private int race(int callers, int rounds, List<String> steps)

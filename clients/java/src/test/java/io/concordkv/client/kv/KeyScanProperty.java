@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.client.Seeds;
-import io.concordkv.client.failure.ErrorNames;
+import io.concordkv.client.internal.failure.ErrorNames;
+import io.concordkv.client.internal.scan.CursorText;
+import io.concordkv.client.internal.scan.ScannedShard;
+import io.concordkv.client.internal.shard.SplitScans;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;

@@ -3,7 +3,8 @@ package io.concordkv.client.kv;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.client.failure.ErrorNames;
+import io.concordkv.client.internal.failure.ErrorNames;
+import io.concordkv.client.internal.scan.ScannedShard;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
 import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.proto.v1.WatchPosition;

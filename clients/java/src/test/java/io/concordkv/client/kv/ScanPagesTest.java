@@ -3,7 +3,7 @@ package io.concordkv.client.kv;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.client.ContractTables;
-import io.concordkv.client.failure.ErrorNames;
+import io.concordkv.client.internal.failure.ErrorNames;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;

@@ -2,8 +2,8 @@ package io.concordkv.spring.cache;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.client.ConcordClient;
+import io.concordkv.client.internal.thread.ClientThreads;
 import io.concordkv.client.kv.KvBatch;
-import io.concordkv.client.thread.ClientThreads;
 import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.spring.cache.ConcordCacheAutoConfiguration.CacheProperties;
 import io.concordkv.spring.support.KeyNames;
@@ -23,7 +23,6 @@ import org.springframework.cache.Cache;
 import org.springframework.cache.support.SimpleValueWrapper;
 
 /// A cache without a local copy: each read sees all earlier writes and evictions of all instances.
-
 final class ConcordCache implements Cache {
   private static final Log LOG = LogFactory.getLog(ConcordCache.class);
 
@@ -32,7 +31,6 @@ final class ConcordCache implements Cache {
   private final String prefix;
   private final ConcordCacheCodec codec;
   private final SharedExpiry expiry;
-  private final ReleaseMarkers markers;
 
   /// The running loaders of this process, by the keys of their entries.
   private final Map<ByteString, CompletableFuture<ValueWrapper>> loading =
@@ -49,7 +47,6 @@ final class ConcordCache implements Cache {
     this.prefix = KeyNames.folder(properties.prefix()) + KeyNames.escape(name) + "/";
     this.codec = codec;
     this.expiry = new SharedExpiry(client, timeToLive);
-    this.markers = new ReleaseMarkers(client.kv(), prefix, properties.mixedReleases());
   }
 
   @Override
@@ -70,9 +67,7 @@ final class ConcordCache implements Cache {
   /// An unreadable value, such as one of another version of the application, is a miss.
   private @Nullable ValueWrapper decode(KeyValue pair) {
     var entry = StoredEntry.parse(pair.getValue());
-    if (entry == null
-        || !entry.header().format().equals(codec.format())
-        || !markers.isIntact(entry.header().marker())) {
+    if (entry == null || !entry.header().format().equals(codec.format())) {
       return null;
     }
     try {
@@ -98,10 +93,9 @@ final class ConcordCache implements Cache {
   /// Writes an entry if the conditions hold.
   private boolean write(Object key, @Nullable ByteString value, Supplier<KvBatch> conditions) {
     var place = stored(key);
-    return expiry.with(lease -> {
-      var entry = StoredEntry.of(codec.format(), markers.place(key, lease), value);
-      return client.kv().txn(conditions.get().put(place, entry.bytes(), lease)).getSucceeded();
-    });
+    var entry = StoredEntry.of(codec.format(), value).bytes();
+    return expiry.with(
+        lease -> client.kv().txn(conditions.get().put(place, entry, lease)).getSucceeded());
   }
 
   @Override
@@ -196,8 +190,7 @@ final class ConcordCache implements Cache {
 
   @Override
   public boolean evictIfPresent(Object key) {
-    boolean deleted = client.kv().delete(stored(key)).getDeleted() > 0;
-    return markers.evictOlderEntry(key) || deleted;
+    return client.kv().delete(stored(key)).getDeleted() > 0;
   }
 
   @Override
@@ -210,7 +203,6 @@ final class ConcordCache implements Cache {
     return client.kv().deletePrefix(prefix).getDeleted() > 0;
   }
 
-  /// No key of [ReleaseMarkers] begins with `#`.
   private ByteString stored(Object key) {
     return ByteString.copyFromUtf8(prefix + "#" + KeyDigest.of(key));
   }

@@ -41,14 +41,12 @@ public final class ConcordCacheAutoConfiguration {
   /// @param ttl the life of an entry; 0: no end
   /// @param ttls the same for single caches
   /// @param trustedPackages the packages of values, beside that of the application
-  /// @param mixedReleases whether instances with the first format of entries may share the caches
   @ConfigurationProperties("concord.cache")
   record CacheProperties(
       @DefaultValue("cache/") String prefix,
       @DefaultValue("10m") @DurationUnit(ChronoUnit.SECONDS) Duration ttl,
       @DefaultValue Map<String, String> ttls,
-      @DefaultValue List<String> trustedPackages,
-      @DefaultValue("true") boolean mixedReleases) {}
+      @DefaultValue List<String> trustedPackages) {}
 
   @Bean
   @ConditionalOnMissingBean

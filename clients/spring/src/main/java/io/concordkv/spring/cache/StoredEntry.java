@@ -11,17 +11,16 @@ record StoredEntry(Header header, ByteString value) {
   private static final JsonMapper JSON = new JsonMapper();
   private static final ByteString LINE_END = ByteString.copyFromUtf8("\n");
 
-  /// @param format that of the codec
-  record Header(String format, ReleaseMarkers.@Nullable Marker marker, boolean isNull) {
+  /// @param format the codec's format
+  record Header(String format, boolean isNull) {
     Header {
       Objects.requireNonNull(format);
     }
   }
 
-  static StoredEntry of(
-      String format, ReleaseMarkers.@Nullable Marker marker, @Nullable ByteString value) {
+  static StoredEntry of(String format, @Nullable ByteString value) {
     return new StoredEntry(
-        new Header(format, marker, value == null), value == null ? ByteString.EMPTY : value);
+        new Header(format, value == null), value == null ? ByteString.EMPTY : value);
   }
 
   ByteString bytes() {

@@ -1,7 +1,7 @@
 package io.concordkv.spring.support;
 
 import io.concordkv.client.ClientException;
-import io.concordkv.client.failure.RetryBackoff;
+import io.concordkv.client.internal.failure.RetryBackoff;
 import io.concordkv.client.kv.LockLostException;
 import java.util.concurrent.CancellationException;
 import org.apache.commons.logging.Log;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.client.ConcordClient;
 import io.concordkv.junit.ConcordTest;
+import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.spring.cache.ConcordCacheAutoConfiguration.CacheProperties;
 import java.time.Duration;
 import java.util.List;
@@ -29,17 +30,11 @@ class ConcordCacheIT {
   private static final SimpleKey USER = new SimpleKey(new UserId(7), 1);
   private static final SimpleKey TEAM = new SimpleKey(new TeamId(7), 1);
 
-  /// The first format has this key for both, and this entry for the text `old`.
-  private static final String OLDER_KEY =
-      "cache/docs/org.springframework.cache.interceptor.SimpleKey{\"params\":[{\"id\":7},1]}";
-
-  private static final String OLDER_ENTRY = "{\"value\":\"old\"}";
-
-  private static Cache cache(ConcordClient client, boolean mixedReleases) {
+  private static Cache cache(ConcordClient client) {
     var ttl = Duration.ofHours(1);
     return new ConcordCache(
         client,
-        new CacheProperties("cache", ttl, Map.of(), List.of(), mixedReleases),
+        new CacheProperties("cache", ttl, Map.of(), List.of()),
         "docs",
         new FieldCodec(List.of(), ConcordCacheIT.class.getClassLoader()),
         ttl);
@@ -47,8 +42,7 @@ class ConcordCacheIT {
 
   @Test
   void unequal_keys_have_entries_of_their_own(ConcordClient client) {
-    var cache = cache(client, true);
-    client.kv().put(OLDER_KEY, OLDER_ENTRY);
+    var cache = cache(client);
     assertThat(cache.get(USER, () -> "user")).isEqualTo("user");
     assertThat(cache.putIfAbsent(TEAM, "team")).isNull();
     assertThat(cache.get(USER, String.class)).isEqualTo("user");
@@ -58,34 +52,25 @@ class ConcordCacheIT {
   }
 
   @Test
-  @ConcordTest(shards = 4)
-  void puts_and_evictions_pass_between_releases(ConcordClient client) {
-    var cache = cache(client, true);
-    List<Runnable> olderWrites =
-        List.of(() -> client.kv().delete(OLDER_KEY), () -> client.kv().put(OLDER_KEY, OLDER_ENTRY));
-    for (var olderWrite : olderWrites) {
-      cache.put(USER, "user");
-      assertThat(cache.get(USER, String.class)).isEqualTo("user");
-      olderWrite.run();
-      assertThat(cache.get(USER)).isNull();
-      cache.put(TEAM, "team");
-      assertThat(cache.get(USER)).as("after a new marker").isNull();
-      assertThat(client.kv().get(OLDER_KEY).orElseThrow().getValue().toStringUtf8())
-          .as("a miss in the first format")
-          .isEqualTo("null");
-    }
-    client.kv().put(OLDER_KEY, OLDER_ENTRY);
-    assertThat(cache.evictIfPresent(USER)).isTrue();
-    assertThat(client.kv().get(OLDER_KEY)).isEmpty();
+  void an_entry_is_one_key_and_one_write(ConcordClient client) {
+    long before = client.kv().put("other", "").getHeader().getRevision();
+    cache(client).put(USER, "user");
+    assertThat(client.kv().scanPrefix("cache/"))
+        .singleElement()
+        .returns(before + 1, KeyValue::getModRevision);
   }
 
+  /// Release 1.2 has stored the field `marker` in each header.
   @Test
-  void without_mixed_releases_an_entry_is_one_key(ConcordClient client) {
-    cache(client, false).put(USER, "user");
-    assertThat(client.kv().scanPrefix("cache/")).hasSize(1);
-    assertThat(cache(client, true).get(USER, String.class)).isEqualTo("user");
-    cache(client, true).put(USER, "later");
-    assertThat(cache(client, false).get(USER, String.class)).isEqualTo("later");
+  void an_entry_with_a_further_header_field_is_a_hit(ConcordClient client) {
+    cache(client).put(USER, "user");
+    var marker = "{\"marker\":{\"name\":\"7\",\"createRevision\":2},";
+    client
+        .kv()
+        .scanPrefix("cache/")
+        .texts()
+        .forEach((key, entry) -> client.kv().put(key, marker + entry.substring(1)));
+    assertThat(cache(client).get(USER, String.class)).isEqualTo("user");
   }
 
   static final class BuilderCodec implements ConcordCacheCodec {
@@ -102,7 +87,7 @@ class ConcordCacheIT {
 
   @Test
   void a_bean_replaces_the_codec_and_reads_only_its_own_entries(ConcordClient client) {
-    cache(client, true).put(USER, "user");
+    cache(client).put(USER, "user");
     new ApplicationContextRunner()
         .withConfiguration(AutoConfigurations.of(ConcordCacheAutoConfiguration.class))
         .withPropertyValues("concord.cache.enabled=true")
@@ -116,6 +101,6 @@ class ConcordCacheIT {
           cache.put(TEAM, null);
           assertThat(cache.get(TEAM, () -> "miss")).isNull();
         });
-    assertThat(cache(client, true).get(USER)).isNull();
+    assertThat(cache(client).get(USER)).isNull();
   }
 }

@@ -4,8 +4,7 @@ import com.google.protobuf.ByteString;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.kv.PrefixRange;
-import io.concordkv.client.transaction.ClientTransaction;
-import io.concordkv.client.transaction.TransactionIsolation;
+import io.concordkv.client.transaction.Transaction;
 import io.concordkv.proto.v1.KeyRange;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.Partitioning;
@@ -34,7 +33,6 @@ final class KeyspaceTransfers {
 
   static final List<String> KEYSPACES = Stream.concat(PLAIN.stream(), Stream.of(SHARDED)).toList();
 
-  private static final TransactionIsolation LEVEL = TransactionIsolation.SERIALIZABLE;
   private static final int ACCOUNTS = 16;
   private static final long EACH = 100;
   private static final String RECEIPT = "receipt/";
@@ -79,14 +77,12 @@ final class KeyspaceTransfers {
         client
             .keyspaces()
             .createSharded(SHARDED, settings, SHARDS, Partitioning.getDefaultInstance());
-    client.transact(
-        LEVEL,
-        tx -> {
-          for (int i = 0; i < ACCOUNTS; i++) {
-            put(tx, i, EACH);
-          }
-          return 0;
-        });
+    client.transact(tx -> {
+      for (int i = 0; i < ACCOUNTS; i++) {
+        put(tx, i, EACH);
+      }
+      return 0;
+    });
   }
 
   private static String keyspace(int account) {
@@ -94,12 +90,12 @@ final class KeyspaceTransfers {
     return place < PLAIN.size() ? PLAIN.get(place) : SHARDED;
   }
 
-  private static long get(ClientTransaction tx, int account) {
-    return Long.parseLong(tx.get(keyspace(account), "account/" + account).orElse("0"));
+  private static long get(Transaction tx, int account) {
+    return Long.parseLong(tx.in(keyspace(account)).get("account/" + account).orElse("0"));
   }
 
-  private static void put(ClientTransaction tx, int account, long balance) {
-    tx.put(keyspace(account), "account/" + account, Long.toString(balance));
+  private static void put(Transaction tx, int account, long balance) {
+    tx.in(keyspace(account)).put("account/" + account, Long.toString(balance));
   }
 
   /// Reads all accounts, or makes one transfer.
@@ -117,14 +113,12 @@ final class KeyspaceTransfers {
       transients.put(id, more);
     }
     try {
-      client.transact(
-          LEVEL,
-          tx -> {
-            if (!more.isEmpty()) {
-              tx.put(more, RECEIPT + id, "");
-            }
-            return transfer(tx, giver, taker, chance.nextInt(50), id);
-          });
+      client.transact(tx -> {
+        if (!more.isEmpty()) {
+          tx.in(more).put(RECEIPT + id, "");
+        }
+        return transfer(tx, giver, taker, chance.nextInt(50), id);
+      });
       committed.add(id);
     } catch (ClientException.OutcomeUnknown unknown) {
       if (more.isEmpty()) {
@@ -135,20 +129,20 @@ final class KeyspaceTransfers {
     }
   }
 
-  private static int transfer(ClientTransaction tx, int giver, int taker, int most, String id) {
+  private static int transfer(Transaction tx, int giver, int taker, int most, String id) {
     long has = get(tx, giver);
     long amount = Math.min(has, most);
     long had = get(tx, taker);
     put(tx, giver, has - amount);
     put(tx, taker, had + amount);
-    tx.put(keyspace(giver), RECEIPT + id + "/gave", "");
-    tx.put(keyspace(taker), RECEIPT + id + "/took", "");
+    tx.in(keyspace(giver)).put(RECEIPT + id + "/gave", "");
+    tx.in(keyspace(taker)).put(RECEIPT + id + "/took", "");
     return 0;
   }
 
   private void view(ConcordClient client) {
     try {
-      var balances = client.transact(LEVEL, KeyspaceTransfers::balances);
+      var balances = client.transact(KeyspaceTransfers::balances);
       long sum = balances.values().stream().mapToLong(Long::longValue).sum();
       views.incrementAndGet();
       if (sum != ACCOUNTS * EACH) {
@@ -159,7 +153,7 @@ final class KeyspaceTransfers {
     }
   }
 
-  private static Map<Integer, Long> balances(ClientTransaction tx) {
+  private static Map<Integer, Long> balances(Transaction tx) {
     var keys =
         IntStream.range(0, ACCOUNTS)
             .boxed()
@@ -169,7 +163,7 @@ final class KeyspaceTransfers {
                     Collectors.mapping(
                         account -> ByteString.copyFromUtf8("account/" + account),
                         Collectors.toList())));
-    tx.fetch(keys);
+    keys.forEach((keyspace, some) -> tx.in(keyspace).fetch(some));
     var balances = new HashMap<Integer, Long>();
     for (int i = 0; i < ACCOUNTS; i++) {
       balances.put(i, get(tx, i));
@@ -231,6 +225,7 @@ final class KeyspaceTransfers {
               .setRangeEnd(PrefixRange.of(RECEIPT).end());
       var page =
           client
+              .internal()
               .store()
               .read(ReadRequest.newBuilder().addRanges(range).setLimit(PAGE).build())
               .getResults(0);

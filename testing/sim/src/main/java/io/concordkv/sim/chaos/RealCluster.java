@@ -188,7 +188,8 @@ final class RealCluster implements AutoCloseable {
     for (int i = 0; i < size(); i++) {
       order.add(endpoints.get((first + i) % size()));
     }
-    return ConcordClient.open(new ClientOptions(order, Duration.ofSeconds(1), patience));
+    return ConcordClient.open(
+        ClientOptions.of(order).withDialTimeout(Duration.ofSeconds(1)).withCallTimeout(patience));
   }
 
   ConcordClient client(Duration patience) {
@@ -199,7 +200,8 @@ final class RealCluster implements AutoCloseable {
   ConcordClient clientWithout(Duration patience, int index) {
     var others = new ArrayList<>(endpoints);
     others.remove(index);
-    return ConcordClient.open(new ClientOptions(others, Duration.ofSeconds(1), patience));
+    return ConcordClient.open(
+        ClientOptions.of(others).withDialTimeout(Duration.ofSeconds(1)).withCallTimeout(patience));
   }
 
   /// Removes all faults of links, disks and processes. The clocks keep their offsets.

@@ -316,7 +316,8 @@ public class TestCluster implements AutoCloseable, BeforeAllCallback, AfterAllCa
 
   /// Returns the options of a patient client of one server.
   public ClientOptions options(int index) {
-    return admitted(new ClientOptions(List.of(endpoint(index)), READY, READY));
+    return admitted(
+        ClientOptions.of(List.of(endpoint(index))).withDialTimeout(READY).withCallTimeout(READY));
   }
 
   private ClientOptions admitted(ClientOptions options) {
@@ -336,7 +337,8 @@ public class TestCluster implements AutoCloseable, BeforeAllCallback, AfterAllCa
   /// Returns a new client of all servers, which the caller closes.
   public ConcordClient client(Duration callTimeout) {
     var all = IntStream.range(0, size()).mapToObj(this::endpoint).toList();
-    return ConcordClient.open(admitted(new ClientOptions(all, DIAL, callTimeout)));
+    return ConcordClient.open(
+        admitted(ClientOptions.of(all).withDialTimeout(DIAL).withCallTimeout(callTimeout)));
   }
 
   /// Returns a new client, which ends with the cluster.

@@ -10,9 +10,8 @@ import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.coordination.Locks;
-import io.concordkv.client.kv.IsolationLevel;
+import io.concordkv.client.kv.AddOptions;
 import io.concordkv.client.kv.KvBatch;
-import io.concordkv.client.transaction.TransactionIsolation;
 import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.proto.v1.KeyHistoryRequest;
 import io.concordkv.proto.v1.ListKeysRequest;
@@ -164,49 +163,60 @@ final class FeatureContractIT {
   @Test
   void a_transaction_of_the_store_changes_any_keys() {
     fill("store/");
-    ann.transact(
-        TransactionIsolation.SERIALIZABLE,
-        tx -> {
-          for (var letter : LETTERS) {
-            var key = "store/" + letter;
-            tx.put(place.keyspace, key, tx.get(place.keyspace, key).orElseThrow() + "2");
-          }
-          return true;
-        });
+    ann.transact(tx -> {
+      for (var letter : LETTERS) {
+        var key = "store/" + letter;
+        tx.in(place.keyspace).put(key, tx.in(place.keyspace).get(key).orElseThrow() + "2");
+      }
+      return true;
+    });
     assertThat(scan("store/")).containsExactly("a2", "b2", "c2", "d2", "e2", "f2");
   }
 
   @Test
-  void adds_work_alone_and_in_both_forms_of_transactions() {
+  void adds_work_alone_and_in_transactions() {
     assertThat(calls.asAnn("add sum/a 5").succeeded()).isEqualTo("5\n");
     ann.transact(tx -> {
       LETTERS.forEach(letter -> tx.add("sum/" + letter, 1));
       return true;
     });
-    ann.transact(
-        TransactionIsolation.SERIALIZABLE,
-        tx -> {
-          LETTERS.forEach(letter -> tx.add(place.keyspace, "sum/" + letter, -2, -1, 4));
-          return true;
-        });
+    ann.transact(tx -> {
+      LETTERS.forEach(letter -> tx.in(place.keyspace).add("sum/" + letter, -2, -1, 4));
+      return true;
+    });
 
     assertThat(scan("sum/")).containsExactly("4", "-1", "-1", "-1", "-1", "-1");
   }
 
+  @Test
+  void an_add_to_a_text_key_has_bounds_and_a_lease() {
+    long lease = ann.lease().grant(600).getID();
+    var options = AddOptions.DEFAULT.withMax(1).withLease(lease);
+    assertThat(ann.kv().add("leased-sum/a", 1, options)).isOne();
+    assertThatThrownBy(() -> ann.kv().add("leased-sum/a", 1, options))
+        .hasMessageContaining("out of bounds");
+    ann.transact(tx -> {
+      tx.add("leased-sum/b", 1, options);
+      return true;
+    });
+
+    assertThat(ann.kv().scanPrefix("leased-sum/"))
+        .extracting(pair -> pair.getLease())
+        .containsExactly(lease, lease);
+  }
+
   /// The client computes such an add, so its commit must check the key.
   @Test
-  void an_add_to_a_key_that_was_read_is_atomic_without_checked_reads() {
+  void an_add_to_a_key_that_was_read_is_atomic() {
     var seen = new ArrayList<String>();
-    ann.transact(
-        IsolationLevel.READ_COMMITTED,
-        tx -> {
-          seen.add(tx.get("unchecked").orElse("none"));
-          if (seen.size() == 1) {
-            ann.kv().add("unchecked", 10);
-          }
-          tx.add("unchecked", 1);
-          return true;
-        });
+    ann.transact(tx -> {
+      seen.add(tx.get("unchecked").orElse("none"));
+      if (seen.size() == 1) {
+        ann.kv().add("unchecked", 10);
+      }
+      tx.add("unchecked", 1);
+      return true;
+    });
 
     assertThat(scan("unchecked")).containsExactly("11");
   }

@@ -50,7 +50,10 @@ final class DataServer implements AutoCloseable {
     this.directory = directory;
     member = TestCluster.single(directory.resolve("data"), ports, more);
     url = member.url(0);
-    options = new ClientOptions(List.of(Endpoint.parse(url)), PATIENCE, PATIENCE);
+    options =
+        ClientOptions.of(List.of(Endpoint.parse(url)))
+            .withDialTimeout(PATIENCE)
+            .withCallTimeout(PATIENCE);
     member.startInProcess(0, "--advertise-client-urls=" + url, "--bcrypt-cost=4");
   }
 

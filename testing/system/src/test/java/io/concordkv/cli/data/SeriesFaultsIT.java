@@ -45,10 +45,9 @@ final class SeriesFaultsIT {
                   .build());
     }
     return ConcordClient.open(
-        new ClientOptions(
-                IntStream.range(0, cluster.size()).mapToObj(cluster::endpoint).toList(),
-                PATIENCE,
-                PATIENCE)
+        ClientOptions.of(IntStream.range(0, cluster.size()).mapToObj(cluster::endpoint).toList())
+            .withDialTimeout(PATIENCE)
+            .withCallTimeout(PATIENCE)
             .withKeyspace("metrics"));
   }
 
@@ -121,7 +120,9 @@ final class SeriesFaultsIT {
   private static void appendNewSeries(TestCluster cluster, int member) {
     try (var client =
         ConcordClient.open(
-            new ClientOptions(List.of(cluster.endpoint(member)), PATIENCE, PATIENCE)
+            ClientOptions.of(List.of(cluster.endpoint(member)))
+                .withDialTimeout(PATIENCE)
+                .withCallTimeout(PATIENCE)
                 .withKeyspace("metrics"))) {
       for (int first = 0; first < 1000; first += 25) {
         client

@@ -41,7 +41,9 @@ final class IndexFaultsIT {
 
   private static ConcordClient client(TestCluster cluster, int member, String keyspace) {
     return ConcordClient.open(
-        new ClientOptions(List.of(cluster.endpoint(member)), PATIENCE, PATIENCE)
+        ClientOptions.of(List.of(cluster.endpoint(member)))
+            .withDialTimeout(PATIENCE)
+            .withCallTimeout(PATIENCE)
             .withKeyspace(keyspace));
   }
 

@@ -35,7 +35,10 @@ final class IndexedServer implements AutoCloseable {
 
   /// It is closed with the server.
   ConcordClient client(UnaryOperator<ClientOptions> change) {
-    var options = new ClientOptions(List.of(member.endpoint(0)), PATIENCE, PATIENCE);
+    var options =
+        ClientOptions.of(List.of(member.endpoint(0)))
+            .withDialTimeout(PATIENCE)
+            .withCallTimeout(PATIENCE);
     return member.client(change.apply(options));
   }
 

@@ -11,7 +11,6 @@ import io.concordkv.client.index.IndexAggregation;
 import io.concordkv.client.index.IndexClient;
 import io.concordkv.client.index.IndexFields;
 import io.concordkv.client.index.IndexSearch;
-import io.concordkv.client.transaction.TransactionIsolation;
 import io.concordkv.proto.v1.FieldGrouping;
 import java.time.Duration;
 import java.time.Instant;
@@ -94,14 +93,12 @@ final class ModelledItems {
       deletePrefix(client, prefix);
       items.keySet().removeIf(key -> key.startsWith(prefix));
     }
-    client.transact(
-        TransactionIsolation.READ_COMMITTED,
-        tx -> {
-          written.stream().skip(1).forEach(each -> tx.put(keyspace, each.key, each.json()));
-          tx.delete(keyspace, written.getFirst().key);
-          tx.put(keyspace, "other", written.getFirst().json());
-          return null;
-        });
+    client.transact(tx -> {
+      written.stream().skip(1).forEach(each -> tx.in(keyspace).put(each.key, each.json()));
+      tx.in(keyspace).delete(written.getFirst().key);
+      tx.in(keyspace).put("other", written.getFirst().json());
+      return null;
+    });
     written.forEach(each -> items.put(each.key, each));
     items.remove(written.getFirst().key);
   }

@@ -22,9 +22,9 @@ interface TransactionCases extends InspectedCluster {
         var _ =
             until(
                 () -> {
-                  var rank = asked.store().lock(lock).getRank();
+                  var rank = asked.internal().store().lock(lock).getRank();
                   var listed = asked.inspection().transactions();
-                  asked.store().release(rank);
+                  asked.internal().store().release(rank);
                   return listed;
                 },
                 listed ->

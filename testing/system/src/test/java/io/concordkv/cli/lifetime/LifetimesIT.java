@@ -11,7 +11,6 @@ import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Lease;
 import io.concordkv.client.coordination.Elections;
 import io.concordkv.client.coordination.Locks;
-import io.concordkv.client.transaction.TransactionIsolation;
 import io.concordkv.edge.call.LeaderRule;
 import io.concordkv.edge.call.TenantAccess;
 import java.io.IOException;
@@ -89,12 +88,10 @@ final class LifetimesIT {
       try (var client = open(member, keyspace);
           var watcher = client.watch().prefix("k")) {
         client.kv().put("k", "{\"n\":1}", HOUR);
-        client.transact(
-            TransactionIsolation.SERIALIZABLE,
-            tx -> {
-              List.of("k1", "k2", "k3", "k4").forEach(key -> tx.put(keyspace, key, "{\"n\":2}"));
-              return true;
-            });
+        client.transact(tx -> {
+          List.of("k1", "k2", "k3", "k4").forEach(key -> tx.in(keyspace).put(key, "{\"n\":2}"));
+          return true;
+        });
         assertThat(watcher.poll(READY)).isNotNull();
       }
     }

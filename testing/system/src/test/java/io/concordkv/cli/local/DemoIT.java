@@ -55,7 +55,9 @@ final class DemoIT {
     var demo = new ChildProcess(builder, directory.resolve("output"));
     var members = new ArrayList<ProcessHandle>();
     var options =
-        new ClientOptions(List.of(Endpoint.parse("127.0.0.1:" + port)), PATIENCE, PATIENCE);
+        ClientOptions.of(List.of(Endpoint.parse("127.0.0.1:" + port)))
+            .withDialTimeout(PATIENCE)
+            .withCallTimeout(PATIENCE);
     try (var client = ConcordClient.open(options)) {
       demo.awaitOutput("Ctrl-C", PATIENCE);
       assertThat(demo.output()).contains("http://127.0.0.1:" + port + "/console/");

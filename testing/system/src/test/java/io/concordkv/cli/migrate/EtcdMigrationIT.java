@@ -165,7 +165,7 @@ final class EtcdMigrationIT {
   private static void apply(ConcordClient client, ShadowCommand command) {
     var out = new ByteWriter();
     command.write(out);
-    var _ = client.shadow().apply(ByteString.copyFrom(out.finish().toByteBuffer()));
+    var _ = client.internal().shadow().apply(ByteString.copyFrom(out.finish().toByteBuffer()));
   }
 
   /// Leaves `client` as a migration does that is killed in its jump to `revision`.
@@ -182,7 +182,7 @@ final class EtcdMigrationIT {
   private void raiseSource(long revision) {
     interruptJump(from, revision);
     apply(from, new ShadowCommand.Load(1, List.of(), revision, revision));
-    long version = from.shadow().status().getVersion();
+    long version = from.internal().shadow().status().getVersion();
     apply(from, new ShadowCommand.Update(1, version, 0, ShadowMode.OPEN, false, 0, Bytes.EMPTY));
   }
 
@@ -196,7 +196,7 @@ final class EtcdMigrationIT {
     }
     assertEqual();
     assertCompacted(seen + 1);
-    assertThat(into.shadow().status().getVersion()).as("no shadow remains").isZero();
+    assertThat(into.internal().shadow().status().getVersion()).as("no shadow remains").isZero();
   }
 
   @Test

@@ -22,8 +22,9 @@ final class LargeRequestIT {
 
   private static ConcordClient client(TestCluster cluster, int index) {
     return ConcordClient.open(
-        new ClientOptions(
-            List.of(cluster.endpoint(index)), Duration.ofSeconds(1), Duration.ofSeconds(30)));
+        ClientOptions.of(List.of(cluster.endpoint(index)))
+            .withDialTimeout(Duration.ofSeconds(1))
+            .withCallTimeout(Duration.ofSeconds(30)));
   }
 
   /// Retries: on a busy machine, a request may exceed its timeout.

@@ -23,7 +23,6 @@ import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.programs.Etcdctl;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Credentials;
-import io.concordkv.client.transaction.TransactionIsolation;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;
 import io.concordkv.proto.etcdserverpb.AuthenticateRequest;
 import io.concordkv.proto.etcdserverpb.PutRequest;
@@ -223,12 +222,10 @@ class ExternalLoginsIT {
     var bob = user("corp/bob", "secret");
     BiConsumer<String, String> commit =
         (name, value) ->
-            bob.transact(
-                TransactionIsolation.SERIALIZABLE,
-                tx -> {
-                  tx.put("wide", name, value);
-                  return true;
-                });
+            bob.transact(tx -> {
+              tx.in("wide").put(name, value);
+              return true;
+            });
     commit.accept("own", "1");
     assertThatThrownBy(() -> commit.accept("own", "x")).hasMessageContaining("not JSON");
     assertThatThrownBy(() -> commit.accept("other", "x")).hasMessageContaining("permission denied");
@@ -329,12 +326,10 @@ class ExternalLoginsIT {
         .hasMessageContaining("permission denied");
     Consumer<ConcordClient> commit =
         by ->
-            by.transact(
-                TransactionIsolation.SERIALIZABLE,
-                tx -> {
-                  tx.put("wide", "secret", "1");
-                  return true;
-                });
+            by.transact(tx -> {
+              tx.in("wide").put("secret", "1");
+              return true;
+            });
     assertThatThrownBy(() -> commit.accept(dev)).hasMessageContaining("permission denied");
     user("ci/-", token).kv().put("app/a", "1");
     commit.accept(adm);

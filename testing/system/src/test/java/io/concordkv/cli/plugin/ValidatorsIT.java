@@ -8,7 +8,6 @@ import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.kv.KvBatch;
-import io.concordkv.client.transaction.TransactionIsolation;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
@@ -78,13 +77,11 @@ class ValidatorsIT {
   }
 
   private static void commit(ConcordClient client, String keyspace, String key, String value) {
-    client.transact(
-        TransactionIsolation.SERIALIZABLE,
-        tx -> {
-          tx.put(keyspace, "beside", value);
-          tx.put(keyspace, key, value);
-          return true;
-        });
+    client.transact(tx -> {
+      tx.in(keyspace).put("beside", value);
+      tx.in(keyspace).put(key, value);
+      return true;
+    });
   }
 
   @ParameterizedTest
@@ -157,14 +154,12 @@ class ValidatorsIT {
     var client = client(1, "first");
     Consumer<String> commit =
         invalid ->
-            client.transact(
-                TransactionIsolation.SERIALIZABLE,
-                tx -> {
-                  keyspaces.forEach(name ->
-                      keys.forEach(
-                          key -> tx.put(name, key, invalid.equals(name + key) ? "x" : "1")));
-                  return true;
-                });
+            client.transact(tx -> {
+              keyspaces.forEach(name ->
+                  keys.forEach(
+                      key -> tx.in(name).put(key, invalid.equals(name + key) ? "x" : "1")));
+              return true;
+            });
     commit.accept("none");
     for (var invalid : keys) {
       keyspaces.forEach(name -> refused(invalid, () -> commit.accept(name + invalid)));

@@ -32,10 +32,9 @@ final class MetricsPortIT {
             .isEqualTo(200);
       }
       var options =
-          new ClientOptions(
-              List.of(Endpoint.parse("127.0.0.1:" + port)),
-              Duration.ofSeconds(1),
-              Duration.ofSeconds(5));
+          ClientOptions.of(List.of(Endpoint.parse("127.0.0.1:" + port)))
+              .withDialTimeout(Duration.ofSeconds(1))
+              .withCallTimeout(Duration.ofSeconds(5));
       try (var client = ConcordClient.open(options)) {
         Assertions.assertThatExceptionOfType(ClientException.class)
             .isThrownBy(() -> client.kv().get("key"));

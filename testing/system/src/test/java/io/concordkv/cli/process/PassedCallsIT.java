@@ -9,7 +9,6 @@ import io.concordkv.cli.programs.Ran;
 import io.concordkv.cli.programs.ServerUnderTest;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
-import io.concordkv.client.transaction.TransactionIsolation;
 import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -217,13 +216,11 @@ final class PassedCallsIT {
                 .withKeyspace("one")
                 .withUserOf("one", "ann", "secret")
                 .withUserOf("two", "root", "second"))) {
-      client.transact(
-          TransactionIsolation.SERIALIZABLE,
-          tx -> {
-            tx.put("one", "in-one", "v");
-            tx.put("two", "in-two", "v");
-            return true;
-          });
+      client.transact(tx -> {
+        tx.in("one").put("in-one", "v");
+        tx.in("two").put("in-two", "v");
+        return true;
+      });
     }
     var commit = "'rpc':'v1.Store/Commit'";
     entry(0, "'user':'ann'", "'keyspace':'one'," + commit, "'keys':[{'key':'in-one'}]");

@@ -50,7 +50,9 @@ final class PeerClusterTlsIT {
     files.ofAnotherAuthority("foreign", "member", "127.0.0.1");
     var patience = Duration.ofSeconds(90);
     var options =
-        new ClientOptions(List.of(Endpoint.parse(url(1))), patience, patience)
+        ClientOptions.of(List.of(Endpoint.parse(url(1))))
+            .withDialTimeout(patience)
+            .withCallTimeout(patience)
             .withTls(files.client("own"));
     try (var _ = start(0, files, "own")) {
       try (var _ = start(1, files, "foreign");

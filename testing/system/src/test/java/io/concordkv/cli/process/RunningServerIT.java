@@ -29,7 +29,9 @@ final class RunningServerIT {
 
   private static ConcordClient client(int port) {
     return ConcordClient.open(
-        new ClientOptions(List.of(Endpoint.parse("127.0.0.1:" + port)), PATIENCE, PATIENCE));
+        ClientOptions.of(List.of(Endpoint.parse("127.0.0.1:" + port)))
+            .withDialTimeout(PATIENCE)
+            .withCallTimeout(PATIENCE));
   }
 
   @Test

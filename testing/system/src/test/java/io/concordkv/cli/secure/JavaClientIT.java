@@ -9,11 +9,10 @@ import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.coordination.Elections;
 import io.concordkv.client.coordination.Locks;
-import io.concordkv.client.kv.IsolationLevel;
+import io.concordkv.client.kv.AddOptions;
 import io.concordkv.client.kv.KeyScan;
 import io.concordkv.client.kv.KvBatch;
 import io.concordkv.client.kv.PrefixRange;
-import io.concordkv.client.kv.TransactionLoop;
 import io.concordkv.proto.authpb.Permission;
 import io.concordkv.tls.TlsSettings;
 import io.grpc.Status;
@@ -145,7 +144,9 @@ final class JavaClientIT {
     long visits = kv.add("visits", 1);
     kv.put("stock/figs", "5");
     long left = kv.add("stock/figs", -1, 0, Long.MAX_VALUE);
-    assertThat(List.of(visits, left)).containsExactly(1L, 4L);
+    var limit = AddOptions.DEFAULT.withMax(100).withTimeToLive(Duration.ofMinutes(1));
+    long calls = kv.add("calls/ann", 1, limit);
+    assertThat(List.of(visits, left, calls)).containsExactly(1L, 4L, 1L);
   }
 
   @Test
@@ -369,52 +370,30 @@ final class JavaClientIT {
   /// In its first run, the block reads `x`, then another client changes one key, then the block
   /// reads `y` and writes `z`.
   @ParameterizedTest
-  @CsvSource({
-    "SERIALIZABLE_SNAPSHOT, x, 2, '1 0'",
-    "SERIALIZABLE_SNAPSHOT, y, 2, '0 1'",
-    "SERIALIZABLE_SNAPSHOT, z, 2, '0 0'",
-    "SERIALIZABLE, x, 2, '1 0'",
-    "SERIALIZABLE, y, 2, '0 1'",
-    "SERIALIZABLE, z, 1, '0 0'",
-    "REPEATABLE_READS, x, 2, '1 0'",
-    "REPEATABLE_READS, y, 1, '0 1'",
-    "REPEATABLE_READS, z, 1, '0 0'",
-    "READ_COMMITTED, x, 1, '0 0'",
-    "READ_COMMITTED, y, 1, '0 1'",
-    "READ_COMMITTED, z, 1, '0 0'",
-  })
-  void isolation_levels_decide_when_a_block_runs_again(
-      IsolationLevel level, String changed, int expectedRuns, String expectedReads) {
+  @CsvSource({"x, '1 0'", "y, '0 1'", "z, '0 0'"})
+  void a_change_of_a_read_or_written_key_repeats_the_block(String changed, String expectedReads) {
     for (var key : List.of("x", "y", "z")) {
       client.kv().put("level/" + key, "0");
     }
     var runs = new AtomicInteger();
     var reads =
-        client.transact(
-            level,
-            tx -> {
-              var x = tx.get("level/x").orElseThrow();
-              if (runs.incrementAndGet() == 1) {
-                client.kv().put("level/" + changed, "1");
-              }
-              var y = tx.get("level/y").orElseThrow();
-              tx.put("level/z", "2");
-              return x + " " + y;
-            });
-    assertThat(runs).hasValue(expectedRuns);
+        client.transact(tx -> {
+          var x = tx.get("level/x").orElseThrow();
+          if (runs.incrementAndGet() == 1) {
+            client.kv().put("level/" + changed, "1");
+          }
+          var y = tx.get("level/y").orElseThrow();
+          tx.put("level/z", "2");
+          return x + " " + y;
+        });
+    assertThat(runs).hasValue(2);
     assertThat(reads).isEqualTo(expectedReads);
     assertThat(client.kv().get("level/z").orElseThrow().getValue().toStringUtf8()).isEqualTo("2");
   }
 
   /// In its first run, the block scans `a` and `b`, then another client changes a key of the range.
-  @ParameterizedTest
-  @CsvSource({
-    "SERIALIZABLE_SNAPSHOT, true",
-    "SERIALIZABLE, true",
-    "REPEATABLE_READS, true",
-    "READ_COMMITTED, false",
-  })
-  void a_change_in_a_scanned_range_repeats_the_block(IsolationLevel level, boolean again) {
+  @Test
+  void a_change_in_a_scanned_range_repeats_the_block() {
     for (var change :
         List.of(
             new KvBatch().put("range/c", "new"),
@@ -424,18 +403,16 @@ final class JavaClientIT {
       client.kv().txn(new KvBatch().put("range/a", "1").put("range/b", "1"));
       var runs = new AtomicInteger();
       var seen =
-          client.transact(
-              level,
-              tx -> {
-                int count = tx.scanPrefix("range/").size();
-                if (runs.incrementAndGet() == 1) {
-                  client.kv().txn(change);
-                }
-                tx.put("range-count", Integer.toString(count));
-                return count;
-              });
-      assertThat(runs).as(change.request().toString()).hasValue(again ? 2 : 1);
-      assertThat(seen).isEqualTo(again ? values("range/").size() : 2);
+          client.transact(tx -> {
+            int count = tx.scanPrefix("range/").size();
+            if (runs.incrementAndGet() == 1) {
+              client.kv().txn(change);
+            }
+            tx.put("range-count", Integer.toString(count));
+            return count;
+          });
+      assertThat(runs).as(change.request().toString()).hasValue(2);
+      assertThat(seen).isEqualTo(values("range/").size());
     }
   }
 
@@ -483,6 +460,6 @@ final class JavaClientIT {
             ClientException.Rejected.class,
             e -> assertThat(e.code()).isEqualTo(Status.Code.ABORTED))
         .hasMessageContaining("nothing was written");
-    assertThat(runs).hasValue(TransactionLoop.MAX_RUNS);
+    assertThat(runs).hasValue(100);
   }
 }

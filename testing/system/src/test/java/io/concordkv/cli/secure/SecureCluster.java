@@ -31,7 +31,9 @@ final class SecureCluster extends TestCluster {
 
   ConcordClient clientAt(Endpoint endpoint) {
     return ConcordClient.open(
-        new ClientOptions(List.of(endpoint), Duration.ofSeconds(10), Duration.ofSeconds(30))
+        ClientOptions.of(List.of(endpoint))
+            .withDialTimeout(Duration.ofSeconds(10))
+            .withCallTimeout(Duration.ofSeconds(30))
             .withTls(certificates().clientSettings()));
   }
 }

@@ -125,8 +125,9 @@ final class EtcdProcesses implements AutoCloseable {
 
   /// Calls wait for a start or an election.
   ClientOptions options() {
-    return new ClientOptions(
-        GlobalOptions.endpoints(endpoints()), TestCluster.READY, TestCluster.READY);
+    return ClientOptions.of(GlobalOptions.endpoints(endpoints()))
+        .withDialTimeout(TestCluster.READY)
+        .withCallTimeout(TestCluster.READY);
   }
 
   @Override

@@ -94,7 +94,7 @@ final class EtcdShadowCopyIT {
   }
 
   private int snapshots() {
-    return keyspace.shadow().status().getReport().getBases();
+    return keyspace.internal().shadow().status().getReport().getBases();
   }
 
   private static List<String> events(ConcordClient store, long from, long to)
@@ -174,7 +174,8 @@ final class EtcdShadowCopyIT {
   void compactions_during_a_load_need_no_further_snapshot() {
     Stores.fill(etcd, PADDING, 5000, _ -> 0);
     var follower = launch(false);
-    var _ = Eventually.until(() -> keyspace.shadow().status().getKeys(), keys -> keys > 0);
+    var _ =
+        Eventually.until(() -> keyspace.internal().shadow().status().getKeys(), keys -> keys > 0);
     do {
       var _ = Stores.put(etcd, "a", 0);
       Stores.compact(etcd, Stores.put(etcd, "a", 0));

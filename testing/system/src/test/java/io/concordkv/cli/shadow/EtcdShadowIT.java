@@ -121,7 +121,7 @@ final class EtcdShadowIT {
         open(new RunningCommand(target, "shadow switch --yes")).says("The keyspace is open");
     writer.isCompleteIn(into);
     assertThat(Stores.leases(into)).isEqualTo(Map.of(lease, 900L, unused, 700L));
-    assertThat(into.shadow().status().getReport().getBases()).isEqualTo(1);
+    assertThat(into.internal().shadow().status().getReport().getBases()).isEqualTo(1);
     etcd.kill(0);
     etcd.kill(1);
     etcd.signal(2, "STOP");
@@ -161,7 +161,7 @@ final class EtcdShadowIT {
     assertThat(target.ok("shadow switch --yes")).contains("etcd has all data");
 
     reverse.endsWith(0, "returned to etcd");
-    long last = into.shadow().status().getRevision();
+    long last = into.internal().shadow().status().getRevision();
     writer.isCompleteIn(again);
     assertThat(Stores.all(again, last)).isEqualTo(Stores.all(into, last));
     assertThat(Stores.events(again, saved + 1, last))
@@ -193,7 +193,7 @@ final class EtcdShadowIT {
     var _ = from.lease().revoke(lease);
     var _ = from.kv().deletePrefix("range/");
     Stores.awaitEqual(from, into);
-    assertThat(into.shadow().status().getReport().getBases()).isEqualTo(1);
+    assertThat(into.internal().shadow().status().getReport().getBases()).isEqualTo(1);
 
     follower.close();
     var value = ByteString.copyFrom(new byte[1_500_000]);
@@ -203,7 +203,7 @@ final class EtcdShadowIT {
     }
     try (var _ = follower(target, etcd, "")) {
       Stores.awaitEqual(from, into);
-      assertThat(into.shadow().status().getReport().getBases()).isEqualTo(1);
+      assertThat(into.internal().shadow().status().getReport().getBases()).isEqualTo(1);
     }
     var _ = Stores.put(from, "missed", 0);
     Stores.compact(from, Stores.put(from, "missed", 0));
@@ -212,7 +212,7 @@ final class EtcdShadowIT {
     Eventually.holds(
         "the second snapshot",
         TestCluster.READY.multipliedBy(5),
-        () -> into.shadow().status().getReport().getBases() > 1);
+        () -> into.internal().shadow().status().getReport().getBases() > 1);
     Stores.awaitEqual(from, into);
   }
 
@@ -251,7 +251,8 @@ final class EtcdShadowIT {
         .contains("The keyspace is open")
         .doesNotContain("will be denied access");
     assertThat(switched.out().contains("lets any client change its users"))
-        .isEqualTo(into.shadow().status().getReport().getEtcdVersion().startsWith("3.4."));
+        .isEqualTo(
+            into.internal().shadow().status().getReport().getEtcdVersion().startsWith("3.4."));
     assertThat(target.ok("get a --user=ann:new")).contains("1");
     assertThat(target.refused("get a --user=ann:old")).contains("authentication failed");
     assertThat(target.refused("put a 2 --user=ann:new")).contains("permission denied");
@@ -300,7 +301,7 @@ final class EtcdShadowIT {
     var _ = back.kv().put("a", "2");
 
     follower.endsWith(0, "switched to etcd");
-    assertThat(into.shadow().status().getReport().getDifferenceNotesList()).isEmpty();
+    assertThat(into.internal().shadow().status().getReport().getDifferenceNotesList()).isEmpty();
   }
 
   @Test
@@ -361,7 +362,7 @@ final class EtcdShadowIT {
             return true;
           });
     }
-    long seen = into.shadow().status().getVersion();
+    long seen = into.internal().shadow().status().getVersion();
     var _ = Stores.awaitShadow(into, now -> now.getVersion() > seen + 1);
     target.member(0).stop();
     etcd.signal(0, "CONT");

@@ -263,7 +263,7 @@ final class ShadowIT {
       Stores.awaitEqual(from, small);
       var _ = from.kv().put("large", "x".repeat(200_000));
       follower.says("raise its quota");
-      long seen = small.shadow().status().getVersion();
+      long seen = small.internal().shadow().status().getVersion();
       var _ = Stores.awaitShadow(small, now -> now.getVersion() > seen + 4);
       assertThat(follower.text()).doesNotContain("the copy works again");
       target.ok("keyspace alter small --quota-bytes=10000000");
@@ -295,7 +295,7 @@ final class ShadowIT {
       restored.ok("shadow open --yes --keyspace=one");
       var copy = restored.client(restored.options(0).withKeyspace("one"));
       assertThat(Stores.all(copy, 0)).isEqualTo(Stores.all(from, 0));
-      assertThat(copy.shadow().status().getVersion()).isZero();
+      assertThat(copy.internal().shadow().status().getVersion()).isZero();
     }
     TestCluster.delete(repository);
   }

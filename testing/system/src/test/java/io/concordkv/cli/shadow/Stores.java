@@ -91,7 +91,7 @@ final class Stores {
   }
 
   static ShadowStatus awaitShadow(ConcordClient keyspace, Predicate<ShadowStatus> reached) {
-    return Eventually.until(() -> keyspace.shadow().status(), reached);
+    return Eventually.until(() -> keyspace.internal().shadow().status(), reached);
   }
 
   /// Waits until the shadow has the present revision of `etcd`, and compares all keys.

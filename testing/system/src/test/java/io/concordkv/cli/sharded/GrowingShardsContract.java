@@ -16,7 +16,6 @@ import io.concordkv.client.coordination.Elections;
 import io.concordkv.client.kv.KeyScan;
 import io.concordkv.client.kv.KvBatch;
 import io.concordkv.client.kv.PrefixRange;
-import io.concordkv.client.transaction.TransactionIsolation;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.LeaseGrpc;
 import io.concordkv.proto.etcdserverpb.LeaseRevokeRequest;
@@ -144,16 +143,12 @@ abstract class GrowingShardsContract {
         () -> ann.kv().scanPrefix("a"),
         () -> ann.kv().deletePrefix("a"),
         () -> ann.kv().txn(new KvBatch().ifPresent("other")),
+        () -> ann.transact(each -> each.in("users").getForUpdate("other")),
         () ->
-            ann.transact(
-                TransactionIsolation.SERIALIZABLE, each -> each.getForUpdate("users", "other")),
-        () ->
-            ann.transact(
-                TransactionIsolation.SERIALIZABLE,
-                each -> {
-                  each.put("users", "other", "v");
-                  return true;
-                }),
+            ann.transact(each -> {
+              each.in("users").put("other", "v");
+              return true;
+            }),
         () -> ann.keyspaces().list(),
         () -> ann.keyspaces().describe("default"),
         () ->
@@ -239,14 +234,12 @@ abstract class GrowingShardsContract {
   final void a_lease_holds_keys_of_all_shards_until_it_ends() {
     var ann = create("leases", 4);
     long lease = ann.lease().grant(600).getID();
-    ann.transact(
-        TransactionIsolation.SERIALIZABLE,
-        each -> {
-          List.of("app/a", "app/bb")
-              .forEach(
-                  key -> each.put("leases", ByteString.copyFromUtf8(key), ByteString.EMPTY, lease));
-          return true;
-        });
+    ann.transact(each -> {
+      List.of("app/a", "app/bb")
+          .forEach(
+              key -> each.in("leases").put(ByteString.copyFromUtf8(key), ByteString.EMPTY, lease));
+      return true;
+    });
     IntStream.range(0, 10).forEach(i -> put(ann, "app/" + i, lease));
     assertThat(ann.lease().timeToLive(lease, true).getKeysList()).hasSize(12);
     assertThat(ann.lease().keepAliveOnce(lease).getTTL()).isEqualTo(600);

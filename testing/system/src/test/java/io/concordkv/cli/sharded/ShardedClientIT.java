@@ -11,7 +11,6 @@ import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.kv.KvBatch;
 import io.concordkv.client.kv.PrefixRange;
-import io.concordkv.client.transaction.TransactionIsolation;
 import io.concordkv.proto.mvccpb.Event;
 import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.proto.v1.CommitRequest;
@@ -195,16 +194,14 @@ final class ShardedClientIT {
               .keyspaces()
               .create("stock", KeyspaceSettings.newBuilder().setTransactions(true).build());
       int written =
-          plain.transact(
-              TransactionIsolation.SERIALIZABLE,
-              tx -> {
-                int next = tx.scanPrefix("orders", "order/").size();
-                for (int i = 0; i < 5; i++) {
-                  tx.put("orders", "order/" + (next + i), "new");
-                }
-                tx.put("stock", "reserved", Integer.toString(next + 5));
-                return next + 5;
-              });
+          plain.transact(tx -> {
+            int next = tx.in("orders").scanPrefix("order/").size();
+            for (int i = 0; i < 5; i++) {
+              tx.in("orders").put("order/" + (next + i), "new");
+            }
+            tx.in("stock").put("reserved", Integer.toString(next + 5));
+            return next + 5;
+          });
       assertThat(written).isEqualTo(5);
       assertThat(keys(client.kv().scanPrefix("order/"))).hasSize(5);
 
@@ -334,7 +331,7 @@ final class ShardedClientIT {
       var traffic = new Traffic();
       try (var client = open("spread", traffic)) {
         for (int i = 0; i < 10; i++) {
-          client.store().commit(commit.build());
+          client.internal().store().commit(commit.build());
         }
         used.add(traffic.last("Commit"));
       }
@@ -359,7 +356,7 @@ final class ShardedClientIT {
             TestCluster.READY,
             () -> {
               var _ = client.kv().get("k");
-              client.store().commit(commit.build());
+              client.internal().store().commit(commit.build());
               return traffic.last("Commit").equals(address);
             });
       }

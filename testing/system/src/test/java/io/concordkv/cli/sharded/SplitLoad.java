@@ -7,7 +7,6 @@ import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Watcher;
 import io.concordkv.client.kv.PrefixRange;
-import io.concordkv.client.transaction.TransactionIsolation;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
@@ -133,18 +132,13 @@ final class SplitLoad implements AutoCloseable {
 
   /// Increments two accounts.
   private void transfer(int number) {
-    client.transact(
-        TransactionIsolation.SERIALIZABLE,
-        each -> {
-          for (var key :
-              List.of("app/a/" + number % ACCOUNTS, "app/a/" + (number + 3) % ACCOUNTS)) {
-            each.put(
-                keyspace,
-                key,
-                String.valueOf(Long.parseLong(each.get(keyspace, key).orElse("0")) + 1));
-          }
-          return true;
-        });
+    client.transact(each -> {
+      for (var key : List.of("app/a/" + number % ACCOUNTS, "app/a/" + (number + 3) % ACCOUNTS)) {
+        each.in(keyspace)
+            .put(key, String.valueOf(Long.parseLong(each.in(keyspace).get(key).orElse("0")) + 1));
+      }
+      return true;
+    });
     transfers.incrementAndGet();
   }
 

@@ -8,7 +8,7 @@ import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.kv.PrefixRange;
-import io.concordkv.client.transaction.TransactionIsolation;
+import io.concordkv.client.transaction.TransactionPriority;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.v1.Shard;
 import java.time.Duration;
@@ -43,9 +43,8 @@ final class UnavailableShardIT {
           "delete", (client, _) -> client.kv().deletePrefix("none/"),
           "snapshot", (client, _) -> client.kv().scanSnapshot(ALL),
           "copy", (client, _) -> client.watch().copy("").close(),
-          "read",
-              (client, key) ->
-                  client.transact(TransactionIsolation.SERIALIZABLE, tx -> tx.get("", key)));
+          // With a priority, a transaction uses the service `Store` in a single shard, too.
+          "read", (client, key) -> client.transact(TransactionPriority.LOW, tx -> tx.get(key)));
 
   @Test
   void each_error_names_the_first_shard_of_a_stopped_member() {
@@ -58,9 +57,9 @@ final class UnavailableShardIT {
           "commit",
           (client, key) ->
               client.transact(
-                  TransactionIsolation.SERIALIZABLE,
+                  TransactionPriority.LOW,
                   tx -> {
-                    tx.put("", key, "");
+                    tx.put(key, "");
                     return true;
                   }));
       expectNamed(nodes, victim, calls);
@@ -114,7 +113,11 @@ final class UnavailableShardIT {
         TestCluster.READY,
         () -> others.stream().allMatch(i -> nodes.runAt(i, "put a 1").exit() == 0));
     var endpoints = IntStream.range(0, 3).mapToObj(nodes::endpoint).toList();
-    var options = new ClientOptions(endpoints, TIMEOUT, TIMEOUT).withKeyspace("shop");
+    var options =
+        ClientOptions.of(endpoints)
+            .withDialTimeout(TIMEOUT)
+            .withCallTimeout(TIMEOUT)
+            .withKeyspace("shop");
     var errors = new TreeMap<String, CompletableFuture<Throwable>>();
     calls.forEach((name, call) ->
         errors.put(

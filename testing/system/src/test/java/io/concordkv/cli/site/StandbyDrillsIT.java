@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.client.ConcordClient;
-import io.concordkv.client.transaction.TransactionIsolation;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.mvccpb.KeyValue;
 import java.io.IOException;
@@ -101,19 +100,18 @@ final class StandbyDrillsIT {
   private static void transfer(ConcordClient client) {
     int from = ThreadLocalRandom.current().nextInt(ACCOUNTS);
     var _ =
-        client.transact(
-            TransactionIsolation.SERIALIZABLE,
-            transaction -> {
-              Map.of("account" + from, -1, "account" + (from + 3) % ACCOUNTS, 1)
-                  .forEach((key, change) ->
-                      transaction.put(
-                          "bank",
+        client.transact(transaction -> {
+          Map.of("account" + from, -1, "account" + (from + 3) % ACCOUNTS, 1)
+              .forEach((key, change) ->
+                  transaction
+                      .in("bank")
+                      .put(
                           key,
                           Integer.toString(
-                              Integer.parseInt(transaction.get("bank", key).orElseThrow())
+                              Integer.parseInt(transaction.in("bank").get(key).orElseThrow())
                                   + change)));
-              return true;
-            });
+          return true;
+        });
   }
 
   /// Prints the highest rate of puts, and the lag at half of it.

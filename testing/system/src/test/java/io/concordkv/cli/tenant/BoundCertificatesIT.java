@@ -95,10 +95,10 @@ final class BoundCertificatesIT {
       assertThat(watcher.next().getEventsList()).hasSize(1);
     }
     a.ok("compact " + revision);
-    var _ = client.store().commit(commit("a", member));
+    var _ = client.internal().store().commit(commit("a", member));
     assertThat(client.kv().get("committed")).isPresent();
     for (var other : List.of("bare", "default", "b")) {
-      assertThatThrownBy(() -> client.store().commit(commit(other, member)))
+      assertThatThrownBy(() -> client.internal().store().commit(commit(other, member)))
           .hasMessageContaining(CONFINED);
     }
   }

@@ -8,11 +8,8 @@ import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.coordination.Locks;
-import io.concordkv.client.kv.IsolationLevel;
 import io.concordkv.client.kv.LockLostException;
-import io.concordkv.client.kv.OptimisticTransaction;
-import io.concordkv.client.kv.TransactionLoop;
-import io.concordkv.client.transaction.TransactionIsolation;
+import io.concordkv.client.transaction.Transaction;
 import io.concordkv.client.transaction.TransactionPriority;
 import io.concordkv.proto.etcdserverpb.CompactionRequest;
 import io.concordkv.proto.etcdserverpb.PutRequest;
@@ -33,7 +30,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// The calls of the Java client that the contract has no command for, and those of older clients.
@@ -77,19 +73,16 @@ final class SkewedShardsIT {
     return ByteString.copyFromUtf8(text);
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void each_level_reads_the_latest_values_in_one_run(IsolationLevel level) {
+  @Test
+  void a_block_reads_the_latest_values_in_one_run() {
     var keys = keys(client("sharded"), "level");
     for (var order : List.of(keys, keys.reversed())) {
       var found =
           client("sharded")
-              .transact(
-                  level,
-                  tx -> {
-                    runs.incrementAndGet();
-                    return order.stream().map(key -> tx.get(key).orElse("none")).toList();
-                  });
+              .transact(tx -> {
+                runs.incrementAndGet();
+                return order.stream().map(key -> tx.get(key).orElse("none")).toList();
+              });
       assertThat(found).containsExactly("3", "3");
     }
     assertThat(runs).hasValue(2);
@@ -125,7 +118,7 @@ final class SkewedShardsIT {
     var client = client(keyspace);
     var keys = keys(client, "fetch");
     var stored = client.kv().get(keys.get(1)).orElseThrow();
-    Function<OptimisticTransaction, String> block =
+    Function<Transaction, String> block =
         tx -> {
           tx.fetch(keys.get(0), keys.get(1));
           assertThat(tx.modRevision(stored.getKey())).isEqualTo(stored.getModRevision());
@@ -142,37 +135,32 @@ final class SkewedShardsIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"ordinary", "sharded"})
-  void the_older_form_reads_and_writes_all_shards(String keyspace) {
+  void a_block_fetches_and_deletes_prefixes_in_all_shards(String keyspace) {
     var client = client(keyspace);
-    var keys = keys(client, "older");
+    var keys = keys(client, "prefixes");
     var found =
-        client.transact(
-            TransactionIsolation.SERIALIZABLE,
-            tx -> {
-              tx.fetch("", keys.get(0), keys.get(1));
-              tx.fetchPrefixes(Map.of("", keys));
-              tx.put("", keys.get(0), tx.getForUpdate("", keys.get(1)).orElseThrow() + "!");
-              tx.deletePrefix("", keys.get(1));
-              return List.of(tx.get("", keys.get(0)).orElseThrow(), tx.scanPrefix("", keys.get(1)));
-            });
-    assertThat(found).containsExactly("3!", Map.of());
+        client.transact(tx -> {
+          tx.fetchPrefixes(keys.get(0), keys.get(1));
+          tx.put(keys.get(0), tx.get(keys.get(1)).orElseThrow() + "!");
+          tx.deletePrefix(keys.get(1));
+          return List.of(tx.scanTexts(keys.get(0)), tx.scanTexts(keys.get(1)));
+        });
+    assertThat(found).containsExactly(Map.of(keys.get(0), "3!"), Map.of());
     assertThat(client.kv().getTexts(keys)).isEqualTo(Map.of(keys.get(0), "3!"));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"ordinary", "sharded"})
-  void a_guard_also_holds_without_checked_reads(String keyspace) throws InterruptedException {
+  void a_guard_holds_until_the_commit(String keyspace) throws InterruptedException {
     var client = client(keyspace);
     try (var lock = new Locks(client).acquire(AHEAD + "lock", Duration.ofMinutes(1))) {
       assertThatThrownBy(() ->
-              client.transact(
-                  IsolationLevel.READ_COMMITTED,
-                  tx -> {
-                    tx.guard(lock);
-                    client.kv().delete(lock.key());
-                    tx.put(behind + "guarded", "");
-                    return true;
-                  }))
+              client.transact(tx -> {
+                tx.guard(lock);
+                client.kv().delete(lock.key());
+                tx.put(behind + "guarded", "");
+                return true;
+              }))
           .isInstanceOf(LockLostException.class);
       assertThatThrownBy(lock::close).isInstanceOf(LockLostException.class);
     }
@@ -294,86 +282,9 @@ final class SkewedShardsIT {
     }
   }
 
-  /// Runs a block as the Java client of 1.0.0 does.
-  private <T> T olderTransact(Function<OptimisticTransaction, T> block) {
-    try (var older = olderClient("grpc-java-netty/1")) {
-      return new TransactionLoop(older.kv()::txn)
-          .run(IsolationLevel.SERIALIZABLE_SNAPSHOT, block, IllegalStateException::new);
-    }
-  }
-
   private static ConcordClient olderClient(String agent) {
     return ConcordClient.open(
         NODE.options(0).withKeyspace("sharded"), channel -> channel.userAgent(agent));
-  }
-
-  @Test
-  void an_older_java_client_gets_no_value_at_the_revision_of_another_shard() {
-    var keys = keys(client("sharded"), "foreign");
-    for (var order : List.of(keys, keys.reversed())) {
-      assertThatThrownBy(() -> olderTransact(tx -> order.stream().map(tx::get).toList()))
-          .isInstanceOfSatisfying(
-              ClientException.Rejected.class,
-              refused -> assertThat(refused.errorName()).isEqualTo("KEYSPACE_IS_SHARDED"))
-          .hasMessageContaining("Upgrade the Java client");
-    }
-  }
-
-  @Test
-  void an_older_java_client_misses_no_key_that_moves_between_shards() {
-    var client = client("sharded");
-    var left = behind + "moved";
-    var ahead = AHEAD + "moved";
-    assertThatThrownBy(() ->
-            olderTransact(tx -> {
-              client.transact(move -> {
-                move.delete(left);
-                move.put(ahead, "item");
-                return true;
-              });
-              var first = tx.get(left);
-              client.transact(move -> {
-                move.delete(ahead);
-                move.put(left, "item");
-                return true;
-              });
-              return List.of(first, tx.get(ahead));
-            }))
-        .hasMessageContaining("Upgrade the Java client");
-  }
-
-  @Test
-  void a_writer_does_not_starve_an_older_java_client_within_one_shard() {
-    var kv = client("sharded").kv();
-    var found =
-        olderTransact(tx -> {
-          kv.put(AHEAD + "second", "" + runs.incrementAndGet());
-          tx.get(AHEAD + "first");
-          kv.put(AHEAD + "second", "later");
-          return tx.get(AHEAD + "second");
-        });
-    assertThat(found).hasValue("2");
-  }
-
-  @Test
-  void other_blocks_of_an_older_java_client_do_not_starve_a_slow_one() {
-    try (var older = olderClient("grpc-java-netty/1")) {
-      var loop = new TransactionLoop(older.kv()::txn);
-      var level = IsolationLevel.SERIALIZABLE_SNAPSHOT;
-      var _ =
-          loop.run(
-              level,
-              slow -> {
-                assertThat(runs.incrementAndGet()).isLessThanOrEqualTo(2);
-                slow.get(AHEAD + "first");
-                for (int i = 0; i < 70; i++) {
-                  older.kv().put(AHEAD + "busy", "");
-                  loop.run(level, quick -> quick.get(AHEAD + "busy"), IllegalStateException::new);
-                }
-                return slow.get(AHEAD + "busy");
-              },
-              IllegalStateException::new);
-    }
   }
 
   @Test

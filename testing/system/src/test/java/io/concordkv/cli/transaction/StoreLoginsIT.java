@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.cluster.TestCluster;
-import io.concordkv.client.transaction.StoreTransactions;
+import io.concordkv.client.internal.transaction.StoreTransactions;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;
 import io.concordkv.proto.etcdserverpb.AuthenticateRequest;
 import io.concordkv.proto.etcdserverpb.KVGrpc;

@@ -9,7 +9,6 @@ import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
-import io.concordkv.client.transaction.TransactionIsolation;
 import io.concordkv.client.transaction.TransactionPriority;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import java.io.IOException;
@@ -119,14 +118,12 @@ final class TransactionsIT {
       var commits = new AtomicInteger();
       Runnable write =
           () ->
-              client.transact(
-                  TransactionIsolation.SERIALIZABLE,
-                  tx -> {
-                    var value = Integer.toString(commits.incrementAndGet());
-                    keyspaces.forEach(
-                        name -> List.of("a/1", "b/1").forEach(key -> tx.put(name, key, value)));
-                    return value;
-                  });
+              client.transact(tx -> {
+                var value = Integer.toString(commits.incrementAndGet());
+                keyspaces.forEach(
+                    name -> List.of("a/1", "b/1").forEach(key -> tx.in(name).put(key, value)));
+                return value;
+              });
       write.run();
       var writer =
           Thread.startVirtualThread(() -> {
@@ -138,17 +135,15 @@ final class TransactionsIT {
         for (int i = 0; i < 10; i++) {
           var runs = new AtomicInteger();
           var values =
-              client.transact(
-                  TransactionIsolation.SERIALIZABLE,
-                  tx -> {
-                    runs.incrementAndGet();
-                    return keyspaces.stream()
-                        .flatMap(
-                            name -> Stream.of("a/", "b/").map(each -> tx.scanPrefix(name, each)))
-                        .map(pairs -> pairs.firstEntry().getValue())
-                        .distinct()
-                        .toList();
-                  });
+              client.transact(tx -> {
+                runs.incrementAndGet();
+                return keyspaces.stream()
+                    .flatMap(
+                        name -> Stream.of("a/", "b/").map(each -> tx.in(name).scanPrefix(each)))
+                    .map(pairs -> pairs.getFirst().getValue())
+                    .distinct()
+                    .toList();
+              });
           assertThat(values).as("all ranges at one point in time").hasSize(1);
           assertThat(runs.get())
               .as("one run for each range, and one if locks failed")
@@ -251,10 +246,7 @@ final class TransactionsIT {
     }
     try (var client = ConcordClient.open(options.withUserOf("vault", "root", "secret"))) {
       move(client);
-      assertThat(
-              client.<String>transact(
-                  TransactionIsolation.SERIALIZABLE, tx -> tx.get("vault", "k").orElse("")))
-          .isEqualTo("v");
+      assertThat(client.<String>transact(tx -> tx.in("vault").get("k").orElse(""))).isEqualTo("v");
     }
   }
 
@@ -267,13 +259,11 @@ final class TransactionsIT {
   }
 
   private static void move(ConcordClient client) {
-    client.transact(
-        TransactionIsolation.SERIALIZABLE,
-        tx -> {
-          tx.put("vault", "k", "v");
-          tx.put("journal", "k", "v");
-          return 0;
-        });
+    client.transact(tx -> {
+      tx.in("vault").put("k", "v");
+      tx.in("journal").put("k", "v");
+      return 0;
+    });
   }
 
   @ParameterizedTest
@@ -337,13 +327,11 @@ final class TransactionsIT {
     create("alone", false);
     try (var client = ConcordClient.open(plain(1))) {
       assertThatThrownBy(() ->
-              client.transact(
-                  TransactionIsolation.SERIALIZABLE,
-                  tx -> {
-                    tx.put("alone", "k", "v");
-                    tx.put("default", "k", "v");
-                    return 0;
-                  }))
+              client.transact(tx -> {
+                tx.in("alone").put("k", "v");
+                tx.in("default").put("k", "v");
+                return 0;
+              }))
           .hasMessageContaining("--transactions");
       assertThatThrownBy(() -> client.transact(tx -> tx.in("alone").getForUpdate("k")))
           .hasMessageContaining("--transactions");

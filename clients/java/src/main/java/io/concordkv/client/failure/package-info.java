@@ -1,7 +1,0 @@
-/// The causes of failures, and their texts for users.
-///
-/// This package is internal.
-@NullMarked
-package io.concordkv.client.failure;
-
-import org.jspecify.annotations.NullMarked;

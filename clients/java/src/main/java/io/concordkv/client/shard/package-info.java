@@ -1,7 +1,0 @@
-/// The shards of a sharded keyspace as a client sees them.
-///
-/// This package is internal.
-@NullMarked
-package io.concordkv.client.shard;
-
-import org.jspecify.annotations.NullMarked;

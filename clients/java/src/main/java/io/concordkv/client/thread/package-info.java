@@ -1,7 +1,0 @@
-/// The threads and timers of the clients.
-///
-/// This package is internal.
-@NullMarked
-package io.concordkv.client.thread;
-
-import org.jspecify.annotations.NullMarked;

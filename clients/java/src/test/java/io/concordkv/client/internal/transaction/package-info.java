@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.client.internal.transaction;
+
+import org.jspecify.annotations.NullMarked;

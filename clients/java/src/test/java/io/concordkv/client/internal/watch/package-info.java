@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.client.internal.watch;
+
+import org.jspecify.annotations.NullMarked;

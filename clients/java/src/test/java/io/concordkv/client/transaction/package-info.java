@@ -1,4 +1,0 @@
-@NullMarked
-package io.concordkv.client.transaction;
-
-import org.jspecify.annotations.NullMarked;

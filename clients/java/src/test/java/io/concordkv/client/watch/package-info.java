@@ -1,4 +1,0 @@
-@NullMarked
-package io.concordkv.client.watch;
-
-import org.jspecify.annotations.NullMarked;
