@@ -240,7 +240,7 @@ def test_an_add_with_a_ttl_costs_a_grant_only_if_the_client_creates_the_key(
         do(*add_two(keys[0], "ttl/600", caller))
         if form == "alone" or (not ETCD and form != "read"):
             assert member.take_data_calls() == ["Commit"]
-            assert expiring_add in fields(fields(member.commits[-1])[writes]), "release 1.1.0 would ignore the TTL"
+            assert expiring_add in fields(fields(member.commits[-1])[writes])
         else:
             assert member.take_data_calls().count("LeaseGrant") == grants
 
@@ -305,21 +305,6 @@ def test_a_failed_add_without_a_response_gets_its_error(do, keyspace, keys, stop
         error = do.failure("add", client, keys[0], *words.split(","))
         assert (error.kind, error.code) == ("refused", code)
         assert len(member.commits) > 1
-
-
-@only_concordkv
-@pytest.mark.parametrize("expiry", [[], ["-", "-", "ttl/60"]])
-def test_an_older_member_is_not_taken_for_a_missing_key(do, server, stop_later, name, expiry):
-    member = stop_later(PassingMember(server.endpoint))
-    member.on_request = lambda method, context: (
-        method.endswith("/Commit") and reject(context, "INVALID_ARGUMENT", "KEY_NOT_FOUND")
-    )
-    client, step = do.open(member.endpoint), ",".join([f"sum:{name}=1", *expiry])
-    server.create_keyspace(name, 2)
-    for words in (("add", client, name, 1, *expiry), ("transact_across", client, f"in:{name}", step)):
-        error = do.failure(*words)
-        assert error.kind == "refused"
-        assert "upgrade" in error.message
 
 
 @pytest.mark.parametrize("fetch", [False, True])

@@ -41,21 +41,19 @@ def await_direct_calls(do, client, nodes, keys=KEYS):
 
 
 class ObservedPuts:
-    """Notes whether each put has selected its shard at the leader. Without `hints`, members act as older releases."""
+    """Notes whether each put has selected its shard at the leader."""
 
-    def __init__(self, nodes, stop_later, hints=True):
+    def __init__(self, nodes, stop_later):
         self.members = [stop_later(PassingMember(node.endpoint)) for node in nodes]
         self._direct = []
         for node, member in zip(nodes, self.members, strict=True):
-            member.on_headers = self._observer(node.id(), hints)
+            member.on_headers = self._observer(node.id())
 
-    def _observer(self, member_id, hints):
+    def _observer(self, member_id):
         def note(method, headers, context):
             if method.endswith("/Put"):
                 selected = "concord-shard" in dict(context.invocation_metadata())
                 self._direct.append(selected and headers.get("concord-leader") == member_id)
-            if not hints:
-                headers.pop("concord-leader", None)
 
         return note
 
@@ -84,9 +82,8 @@ def test_few_calls_are_forwarded_also_after_a_split_and_a_move(do, nodes, name):
     assert {pair["version"] for pair in keyspace.pairs("k/")} == {str(rounds)}, "each put is applied once"
 
 
-@pytest.mark.parametrize("hints", [True, False])
-def test_routes_follow_a_new_leader(do, nodes, stop_later, name, hints):
-    admin, puts = nodes[0], ObservedPuts(nodes, stop_later, hints)
+def test_routes_follow_a_new_leader(do, nodes, stop_later, name):
+    admin, puts = nodes[0], ObservedPuts(nodes, stop_later)
     admin.create_keyspace(name, 3)
     client = do.open(endpoints(puts.members), keyspace=name)
     puts.await_leaders(do, client)

@@ -42,7 +42,6 @@ constexpr std::array named_texts{
 };
 
 constexpr std::string_view keyspace_word = "keyspace ";
-constexpr std::string_view validator_word = "concordkv: validator ";
 
 /// Removes the keyspace, and the status that precedes the reason for the end of a watch.
 std::string_view bare_text(std::string_view text) {
@@ -63,15 +62,6 @@ std::string error_name(std::string_view trailer, std::string_view text) {
     return std::string(trailer);
   }
   text = bare_text(text);
-  if (text.starts_with(validator_word)) {
-    const auto verb = text.find(' ', validator_word.size());
-    const bool failed = verb != std::string_view::npos && text.substr(verb).starts_with(" failed");
-    return failed ? "VALIDATOR_FAILED" : "VALUE_REFUSED";
-  }
-  // Older members append this to the error of one shard.
-  if (text.ends_with("may have deleted their keys: repeat the call)")) {
-    return "PARTLY_DELETED";
-  }
   for (const auto& each : named_texts) {
     if (text.starts_with(each.begin)) {
       return std::string(each.name);

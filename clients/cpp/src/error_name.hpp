@@ -7,7 +7,7 @@
 namespace concordkv::detail {
 
 /// Returns the name of an error of a member, such as `NO_LEADER`; empty: unknown.
-/// @param trailer the value of `concord-error`; etcd and older members send none
+/// @param trailer the value of `concord-error`; etcd sends none
 [[nodiscard]] std::string error_name(std::string_view trailer, std::string_view text);
 /// Returns the keyspace that the message of an error begins with; empty: none.
 [[nodiscard]] std::string_view keyspace_of_error(std::string_view text);

@@ -188,13 +188,10 @@ void ShardRoutes::learn(const ShardTarget& target, const Status& status, const M
     return;
   }
   auto& shard = found->second;
-  const bool elected = !status.leader && header.raft_term() > shard.term;  // older releases name no leader
-  shard.term = std::max(shard.term, header.raft_term());
   if (const auto leader = status.leader.value_or(0); leader != 0) {
     shard.leader = leader;
   }
-  stale_ = stale_ || elected || header.member_id() != target.member->identity().id ||
-           !shard.placement.contains(shard.leader);
+  stale_ = stale_ || header.member_id() != target.member->identity().id || !shard.placement.contains(shard.leader);
 }
 
 void ShardRoutes::invalidate() {
@@ -278,11 +275,10 @@ void ShardRoutes::load(const std::stop_token& stop) {
   const std::scoped_lock lock(mutex_);
   pause_ = std::min(2 * pause_, max_pause);
   if (keyspace) {
-    const auto before = std::exchange(shards_, {});
+    shards_.clear();
     bounds_.clear();
     for (const auto& each : keyspace->shards()) {
-      const auto term = before.contains(each.id()) ? before.at(each.id()).term : 0;
-      shards_[each.id()] = {{each.placement().begin(), each.placement().end()}, each.leader(), term};
+      shards_[each.id()] = {{each.placement().begin(), each.placement().end()}, each.leader()};
       bounds_[each.from()] = keyspace->has_partitioning() ? each.id() : 0;
     }
     pause_ = shards_ == before ? pause_ : min_pause;

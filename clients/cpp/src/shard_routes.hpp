@@ -56,7 +56,6 @@ class ShardRoutes {
   struct Shard {
     std::set<std::uint64_t> placement;
     std::uint64_t leader;
-    std::uint64_t term;
 
     bool operator==(const Shard&) const = default;
   };

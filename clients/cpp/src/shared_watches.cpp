@@ -15,8 +15,6 @@ namespace {
 constexpr std::size_t max_retired_streams = 8;
 /// A larger request gets its own stream, because its refusal would end all watches.
 constexpr std::size_t max_shared_request_bytes = std::size_t{64} << 10U;
-/// The time after which a member without `Store/Watches` may have been upgraded.
-constexpr std::chrono::minutes retry_store_after{1};
 /// The shortest time between two requests for progress on a stream.
 constexpr std::chrono::seconds progress_pause{1};
 /// The ID in a refusal, and in the response to a request for progress.
@@ -77,12 +75,6 @@ class WatchStream final : public StreamListener, public std::enable_shared_from_
     return ended_;
   }
 
-  /// Whether the member has recently rejected `Store/Watches` as unknown.
-  bool unsupported() {
-    const std::scoped_lock lock(mutex_);
-    return Clock::now() < unsupported_until_;
-  }
-
   void received(std::unique_ptr<MessageLite> message, const std::string& history) override {
     const std::scoped_lock lock(mutex_);
     history_ = history;
@@ -100,10 +92,6 @@ class WatchStream final : public StreamListener, public std::enable_shared_from_
 
   void ended(const Status& status) override {
     const std::scoped_lock lock(mutex_);
-    if (protocol_ == WatchProtocol::store && status.code == Code::unimplemented) {
-      unsupported_until_ = Clock::now() + retry_store_after;
-      close(resumption());
-    }
     close(status);
   }
 
@@ -257,7 +245,6 @@ class WatchStream final : public StreamListener, public std::enable_shared_from_
   std::map<std::int64_t, Inbox> by_id_;
   std::int64_t last_id_ = 0;
   TimePoint progress_at_;
-  TimePoint unsupported_until_;
   bool ended_ = false;
 };
 
@@ -316,14 +303,11 @@ std::unique_ptr<SharedWatch> SharedWatches::join(std::shared_ptr<WatchStream>& s
   return std::make_unique<SharedWatch>(slot, inbox);
 }
 
-bool SharedWatches::store_admits(const MessageLite& request) const {
-  return request.ByteSizeLong() <= max_shared_request_bytes && !(store_ && store_->unsupported());
-}
-
 std::unique_ptr<SharedWatch> SharedWatches::open(const etcdserverpb::WatchCreateRequest& create, bool sharded,
                                                  const Headers& headers, const std::shared_ptr<Signal>& signal) {
   const std::scoped_lock lock(mutex_);
-  if (sharded && store_admits(create)) {
+  const bool shares = create.ByteSizeLong() <= max_shared_request_bytes;
+  if (sharded && shares) {
     v1::WatchesRequest request;
     *request.mutable_keys() = create;
     return join(store_, WatchProtocol::store, request, headers, signal);
@@ -331,7 +315,7 @@ std::unique_ptr<SharedWatch> SharedWatches::open(const etcdserverpb::WatchCreate
   etcdserverpb::WatchRequest request;
   *request.mutable_create_request() = create;
   std::shared_ptr<WatchStream> own;
-  auto& slot = sharded || create.ByteSizeLong() > max_shared_request_bytes ? own : etcd_;
+  auto& slot = shares ? etcd_ : own;
   return join(slot, WatchProtocol::etcd, request, headers, signal);
 }
 
@@ -340,7 +324,7 @@ std::unique_ptr<SharedWatch> SharedWatches::open(const v1::WatchRangeRequest& ra
   const std::scoped_lock lock(mutex_);
   v1::WatchesRequest request;
   *request.mutable_range() = range;
-  if (store_admits(range)) {
+  if (range.ByteSizeLong() <= max_shared_request_bytes) {
     return join(store_, WatchProtocol::store, request, headers, signal);
   }
   std::shared_ptr<WatchStream> own;

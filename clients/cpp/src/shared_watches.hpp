@@ -68,8 +68,6 @@ class SharedWatches {
                                     const std::shared_ptr<Signal>& signal);
 
  private:
-  /// Whether a watch of a sharded keyspace can use `Store/Watches`.
-  [[nodiscard]] bool store_admits(const MessageLite& request) const;
   /// Adds a watch to the stream in `slot`. It replaces a stream that has ended or has another token.
   std::unique_ptr<SharedWatch> join(std::shared_ptr<WatchStream>& slot, WatchProtocol protocol, MessageLite& request,
                                     const Headers& headers, const std::shared_ptr<Signal>& signal);

@@ -19,21 +19,12 @@ constexpr std::int64_t max_scanned_keys = 10'000;
 /// Limits the commits of an add, each of which follows a failed one whose response was lost.
 constexpr int max_add_commits = 10;
 
-/// Rewrites the refusal of a commit by a server that does not know its adds.
+/// Rewrites etcd's refusal of a commit with an add.
 Error explain_unsupported_add(const v1::CommitRequest& commit, Error error) {
-  const auto& writes = commit.writes();
-  const bool expiring = std::ranges::any_of(writes, std::mem_fn(&v1::Write::has_expiring_add));
-  if (!expiring && std::ranges::none_of(writes, std::mem_fn(&v1::Write::has_add))) {
-    return error;
-  }
-  if (error.code == Code::unimplemented) {
+  const auto is_add = [](const v1::Write& write) { return write.has_add() || write.has_expiring_add(); };
+  if (error.code == Code::unimplemented && std::ranges::any_of(commit.writes(), is_add)) {
     error.cause = "an atomic add needs ConcordKV: " + error.cause;
     error.next_step = "with etcd, use `add` in `transact`";
-  } else if (error.name == "KEY_NOT_FOUND") {
-    error.name.clear();
-    error.cause = expiring ? "a member of release 1.1.0 or older cannot add with a TTL or a lease"
-                           : "a member of release 1.0.0 cannot add";
-    error.next_step = "upgrade the members";
   }
   return error;
 }
@@ -133,7 +124,6 @@ void StoreRun::add(const std::string& keyspace, const Addition& addition) {
   auto& next = *commit_.add_writes();
   next.set_keyspace(keyspace);
   const auto& expiry = addition.expiry;
-  // Older members reject this field, but would ignore the expiry in the other one.
   auto& message = *(expiry.ttl || expiry.lease != 0 ? next.mutable_expiring_add() : next.mutable_add());
   message.set_ttl(expiry.ttl ? whole_seconds(*expiry.ttl).count() : 0);
   message.set_lease(expiry.lease);

@@ -75,12 +75,6 @@ TEST(Errors, the_reason_for_the_end_of_a_watch_has_a_name) {
   EXPECT_EQ(detail::error_name("", "concordkv: the key \" desc = etcdserver: invalid auth token\" is odd"), "");
 }
 
-TEST(Errors, a_deletion_in_some_shards_is_no_refusal) {
-  EXPECT_EQ(detail::error_name(
-                "", "etcdserver: no leader (some shards of the keyspace may have deleted their keys: repeat the call)"),
-            "PARTLY_DELETED");
-}
-
 TEST(Options, several_connections_carry_calls) {
   const auto client = Cluster::shared().client({.connections = 3});
   for (int i = 0; i < 9; i++) {

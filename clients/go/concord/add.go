@@ -185,30 +185,14 @@ func (c *Client) Add(ctx context.Context, key string, delta int64, options ...Ad
 	return sum, keepUnknown(err, a.expiry.key)
 }
 
-// explainUnsupportedAdd rewrites the refusal of a commit by a server that does not know its adds.
+// explainUnsupportedAdd rewrites etcd's refusal of a commit with an add.
 func explainUnsupportedAdd(commit *storepb.CommitRequest, err error) error {
-	e, ok := err.(*Error)
-	if !ok {
-		return err
-	}
-	const upgrade = "upgrade the members"
-	older := "a member of release 1.0.0 cannot add"
-	if slices.ContainsFunc(commit.Writes, func(w *storepb.Write) bool { return w.ExpiringAdd != nil }) {
-		older = "a member of release 1.1.0 or older cannot add with a TTL or a lease"
-	} else if !slices.ContainsFunc(commit.Writes, func(w *storepb.Write) bool { return w.Add != nil }) {
-		return err
-	}
-	switch {
-	case codeOf(e) == codes.Unimplemented:
+	isAdd := func(w *storepb.Write) bool { return w.Add != nil || w.ExpiringAdd != nil }
+	if e, ok := err.(*Error); ok && codeOf(e) == codes.Unimplemented && slices.ContainsFunc(commit.Writes, isAdd) {
 		e.Err = fmt.Errorf("an atomic add needs ConcordKV: %w", plainError{e.Err})
 		e.Next = "with etcd, use Tx.Add in Transact"
-	case e.Name != "KEY_NOT_FOUND":
-	case slices.ContainsFunc(commit.Writes, func(w *storepb.Write) bool { return w.Put.GetIgnoreLease() }):
-		e.Next += "; or " + older + ": " + upgrade
-	default:
-		e.Name, e.Err, e.Next = "", errors.New(older), upgrade
 	}
-	return e
+	return err
 }
 
 // Add is [Client.Add] as a part of the transaction. Except with etcd, an add to a key that

@@ -33,7 +33,7 @@ const (
 	writePatience = 500 * time.Millisecond
 )
 
-// keyedMethods has the methods that etcd and older members reject, for those in which they would ignore a key.
+// keyedMethods has the methods that etcd rejects, for those in which it would ignore a key.
 var keyedMethods = map[string]string{
 	"/etcdserverpb.KV/Put":         "/concordkv.v1.KeyedKV/Put",
 	"/etcdserverpb.KV/DeleteRange": "/concordkv.v1.KeyedKV/DeleteRange",

@@ -56,10 +56,7 @@ type shardRoutes struct {
 	loadAt, probeAt time.Time
 }
 
-type shard struct {
-	*storepb.Shard
-	term uint64
-}
+type shard struct{ *storepb.Shard }
 
 // needed tells whether requests have a choice of members and shards.
 func (r *shardRoutes) needed() bool {
@@ -217,12 +214,10 @@ func (r *shardRoutes) send(
 
 // learn notes a response, and tells whether the shards must be read again.
 func (s *shard) learn(m *member, header *pb.ResponseHeader, leader *uint64) bool {
-	elected := leader == nil && header.GetRaftTerm() > s.term // older releases name no leader
-	s.term = max(s.term, header.GetRaftTerm())
 	if leader != nil {
 		s.Leader = cmp.Or(*leader, s.Leader)
 	}
-	return elected || header.GetMemberId() != m.routeID.Load() || !slices.Contains(s.Placement, s.Leader)
+	return header.GetMemberId() != m.routeID.Load() || !slices.Contains(s.Placement, s.Leader)
 }
 
 // usable returns the member with an ID, or nil. Routes stay in the cluster of the preferred member, which
@@ -272,13 +267,9 @@ func (r *shardRoutes) load() {
 	defer r.mu.Unlock()
 	r.pause = min(max(2*r.pause, minRoutePause), maxRoutePause)
 	if err == nil {
-		terms := map[uint64]uint64{}
-		for _, s := range r.shards {
-			terms[s.ID] = s.term
-		}
 		var shards []*shard
 		for _, s := range keyspace.Shards {
-			shards = append(shards, &shard{s, terms[s.ID]})
+			shards = append(shards, &shard{s})
 		}
 		slices.SortFunc(shards, func(a, b *shard) int { return bytes.Compare(a.From, b.From) })
 		if !reflect.DeepEqual(shards, r.shards) {

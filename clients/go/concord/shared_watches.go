@@ -4,7 +4,6 @@ import (
 	"errors"
 	"slices"
 	"sync"
-	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -39,9 +38,6 @@ const (
 	// maxSharedKeyBytes gives a watch of longer keys its own stream, because its refusal would end all watches.
 	maxSharedKeyBytes = 64 << 10
 
-	// upgradeTime is the time after which a member without Store/Watches may have been upgraded.
-	upgradeTime = time.Minute
-
 	// noWatchID is in a refusal, and in a response for all watches of a stream.
 	noWatchID = -1
 )
@@ -65,9 +61,6 @@ type sharedWatches struct {
 	mu      sync.Mutex
 	streams map[string]*watchStream // by method
 	retired []*watchStream
-
-	// olderUntil is the end of the time in which the member counts as one without Store/Watches.
-	olderUntil time.Time
 }
 
 // watchStream is a stream that ends with its last subscription.
@@ -112,7 +105,7 @@ func (c *Client) subscribe(m *member, login *session, request *storepb.WatchesRe
 	defer shared.mu.Unlock()
 	method, sharing := etcdWatches, keyBytes <= maxSharedKeyBytes
 	if request.Range != nil || c.sharded.Load() {
-		if sharing = sharing && time.Now().After(shared.olderUntil); sharing {
+		if sharing {
 			method = storeWatches
 		} else if request.Range != nil {
 			method = storeWatch
@@ -151,9 +144,6 @@ func (c *Client) openWatchStream(m *member, method string, login *session) *watc
 		})
 		s.shared.mu.Lock()
 		defer s.shared.mu.Unlock()
-		if method == storeWatches && codeOf(err) == codes.Unimplemented {
-			s.shared.olderUntil, err = time.Now().Add(upgradeTime), errResume
-		}
 		s.end(err)
 	})
 	return s

@@ -15,7 +15,7 @@ import (
 
 // This file alone reads the texts of statuses. All decisions use the name and the code of an error.
 
-// namesOfTexts serves etcd and older members, which send no trailer concord-error.
+// namesOfTexts serves etcd, which sends no trailer concord-error, and the reasons of cancelled watches.
 var namesOfTexts = map[string]*regexp.Regexp{
 	"NO_LEADER":                 starts("etcdserver: no leader"),
 	"NO_REPLICA_HERE":           starts("concordkv: this member has no replica"),
@@ -25,9 +25,6 @@ var namesOfTexts = map[string]*regexp.Regexp{
 	"TOO_MANY_REQUESTS":         starts("etcdserver: too many requests"),
 	"UNHEALTHY":                 starts("etcdserver: unhealthy cluster"),
 	"NOT_ENOUGH_STARTED":        starts("etcdserver: re-configuration failed due to not enough started members"),
-	"MEMBERS_CHANGING":          starts("concordkv: another change of the members is not complete yet"),
-	"VALIDATOR_FAILED":          starts(`concordkv: validator \S+ failed`),
-	"VALUE_REFUSED":             starts(`concordkv: validator \S+ refuses`),
 	"COMPACTED":                 starts("etcdserver: mvcc: required revision has been compacted"),
 	"FUTURE_REVISION":           starts("etcdserver: mvcc: required revision is a future revision"),
 	"NO_SPACE":                  starts("etcdserver: mvcc: database space exceeded"),
@@ -44,9 +41,6 @@ var namesOfTexts = map[string]*regexp.Regexp{
 	"KEYSPACE_CLOSING":          starts("concordkv: the keyspace is being dropped"),
 	"KEYSPACE_IS_SHARDED":       starts("concordkv: a sharded keyspace"),
 }
-
-// partlyDeleted follows the error of one shard, so the beginning of the text says nothing about the others.
-const partlyDeleted = "(some shards of the keyspace may have deleted their keys: repeat the call)"
 
 func starts(pattern string) *regexp.Regexp { return regexp.MustCompile(`^(keyspace \S+: )?` + pattern) }
 
@@ -169,10 +163,6 @@ func (t *trace) named(err error) error {
 		return e
 	}
 	text := plain(original)
-	if strings.HasSuffix(text, partlyDeleted) {
-		e.name = "PARTLY_DELETED"
-		return e
-	}
 	for name, start := range namesOfTexts {
 		if start.MatchString(text) {
 			e.name = name

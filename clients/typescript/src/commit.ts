@@ -41,21 +41,11 @@ export async function sendCommit(
   request.idempotencyKey = randomBytes(16);
   request.wantsEarlierResult = request.ofBlock;
   const resendMillis = request.writes.length + request.validate.length > 0 ? RESEND_MILLIS : 0;
-  try {
-    const response = await calls.send("write", Store.method.commit, request, { ...options, resendMillis });
-    if (response.earlierResult.length === 0) return response;
-    const reason = "concordkv: a transaction with this idempotency key was committed before";
-    const result = Buffer.from(response.earlierResult);
-    throw new RejectedError(reason, status.FAILED_PRECONDITION, "", "", "ALREADY_COMMITTED", result);
-  } catch (error) {
-    const has = (kind: string) => request.writes.some((each) => each.change.case === kind);
-    if (!isNamed(error, "KEY_NOT_FOUND") || !(has("add") || has("expiringAdd"))) throw error;
-    const lack = has("expiringAdd")
-      ? "1.1.0 or older does not support add with a TTL or a lease"
-      : "1.0.0 does not support add";
-    const reason = `a member of release ${lack}: upgrade the members`;
-    throw new RejectedError(reason, status.UNIMPLEMENTED, (error as RejectedError).endpoint);
-  }
+  const response = await calls.send("write", Store.method.commit, request, { ...options, resendMillis });
+  if (response.earlierResult.length === 0) return response;
+  const reason = "concordkv: a transaction with this idempotency key was committed before";
+  const result = Buffer.from(response.earlierResult);
+  throw new RejectedError(reason, status.FAILED_PRECONDITION, "", "", "ALREADY_COMMITTED", result);
 }
 
 function toChange(add: Addition) {
@@ -69,7 +59,7 @@ export async function commitAdd(calls: Calls, add: Addition, options: RequestOpt
     const { committed, sum } = await sendCommit(calls, request, options).catch((error) => {
       if (!(error instanceof RejectedError) || error.code !== status.UNIMPLEMENTED) throw error;
       if (error instanceof KeysUnsupportedError) throw error;
-      const reason = `${error.reason}; with etcd or an older member, get and put the key in a transaction`;
+      const reason = `${error.reason}; with etcd, get and put the key in a transaction`;
       throw new RejectedError(`add is unavailable: ${reason}`, error.code, error.endpoint);
     });
     if (sum !== undefined) return sum;

@@ -35,7 +35,7 @@ export class RejectedError extends ConcordError {
     readonly endpoint = "",
     /** The limit of the member behind `too many requests`. */
     readonly limit = "",
-    /** The trailer `concord-error`; empty from etcd and older members. */
+    /** The trailer `concord-error`; empty from etcd. */
     readonly trailer = "",
     /** For `ALREADY_COMMITTED`, what the committed run has passed to `setResult`. Otherwise it is empty. */
     readonly earlierResult: Buffer = Buffer.alloc(0),
@@ -45,7 +45,7 @@ export class RejectedError extends ConcordError {
   }
 }
 
-/** The member is etcd or an older release, and has no idempotency keys. It still serves other requests. */
+/** The member is etcd, and has no idempotency keys. It still serves other requests. */
 export class KeysUnsupportedError extends RejectedError {
   override readonly name = "RejectedError";
 }

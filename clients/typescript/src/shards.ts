@@ -23,7 +23,6 @@ interface Shard {
   firstBucket: number;
   placement: bigint[];
   leader: bigint;
-  term: bigint;
 }
 
 /** The member at which a request should start, and the shard to select there. */
@@ -122,10 +121,6 @@ export class ShardRoutes {
     }
     const { header } = result.answer as { header?: pb.ResponseHeader };
     shard.leader = result.leader || shard.leader;
-    if (header && header.raftTerm > shard.term) {
-      shard.term = header.raftTerm;
-      this.#stale ||= result.leader === undefined; // older releases name no leader
-    }
     this.#stale ||= header?.memberId !== member.id || !shard.placement.includes(shard.leader);
     return result;
   }
@@ -185,9 +180,8 @@ export class ShardRoutes {
     this.#pauseMillis = Math.min(2 * this.#pauseMillis, MAX_PAUSE_MILLIS);
     const keyspace = await this.describe().catch(() => undefined); // the routes stay stale
     if (keyspace) {
-      const terms = new Map(this.#shards.map(({ id, term }) => [id, term]));
       const shards = keyspace.shards.map(({ id, from: [high = 0, low = 0], placement, leader }) => {
-        return { id, firstBucket: (high << 8) | low, placement, leader, term: terms.get(id) ?? 0n };
+        return { id, firstBucket: (high << 8) | low, placement, leader };
       });
       shards.sort((a, b) => a.firstBucket - b.firstBucket);
       if (!isDeepStrictEqual(shards, this.#shards)) this.#pauseMillis = MIN_PAUSE_MILLIS;

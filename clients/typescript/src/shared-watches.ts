@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
 import { toBinary } from "@bufbuild/protobuf";
-import { status } from "@grpc/grpc-js";
 import { ConcordError } from "./errors.js";
 import type { Headers, Member } from "./member.js";
 import { WatchRangeRequestSchema } from "./proto/concord/store_pb.js";
@@ -22,8 +21,6 @@ const PATIENCE_MILLIS = 1000;
 const MAX_SHARED_REQUEST_BYTES = 64 << 10;
 /** Watches stay on the stream of an earlier token, because a compaction could overtake them during a move. */
 const MAX_REPLACED_STREAMS = 16;
-/** The time after which a member without `Store/Watches` may have been upgraded. */
-const OLDER_MILLIS = 60_000;
 
 /**
  * Chooses the stream for each watch at one member, and checks the member while it has such streams.
@@ -34,7 +31,6 @@ export class SharedWatches {
   readonly #streams = new Set<WatchStream>();
   readonly #shared = new Map<string, WatchStream>();
   #replaced: WatchStream[] = [];
-  #olderUntil = 0;
   #monitored = false;
 
   constructor(
@@ -61,9 +57,7 @@ export class SharedWatches {
       watch.peek();
     } catch (error) {
       watch.close();
-      if (!(stream instanceof StoreWatchStream && stream.call.failure?.code === status.UNIMPLEMENTED)) throw error;
-      this.#olderUntil = performance.now() + OLDER_MILLIS;
-      return this.open(request, headers, limits, resumes);
+      throw error;
     }
     this.member.served();
     stream.lastConfirmed = performance.now();
@@ -72,7 +66,7 @@ export class SharedWatches {
 
   #streamFor(request: WatchRequest, headers: Headers): WatchStream {
     const overShards = this.member.sharded || isRange(request);
-    if (sizeOf(request) > MAX_SHARED_REQUEST_BYTES || (overShards && performance.now() < this.#olderUntil)) {
+    if (sizeOf(request) > MAX_SHARED_REQUEST_BYTES) {
       return this.#add(new (isRange(request) ? RangeWatchStream : EtcdWatchStream)(this.member, headers));
     }
     const key = [overShards, ...Object.keys(headers)].join(); // calls of `Store` can have tokens of further keyspaces

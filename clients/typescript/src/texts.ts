@@ -1,4 +1,4 @@
-// The only place that reads the texts of statuses. Members with the trailer `concord-error` need none of them.
+// The only place that reads the texts of statuses. etcd and cancelled watches have no trailer `concord-error`.
 
 const NAMES: [string, RegExp][] = Object.entries({
   NO_LEADER: "etcdserver: no leader",
@@ -9,9 +9,6 @@ const NAMES: [string, RegExp][] = Object.entries({
   TOO_MANY_REQUESTS: "etcdserver: too many requests",
   UNHEALTHY: "etcdserver: unhealthy cluster",
   NOT_ENOUGH_STARTED: "etcdserver: re-configuration failed due to not enough started members",
-  MEMBERS_CHANGING: "concordkv: another change of the members is not complete yet",
-  VALIDATOR_FAILED: "concordkv: validator \\S+ failed",
-  VALUE_REFUSED: "concordkv: validator \\S+ refuses",
   COMPACTED: "etcdserver: mvcc: required revision has been compacted",
   NO_SPACE: "etcdserver: mvcc: database space exceeded",
   LEASE_EXISTS: "etcdserver: lease already exists",
@@ -26,14 +23,10 @@ const NAMES: [string, RegExp][] = Object.entries({
   KEYSPACE_CLOSING: "concordkv: the keyspace is being dropped",
   KEYSPACE_IS_SHARDED: "concordkv: a sharded keyspace does not support",
   TOO_MANY_OPERATIONS: "etcdserver: too many operations",
-  LOCK_TIMEOUT: "concordkv: other transactions held the keys",
 }).map(([name, start]) => [name, new RegExp(`^${start}`)]);
 
 /** The reason for the end of a watch can quote a status. A transaction names the keyspace of its error. */
 const FRAME = /^(?:rpc error: code = \w+ desc = )?(?:keyspace (\S+): )?/;
-
-/** It follows the error of one shard, so the beginning of the text says nothing about the others. */
-const PARTLY_DELETED = "(some shards of the keyspace may have deleted their keys: repeat the call)";
 
 /** The text of gRPC for a request that has not left this process. */
 export const NOT_SENT = "No connection established";
@@ -44,7 +37,6 @@ export const EXCLUDED = "the connection was closed with GOAWAY before the reques
 const UNPROCESSED = [NOT_SENT, NO_STREAM, EXCLUDED, "Failed to start HTTP/2 stream"];
 
 export function nameOf(text: string): string | undefined {
-  if (text.endsWith(PARTLY_DELETED)) return "PARTLY_DELETED";
   const message = text.replace(FRAME, "");
   return NAMES.find(([, start]) => start.test(message))?.[0];
 }
@@ -81,9 +73,8 @@ export function namesShard(text: string): boolean {
   return /\bshard \d/.test(text);
 }
 
-/** Adds the way to replace a watch. It removes the advice of older members, which leaves a gap. */
-export function withRestartAdvice(text: string): string {
-  const reason = text.replace(/: read the range, and start a new watch without a cursor$/, "");
+/** Adds the way to replace a watch. */
+export function withRestartAdvice(reason: string): string {
   const advice = "scan a snapshot, and watch after it (with etcd: read the range, and watch after its revision)";
   return reason.includes("snapshot") ? reason : `${reason}: ${advice}`;
 }

@@ -25,16 +25,7 @@ async def send_commit(
     request.idempotency_key = secrets.token_bytes(16)
     request.wants_earlier_result = request.of_block
     extra = _RESEND_SECONDS if request.writes or request.validate else 0
-    try:
-        response = await calls.write_keyed(Store.Commit, request, key, can_ask, pinned=locked, extra_seconds=extra)
-    except RejectedError as error:
-        kinds = {each.WhichOneof("change") for each in request.writes}
-        if error.name == "KEY_NOT_FOUND" and kinds & {"add", "expiring_add"}:
-            lack = "1.1.0 or older does not support add with a ttl or a lease"
-            lack = lack if "expiring_add" in kinds else "1.0.0 does not support add"
-            reason = f"a member of release {lack}: upgrade the members"
-            raise RejectedError(reason, StatusCode.UNIMPLEMENTED, error.endpoint) from None
-        raise
+    response = await calls.write_keyed(Store.Commit, request, key, can_ask, pinned=locked, extra_seconds=extra)
     if response.earlier_result:
         reason = "concordkv: a transaction with this idempotency key was committed before"
         repeated = RejectedError(reason, StatusCode.FAILED_PRECONDITION, name="ALREADY_COMMITTED")
@@ -52,7 +43,7 @@ async def commit_add(calls: Calls, add: Addition, key: str | None = None) -> int
         except RejectedError as error:
             if error.code != StatusCode.UNIMPLEMENTED or isinstance(error, KeysUnsupportedError):
                 raise
-            reason = f"{error.reason}; with etcd or an older member, get and put the key in a transaction"
+            reason = f"{error.reason}; with etcd, get and put the key in a transaction"
             raise RejectedError(f"add is unavailable: {reason}", error.code, error.endpoint) from None
         if response.HasField("sum"):
             return response.sum

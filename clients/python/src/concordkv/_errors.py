@@ -6,9 +6,8 @@ from typing import Self
 
 from grpc import StatusCode
 
-# The beginnings of the messages, for etcd and for members that send no trailer. No other module compares texts.
+# The beginnings of the messages, for etcd and for the reasons of cancelled watches. No other module compares texts.
 _TEXTS = {
-    "PARTLY_DELETED": r".*\(some shards of the keyspace may have deleted their keys: repeat the call\)$",
     "ANSWER_TOO_LARGE": "concordkv: the answer is larger than",
     "AUTH_NOT_ENABLED": "etcdserver: authentication is not enabled",
     "AUTH_REVISION_OLD": "etcdserver: revision of auth store is old",
@@ -19,9 +18,7 @@ _TEXTS = {
     "KEYSPACE_NOT_FOUND": "concordkv: there is no keyspace of this name",
     "LEASE_EXISTS": "etcdserver: lease already exists",
     "LEASE_NOT_FOUND": "etcdserver: requested lease not found",
-    "LOCK_TIMEOUT": "concordkv: other transactions held the keys",
     "LOGIN_FAILED": "etcdserver: authentication failed",
-    "MEMBERS_CHANGING": "concordkv: another change of the members is not complete yet",
     "NO_LEADER": "etcdserver: no leader",
     "NO_REPLICA_HERE": "concordkv: this member has no replica",
     "NO_SPACE": "etcdserver: mvcc: database space exceeded",
@@ -34,8 +31,6 @@ _TEXTS = {
     "TOO_MANY_REQUESTS": "etcdserver: too many requests",
     "UNHEALTHY": "etcdserver: unhealthy cluster",
     "USER_EMPTY": "etcdserver: user name is empty",
-    "VALIDATOR_FAILED": r"concordkv: validator \S+ failed",
-    "VALUE_REFUSED": r"concordkv: validator \S+ refuses",
 }
 # The reason for a cancelled watch has the first prefix.
 _MESSAGE = re.compile(
@@ -97,7 +92,7 @@ class NotSentError(RejectedError):
 
 
 class KeysUnsupportedError(RejectedError):
-    """The member is etcd or an older release, and has no idempotency keys. It still serves other requests."""
+    """The member is etcd, and has no idempotency keys. It still serves other requests."""
 
 
 class UnreachableError(ConcordError):
@@ -176,8 +171,7 @@ def names_shard(error: ConcordError) -> bool:
 
 
 def with_restart_advice(reason: str) -> str:
-    """Adds the way to replace a watch. It removes the advice of older members, which leaves a gap."""
-    reason = reason.removesuffix(": read the range, and start a new watch without a cursor")
+    """Adds the way to replace a watch."""
     advice = "scan a snapshot, and watch after it (with etcd: read the range, and watch after its revision)"
     return reason if "snapshot" in reason else f"{reason}: {advice}"
 

@@ -41,7 +41,6 @@ class Shard:
     first_bucket: int
     placement: list[int]
     leader: int
-    term: int
 
 
 class ShardRoutes:
@@ -131,9 +130,6 @@ class ShardRoutes:
     def _learn(self, member: Member, shard: Shard, answer: Any, leader: str) -> None:
         if leader.isdecimal():
             shard.leader = int(leader) or shard.leader
-        elif answer.header.raft_term > shard.term:  # older releases name no leader
-            self._stale = True
-        shard.term = max(shard.term, answer.header.raft_term)
         self._stale |= answer.header.member_id != member.id or shard.leader not in shard.placement
 
     def _usable(self) -> dict[int, Member]:
@@ -171,9 +167,8 @@ class ShardRoutes:
         self._pause = min(2 * self._pause, _MAX_PAUSE_SECONDS)
         with suppress(Exception):  # the routes stay stale; a function for the password can raise anything
             keyspace = await self._describe()
-            terms = {each.id: each.term for each in self._shards}
             shards = [
-                Shard(s.id, int.from_bytes(getattr(s, "from")), [*s.placement], s.leader, terms.get(s.id, 0))
+                Shard(s.id, int.from_bytes(getattr(s, "from")), [*s.placement], s.leader)
                 for s in sorted(keyspace.shards, key=lambda each: getattr(each, "from"))
                 if keyspace.HasField("partitioning")
             ]

@@ -6,11 +6,10 @@ The watches at one member share a stream of etcd's `Watch`, and in a sharded key
 import asyncio
 import time
 from contextlib import suppress
-from weakref import WeakKeyDictionary
 
 from grpc import StatusCode
 
-from ._errors import ConcordError, RejectedError
+from ._errors import ConcordError
 from ._http2 import Headers
 from ._member import Member
 from ._router import Router
@@ -22,8 +21,6 @@ _CHECK_PERIOD_SECONDS = 3
 _MAX_SHARED_REQUEST_BYTES = 64 << 10
 # Watches stay on the stream of an earlier token, because a compaction could overtake them during a move.
 _MAX_REPLACED_STREAMS = 16
-# The time after which a member without `Store/Watches` may have been upgraded.
-_OLDER_SECONDS = 60
 
 
 class SharedWatches:
@@ -31,7 +28,6 @@ class SharedWatches:
         self._router = router
         self._streams: dict[Member, set[WatchStream]] = {}
         self._shared: dict[object, WatchStream] = {}
-        self._older_until: WeakKeyDictionary[Member, float] = WeakKeyDictionary()
 
     async def open(
         self, member: Member, request: Request, headers: Headers, deadline: float, resumes: bool
@@ -51,13 +47,9 @@ class SharedWatches:
                     async with asyncio.timeout(end - time.monotonic()):
                         await watch.changed()
             watch.peek()
-        except BaseException as error:
+        except BaseException:
             watch.close()
-            failure = isinstance(watch.stream, StoreWatchStream) and watch.stream.call.failure
-            if not (isinstance(error, RejectedError) and failure and failure.code == StatusCode.UNIMPLEMENTED):
-                raise
-            self._older_until[member] = time.monotonic() + _OLDER_SECONDS
-            return await self.open(member, request, headers, deadline, resumes)
+            raise
         member.served()
         watch.stream.last_confirmed = time.monotonic()
         return watch
@@ -65,9 +57,8 @@ class SharedWatches:
     async def _stream_for(self, member: Member, request: Request, headers: Headers, deadline: float) -> WatchStream:
         kind: type[WatchStream] = RangeWatchStream if isinstance(request, WatchRangeRequest) else EtcdWatchStream
         shares = request.ByteSize() <= _MAX_SHARED_REQUEST_BYTES
-        if member.sharded or kind is RangeWatchStream:
-            shares &= time.monotonic() >= self._older_until.get(member, 0)
-            kind = StoreWatchStream if shares else kind
+        if shares and (member.sharded or kind is RangeWatchStream):
+            kind = StoreWatchStream
         # Calls of `Store` can have the tokens of further keyspaces.
         key = (member, kind, *(name for name, _ in headers)) if shares else object()
 
