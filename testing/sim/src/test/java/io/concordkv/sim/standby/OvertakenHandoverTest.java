@@ -54,7 +54,7 @@ class OvertakenHandoverTest {
   }
 
   private CopyContext context() {
-    return node(east).copies().context();
+    return node(east).journals().context();
   }
 
   private static <T> Reply<T> ignored() {

@@ -109,7 +109,7 @@ class ShadowCopyTest {
     sites.until(() -> east.is(pair -> pair.role() == PairRole.DRAINING));
     var team = Objects.requireNonNull(SimSite.map(node(east)).keyspace("team"));
     node(east)
-        .copies()
+        .journals()
         .context()
         .changeMap(draft -> draft.put(team.withShadow(true)), Completion.of(_ -> {}, _ -> {}));
     sites.until(() -> Objects.requireNonNull(SimSite.map(node(west)).keyspace("team")).isShadow());
@@ -132,7 +132,7 @@ class ShadowCopyTest {
     sink.promote(List.of(), Completion.of(ended::add, _ -> ended.add(false)));
     while (ended.isEmpty()) {
       sites.simulation.runFor(Duration.ofNanos(200_000));
-      if (node(west).copies().context().copies().sink().phase() == SinkState.Phase.OPENING) {
+      if (node(west).journals().context().copies().sink().phase() == SinkState.Phase.OPENING) {
         west.store(keyspace)
             .ifPresent(
                 store -> store.shard().write(put, Reply.from(_ -> accepted.add(true), _ -> {})));
