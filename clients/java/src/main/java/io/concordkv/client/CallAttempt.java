@@ -109,7 +109,7 @@ final class CallAttempt<Q, A> {
   }
 
   CompletableFuture<A> start() {
-    var preferred = members.get(0);
+    var preferred = members.getFirst();
     if (preferred.fresh()) {
       send(preferred);
     } else {
@@ -142,7 +142,7 @@ final class CallAttempt<Q, A> {
       var candidates = new ArrayList<>(members);
       candidates.remove(slow);
       candidates.add(0, slow);
-      var unused =
+      var _ =
           new MemberSearch(calls, candidates, true, LONG_PATIENCE_MILLIS, deadline)
               .start()
               .thenAccept(result -> probed(slow, result));
@@ -193,7 +193,7 @@ final class CallAttempt<Q, A> {
       fail(Objects.requireNonNull(refusal));
       return;
     }
-    var unused =
+    var _ =
         new MemberSearch(calls, candidates, kind.needsLeader(), patienceMillis, deadline)
             .start()
             .thenAccept(this::searched)
@@ -210,7 +210,7 @@ final class CallAttempt<Q, A> {
       var member = found.member();
       if (members.size() > 1) {
         // A search that ends where it began must not undo a newer preference.
-        if (!member.equals(members.get(0)) || hasFailed(member)) {
+        if (!member.equals(members.getFirst()) || hasFailed(member)) {
           order.prefer(member);
         }
         if (metStandby) {
@@ -243,7 +243,7 @@ final class CallAttempt<Q, A> {
             deadline.timeRemaining(TimeUnit.NANOSECONDS),
             TimeUnit.NANOSECONDS,
             () -> turn.complete(false));
-    var unused =
+    var _ =
         turn.thenAccept(free -> {
           limit.cancel(false);
           if (free) {

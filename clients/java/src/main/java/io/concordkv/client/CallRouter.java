@@ -172,7 +172,7 @@ final class CallRouter implements MemberOrder, AutoCloseable {
             leftMillis(),
             TimeUnit.MILLISECONDS,
             () -> limited.completeExceptionally(rejected(Status.DEADLINE_EXCEEDED, reason)));
-    var unused = limited.whenComplete((any, failure) -> timer.cancel(false));
+    var _ = limited.whenComplete((any, failure) -> timer.cancel(false));
     return limited;
   }
 
@@ -182,7 +182,7 @@ final class CallRouter implements MemberOrder, AutoCloseable {
       return;
     }
     var request = MemberListRequest.newBuilder().setLinearizable(true).build();
-    var unused =
+    var _ =
         read(ClusterGrpc.getMemberListMethod(), request)
             .thenAccept(answer -> follow(answer.getMembersList()))
             .whenComplete((done, keepsTheEndpoints) ->
@@ -250,13 +250,13 @@ final class CallRouter implements MemberOrder, AutoCloseable {
 
   /// Runs `task` on a new thread after `millis`.
   void later(long millis, Runnable task) {
-    var unused = ClientTimer.CALLS.after(millis, TimeUnit.MILLISECONDS, task);
+    var _ = ClientTimer.CALLS.after(millis, TimeUnit.MILLISECONDS, task);
   }
 
   /// Lets `call` search for a second member periodically until `done` completes.
   void hurryUntilDone(CallAttempt<?, ?> call, CompletableFuture<?> done) {
     waitingCalls.add(call);
-    var unused = done.whenComplete((answer, failure) -> waitingCalls.remove(call));
+    var _ = done.whenComplete((answer, failure) -> waitingCalls.remove(call));
     if (hurrying.compareAndSet(false, true)) {
       later(HURRY_MILLIS, this::hurry);
     }
@@ -446,7 +446,7 @@ final class CallRouter implements MemberOrder, AutoCloseable {
 
   /// Completes `target` as `source` completes, with the failure's own type.
   static <A> CompletableFuture<A> relay(CompletableFuture<A> source, CompletableFuture<A> target) {
-    var unused =
+    var _ =
         source.handle((answer, why) ->
             why == null ? target.complete(answer) : target.completeExceptionally(cause(why)));
     return target;
@@ -485,6 +485,6 @@ final class CallRouter implements MemberOrder, AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    var unused = network.shutdownGracefully(0, 100, TimeUnit.MILLISECONDS);
+    var _ = network.shutdownGracefully(0, 100, TimeUnit.MILLISECONDS);
   }
 }

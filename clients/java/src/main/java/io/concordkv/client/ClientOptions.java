@@ -115,7 +115,7 @@ public final class ClientOptions {
         !(credentials() instanceof Credentials.None) || !keyspaceCredentials().isEmpty();
     boolean anyTls = endpoints().stream().anyMatch(each -> each.secure(tls() != null));
     if (!login
-        || !endpoints().get(0).secure(anyTls)
+        || !endpoints().getFirst().secure(anyTls)
         || endpoint.unix()
         || (!endpoint.secure(true) && endpoints().contains(endpoint))
         || endpoint.secure(tls() != null)) {

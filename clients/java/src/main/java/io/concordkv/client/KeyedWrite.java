@@ -224,7 +224,7 @@ final class KeyedWrite<A> {
     } catch (RuntimeException notSent) {
       response = CompletableFuture.failedFuture(notSent);
     }
-    var unused =
+    var _ =
         response.whenComplete((answer, why) -> {
           var cause = CallRouter.cause(why);
           if (cause == null) {

@@ -128,7 +128,7 @@ public final class Lease implements AutoCloseable {
     if (!ended && !orphaned) {
       orphaned = true;
       schedule();
-      var unused =
+      var _ =
           expiry
               .completeOnTimeout(reason(), deadlineNanos - env.nanoTime(), TimeUnit.NANOSECONDS)
               .thenAccept(lost::complete);
@@ -152,7 +152,7 @@ public final class Lease implements AutoCloseable {
 
   private void renew(boolean shared) {
     long sentNanos = env.nanoTime();
-    var unused =
+    var _ =
         client
             .requireLease(env.renew(id, shared))
             .whenComplete((answer, failed) -> {

@@ -83,7 +83,7 @@ public final class LeaseClient {
     try {
       return write.apply(id);
     } catch (ClientException.Rejected notExecuted) {
-      var unused =
+      var _ =
           calls.read(
               LeaseGrpc.getLeaseRevokeMethod(), LeaseRevokeRequest.newBuilder().setID(id).build());
       throw notExecuted;
@@ -122,7 +122,7 @@ public final class LeaseClient {
   /// Revokes a lease. Its id is never used again, so several members may get the request.
   void end(long id) {
     try {
-      var unused = CallRouter.await(revokeUntilGone(id, 0));
+      var _ = CallRouter.await(revokeUntilGone(id, 0));
     } catch (ClientException.Rejected e) {
       if (!saysNotFound(e)) {
         throw e;
@@ -139,7 +139,7 @@ public final class LeaseClient {
             calls.later(
                 RetryBackoff.millis(retries),
                 () -> {
-                  var unused = revokeUntilGone(id, retries + 1);
+                  var _ = revokeUntilGone(id, retries + 1);
                 });
           }
         });

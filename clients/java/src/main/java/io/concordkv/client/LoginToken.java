@@ -55,13 +55,12 @@ final class LoginToken {
   /// Returns the token, after a login if there is none. It is empty without a user, and while the
   /// cluster has no authentication.
   CompletableFuture<String> token() {
-    if (credentials instanceof Credentials.Password fixed) {
-      return token(() -> logIn(fixed.user(), fixed.password()));
-    } else if (credentials instanceof Credentials.Supplied supplied) {
-      return token(() -> logIn(supplied));
-    }
-    return CompletableFuture.completedFuture(
-        credentials instanceof Credentials.Token fixed ? fixed.token() : "");
+    return switch (credentials) {
+      case Credentials.Password(var user, var secret) -> token(() -> logIn(user, secret));
+      case Credentials.Supplied supplied -> token(() -> logIn(supplied));
+      case Credentials.Token(var issued) -> CompletableFuture.completedFuture(issued);
+      case Credentials.None _ -> CompletableFuture.completedFuture("");
+    };
   }
 
   private CompletableFuture<AuthenticateResponse> logIn(String user, String secret) {
@@ -78,7 +77,7 @@ final class LoginToken {
             SUPPLIER_SECONDS,
             TimeUnit.SECONDS,
             () -> asked.completeExceptionally(new TimeoutException()));
-    var unused = asked.whenComplete((secret, failure) -> limit.cancel(false));
+    var _ = asked.whenComplete((secret, failure) -> limit.cancel(false));
     password = asked;
     return asked.thenCompose(secret -> logIn(supplied.user(), secret));
   }
@@ -98,7 +97,7 @@ final class LoginToken {
       fresh = new CompletableFuture<>();
       token = fresh;
     }
-    var unused =
+    var _ =
         login
             .get()
             .whenComplete((answer, failure) -> {
@@ -164,7 +163,7 @@ final class LoginToken {
       BiPredicate<T, ClientException.Rejected> renews,
       CompletableFuture<A> done) {
     void start(int logins) {
-      var unused =
+      var _ =
           login
               .get()
               .whenComplete((current, refused) -> {
@@ -179,7 +178,7 @@ final class LoginToken {
     }
 
     private void send(T current, int logins) {
-      var unused =
+      var _ =
           call.apply(current)
               .whenComplete((answer, why) -> {
                 if (why == null) {

@@ -62,7 +62,7 @@ final class MemberSearch {
     begin(0);
     long limitMillis = Math.max(0, deadline.timeRemaining(TimeUnit.MILLISECONDS));
     var limit = ClientTimer.CALLS.after(limitMillis, TimeUnit.MILLISECONDS, this::giveUp);
-    var unused = result.whenComplete((found, broken) -> limit.cancel(false));
+    var _ = result.whenComplete((found, broken) -> limit.cancel(false));
     return result;
   }
 
@@ -80,7 +80,7 @@ final class MemberSearch {
   }
 
   private void check(int index) {
-    var unused = candidates.get(index).check().thenAccept(health -> checked(index, health));
+    var _ = candidates.get(index).check().thenAccept(health -> checked(index, health));
   }
 
   private void checked(int index, Health health) {

@@ -71,7 +71,7 @@ final class RenewalStream {
 
   CompletableFuture<LeaseKeepAliveResponse> renew(long id) {
     var renewal = new Renewal(id, clockNanos.getAsLong(), new CompletableFuture<>());
-    var member = calls.members().get(0);
+    var member = calls.members().getFirst();
     Stream old;
     Stream used;
     synchronized (this) {
@@ -126,7 +126,7 @@ final class RenewalStream {
     }
 
     void connect() {
-      var unused =
+      var _ =
           connection
               .check()
               .thenCompose(health -> {

@@ -129,7 +129,7 @@ final class ShardDiscovery {
     int earlier = firstCalls.getAndIncrement();
     if (earlier == UNROUTED_CALLS) {
       calls.later(LOAD_MILLIS, () -> loaded.complete(false));
-      var unused =
+      var _ =
           calls
               .members()
               .get(0)
@@ -205,7 +205,7 @@ final class ShardDiscovery {
         var shuffled = new ArrayList<>(calls.members());
         Collections.shuffle(shuffled);
         // The check shows the datacenter of the preferred member.
-        var unused = calls.members().get(0).check().thenRun(() -> preferFirst(shuffled.iterator()));
+        var _ = calls.members().getFirst().check().thenRun(() -> preferFirst(shuffled.iterator()));
       }
     }
   }
@@ -216,11 +216,11 @@ final class ShardDiscovery {
       return;
     }
     var member = members.next();
-    var unused =
+    var _ =
         member
             .check()
             .thenAccept(health -> {
-              var datacenter = calls.members().get(0).distance().datacenter();
+              var datacenter = calls.members().getFirst().distance().datacenter();
               if (health instanceof MemberConnection.Health.Serving
                   && id(member) != 0
                   && member.distance().datacenter().equals(datacenter)) {
@@ -322,7 +322,7 @@ final class ShardDiscovery {
       return null;
     }
     var shards = now.table().shards(key, end);
-    return shards.size() == 1 ? route(now, shards.get(0)) : null;
+    return shards.size() == 1 ? route(now, shards.getFirst()) : null;
   }
 
   /// As [#route(ByteString, ByteString)], for all keys of a transaction.
@@ -332,7 +332,7 @@ final class ShardDiscovery {
       return null;
     }
     var shards = shards(now, request);
-    return shards.size() == 1 ? route(now, shards.get(0)) : null;
+    return shards.size() == 1 ? route(now, shards.getFirst()) : null;
   }
 
   /// Whether the keys of a transaction are known to be in several shards.
@@ -424,7 +424,7 @@ final class ShardDiscovery {
         return false;
       }
     }
-    var unused = read();
+    var _ = read();
     return true;
   }
 
@@ -438,7 +438,7 @@ final class ShardDiscovery {
       request = fresh;
       requestedNanos = System.nanoTime();
     }
-    var unused = identifyMembers();
+    var _ = identifyMembers();
     return CallRouter.relay(
         list(CallKind.READ).thenApply(answer -> learn(answer.getKeyspaces(0))), fresh);
   }

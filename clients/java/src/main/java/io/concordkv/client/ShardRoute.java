@@ -94,7 +94,7 @@ final class ShardRoute {
 
     @Override
     public void prefer(MemberConnection member) {
-      if (!members.get(0).equals(member)) {
+      if (!members.getFirst().equals(member)) {
         moveToFront(member);
         routes.renew();
       }
@@ -110,13 +110,13 @@ final class ShardRoute {
     /// Lets calls start at the member with this id once it passes a check. No call waits for that,
     /// because the member may be unreachable for this client.
     void steerTo(long id) {
-      if (id == 0 || routes.id(members.get(0)) == id || !startCheck(id)) {
+      if (id == 0 || routes.id(members.getFirst()) == id || !startCheck(id)) {
         return;
       }
       // An endpoint that has never responded may be that member.
       for (var member : members) {
         if (routes.id(member) == id || routes.id(member) == 0) {
-          var unused =
+          var _ =
               member
                   .check()
                   .thenAccept(health -> {
@@ -141,7 +141,7 @@ final class ShardRoute {
 
     @Override
     public void moveOnFrom(MemberConnection member) {
-      if (members.get(0).equals(member)) {
+      if (members.getFirst().equals(member)) {
         var order = new ArrayList<>(members);
         order.remove(member);
         order.add(member);
@@ -178,7 +178,7 @@ final class ShardRoute {
     sent.merge(more);
     var done = new CompletableFuture<A>();
     var order = kind == CallKind.LOCAL_READ ? nearestReplica() : leaderFirst;
-    var unused =
+    var _ =
         sender
             .call(method, request, kind, order, sent)
             .whenComplete((answer, why) -> {
@@ -198,7 +198,7 @@ final class ShardRoute {
 
   /// A member in the client's datacenter has a replica, or passes the read on to the nearest one.
   private MemberOrder nearestReplica() {
-    return calls.isNear(calls.members().get(0)) ? calls : replicaFirst;
+    return calls.isNear(calls.members().getFirst()) ? calls : replicaFirst;
   }
 
   static boolean saysOtherShard(Throwable why) {
@@ -210,7 +210,7 @@ final class ShardRoute {
   private void check(ResponseHeader answer, CallKind kind) {
     boolean local = kind == CallKind.LOCAL_READ;
     var order = local ? nearestReplica() : leaderFirst;
-    long first = routes.id(order.members().get(0));
+    long first = routes.id(order.members().getFirst());
     if (order instanceof Order own) {
       own.steerTo(local ? replica : leader());
     }

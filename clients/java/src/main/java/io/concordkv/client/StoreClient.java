@@ -217,7 +217,7 @@ final class StoreClient implements RawStoreCalls {
   @Override
   public void release(TransactionRank rank) {
     var request = ReleaseRequest.newBuilder().setRank(rank).build();
-    var unused = calls.writeKeyspaces(StoreGrpc.getReleaseMethod(), request, atNodeOf(rank));
+    var _ = calls.writeKeyspaces(StoreGrpc.getReleaseMethod(), request, atNodeOf(rank));
   }
 
   private MemberOrder atNodeOf(TransactionRank rank) {

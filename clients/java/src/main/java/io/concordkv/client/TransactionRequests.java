@@ -131,12 +131,12 @@ record TransactionRequests(
 
   @Override
   public boolean hasStore() {
-    return calls.members().get(0).hasStore();
+    return calls.members().getFirst().hasStore();
   }
 
   @Override
   public void avoidStore() {
-    calls.members().get(0).avoidStore();
+    calls.members().getFirst().avoidStore();
   }
 
   @Override

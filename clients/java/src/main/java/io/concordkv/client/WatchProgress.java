@@ -96,7 +96,7 @@ final class WatchProgress {
     if (mode == Mode.LOCATED) {
       // Revision 1 has no events.
       long reached = Math.max(1, position.revision() - 1);
-      cursor.advance(List.of(shards.get(0).toBuilder().setRevision(reached).build()));
+      cursor.advance(List.of(shards.getFirst().toBuilder().setRevision(reached).build()));
     }
     return true;
   }

@@ -203,7 +203,7 @@ final class WatchSession {
     var read =
         WatchHistory.latest(
             member.call(KVGrpc.getRangeMethod(), limit, true, token), request.getKey());
-    var unused =
+    var _ =
         read.whenComplete((latest, why) -> {
           if (why != null) {
             calls.moveOnFrom(member);
@@ -258,14 +258,14 @@ final class WatchSession {
         current == null
             ? lock.search(candidates, CallAttempt.PATIENCE_MILLIS, fruitless)
             : lock.search(candidates, PATIENCE_MILLIS, 0);
-    var unused = search.thenAccept(this::logIn);
+    var _ = search.thenAccept(this::logIn);
     fruitless = current == null ? fruitless + 1 : 1;
   }
 
   /// Fetches the token for a new connection.
   private void logIn(MemberSearch.Result result) {
     if (result instanceof MemberSearch.Result.Found && calls.login().needed()) {
-      var unused =
+      var _ =
           calls
               .login()
               .token()

@@ -76,7 +76,7 @@ final class WatchSessions {
         search.backoffs == 0 ? 0 : RetryBackoff.millis(search.backoffs),
         () -> {
           var limit = Deadline.after(SEARCH_MILLIS, TimeUnit.MILLISECONDS);
-          var unused =
+          var _ =
               new MemberSearch(calls, search.candidates, true, search.patienceMillis, limit)
                   .start()
                   .thenAcceptAsync(

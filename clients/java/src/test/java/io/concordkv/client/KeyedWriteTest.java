@@ -239,7 +239,7 @@ final class KeyedWriteTest {
       one.get();
       second.end().accept("ok");
       two.get();
-      var unused = client.kv().putAsync(PUT);
+      var _ = client.kv().putAsync(PUT);
       assertThat(sent.take().key()).startsWith(slotOf(second.key()));
     }
   }
@@ -271,7 +271,7 @@ final class KeyedWriteTest {
       put.get();
       silent.thaw();
 
-      var unused = List.of(client.kv().putAsync(PUT), client.kv().putAsync(PUT));
+      var _ = List.of(client.kv().putAsync(PUT), client.kv().putAsync(PUT));
       assertThat(sent.take().key()).as("the slot is freed once").isNotEqualTo(sent.take().key());
     }
   }

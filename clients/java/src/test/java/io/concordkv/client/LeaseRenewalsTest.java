@@ -110,7 +110,7 @@ final class LeaseRenewalsTest implements Lease.Environment {
           case "reject" -> () -> result.completeExceptionally(rejection(Status.PERMISSION_DENIED));
           default -> () -> {};
         };
-    var unused = after(delayNanos, end);
+    var _ = after(delayNanos, end);
     return result;
   }
 

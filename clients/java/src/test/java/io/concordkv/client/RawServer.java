@@ -37,7 +37,7 @@ final class RawServer implements AutoCloseable {
         try (var client = listener.accept()) {
           client.getOutputStream().write(bytes.getBytes(StandardCharsets.ISO_8859_1));
           client.shutdownOutput();
-          var unused = client.getInputStream().readAllBytes();
+          var _ = client.getInputStream().readAllBytes();
         }
       }
     } catch (IOException closed) {

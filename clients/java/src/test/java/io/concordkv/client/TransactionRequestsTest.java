@@ -43,7 +43,7 @@ final class TransactionRequestsTest {
     public void authenticate(
         AuthenticateRequest request, StreamObserver<AuthenticateResponse> observer) {
       count.incrementAndGet();
-      var unused =
+      var _ =
           gate.thenRun(() -> {
             observer.onNext(AuthenticateResponse.newBuilder().setToken(request.getName()).build());
             observer.onCompleted();

@@ -14,9 +14,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /// In a Spring test, the annotation belongs on the class. Its beans, imports and parameters share
 /// one keyspace, also with its nested classes. The context is closed after the class.
 ///
-/// One server serves all tests of a run. It runs in this process on Java 25 with
-/// `io.concordkv:member` on the class path. Otherwise it is the command `concord` from the `PATH`.
-/// The configuration parameter or system property `concord.command` names another command.
+/// One server serves all tests of a run. It runs in this process with `io.concordkv:member` on the
+/// class path. Otherwise it is the command `concord` from the `PATH`. The configuration parameter
+/// or system property `concord.command` names another command.
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)
 @Inherited

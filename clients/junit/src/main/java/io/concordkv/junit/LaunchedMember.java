@@ -34,7 +34,7 @@ final class LaunchedMember implements AutoCloseable {
       throw new IOException(
           "@ConcordTest cannot run "
               + command
-              + ": install ConcordKV, or set -Dconcord.command=PATH/bin/concord, or add io.concordkv:member on Java 25",
+              + ": install ConcordKV, or set -Dconcord.command=PATH/bin/concord, or add io.concordkv:member",
           e);
     }
     Runtime.getRuntime().addShutdownHook(new Thread(process::destroyForcibly));

@@ -6,7 +6,7 @@ import io.concordkv.member.process.RunningServer;
 import java.util.List;
 import java.util.Map;
 
-/// Starts a member in this process. Only this class needs the module `member`, and so Java 25.
+/// Starts a member in this process. Only this class needs the module `member`.
 final class MemberInProcess {
   private MemberInProcess() {}
 

@@ -52,7 +52,7 @@ final class SpringTestRedirection implements ContextCustomizerFactory {
   /// The starter prefers these properties to all others about its cluster.
   static Map<String, Object> starterProperties(ClientOptions options) {
     return Map.of(
-        "concord.test.endpoint", options.endpoints().get(0).toString(),
+        "concord.test.endpoint", options.endpoints().getFirst().toString(),
         "concord.test.keyspace", options.keyspace());
   }
 
@@ -60,7 +60,7 @@ final class SpringTestRedirection implements ContextCustomizerFactory {
   static void addProperties(ConfigurableEnvironment environment, ClientOptions options) {
     var usual =
         Map.<String, Object>of(
-            "concord.endpoints", options.endpoints().get(0).toString(),
+            "concord.endpoints", options.endpoints().getFirst().toString(),
             "concord.keyspace", options.keyspace());
     var sources = environment.getPropertySources();
     sources.addFirst(new MapPropertySource("@ConcordTest", usual));

@@ -50,7 +50,7 @@ final class TemporaryServer implements AutoCloseable {
               "--advertise-client-urls=" + url,
               "--listen-peer-urls=http://" + HOST + ":" + ports.get(1));
       member =
-          command.isEmpty() && fitsThisProcess()
+          command.isEmpty() && hasMemberModule()
               ? MemberInProcess.start(flags)
               : new LaunchedMember(
                       command.isEmpty() ? "concord" : command, flags, directory.resolve("log"))
@@ -74,10 +74,9 @@ final class TemporaryServer implements AutoCloseable {
     }
   }
 
-  private static boolean fitsThisProcess() {
-    return Runtime.version().feature() >= 25
-        && TemporaryServer.class.getResource("/io/concordkv/member/process/RunningServer.class")
-            != null;
+  private static boolean hasMemberModule() {
+    return TemporaryServer.class.getResource("/io/concordkv/member/process/RunningServer.class")
+        != null;
   }
 
   /// @param shards 0: an etcd keyspace

@@ -31,7 +31,7 @@ final class ConcordHealthIndicator implements HealthIndicator {
   public Health health() {
     var health = Health.up();
     try {
-      var unused = client.kv().get("health");
+      var _ = client.kv().get("health");
     } catch (RuntimeException failure) {
       // A member checks the permission against the state that it reads, so it has a quorum.
       if (!(failure instanceof ClientException.Rejected refusal

@@ -113,7 +113,7 @@ final class CertificateRules {
     if (length != null && path.size() - 1 > length.longValue()) {
       throw refused(issuer, "has more CAs below it than its path length, " + length);
     }
-    var child = path.get(path.size() - 1);
+    var child = path.getLast();
     if (WEAK_HASH.matcher(signatureHash(child)).find() || hasWeakKey(child) || hasWeakKey(issuer)) {
       throw refused(
           child,

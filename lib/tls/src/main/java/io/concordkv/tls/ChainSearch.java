@@ -69,14 +69,14 @@ final class ChainSearch {
         return true;
       }
     }
-    path.remove(path.size() - 1);
+    path.removeLast();
     return false;
   }
 
   /// Whether `issuer` has signed the last certificate of the path, and may do so.
   private boolean hasIssued(X509Certificate issuer, boolean trusted) {
     try {
-      path.get(path.size() - 1).verify(issuer.getPublicKey());
+      path.getLast().verify(issuer.getPublicKey());
     } catch (GeneralSecurityException otherKey) {
       return false;
     }
@@ -92,7 +92,7 @@ final class ChainSearch {
 
   private CertificateException unknown() {
     var leaf = presented.get(0);
-    var issuer = presented.get(presented.size() - 1).getIssuerX500Principal();
+    var issuer = presented.getLast().getIssuerX500Principal();
     return presented.size() == 1 && leaf.getSubjectX500Principal().equals(issuer)
         ? refused(leaf, "is signed by itself and is not trusted")
         : refused(leaf, "is signed by an unknown authority, " + describe(issuer));

@@ -195,8 +195,8 @@ public final class TlsContext extends SslContext {
   /// the first connection. Each engine must then be released, as an `SslHandler` in a pipeline
   /// does, and a server must call [#releaseNative].
   ///
-  /// @param signatures sets the signature algorithms of an `SSL*`, which Java 17 cannot do. Its
-  ///   [IllegalStateException] selects the JDK
+  /// @param signatures sets the signature algorithms of an `SSL*`, for which Netty has no method.
+  ///   Its [IllegalStateException] selects the JDK
   /// @param log receives the provider whenever it changes, with the reason for a fallback
   public synchronized TlsContext preferNative(LongConsumer signatures, Consumer<String> log) {
     nativeEngines = new NativeEngines(side, signatures, log);
@@ -316,7 +316,7 @@ public final class TlsContext extends SslContext {
     var revoked =
         settings.revocationFile().isEmpty()
             ? RevocationList.EMPTY
-            : RevocationList.parse(files.get(files.size() - 1));
+            : RevocationList.parse(files.getLast());
     var check = new PeerCheck(authorities, revoked, settings, host, each -> known.test(each));
     return new Loaded(files, identity, check);
   }

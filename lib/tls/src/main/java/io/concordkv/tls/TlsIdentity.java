@@ -33,7 +33,7 @@ final class TlsIdentity extends X509ExtendedKeyManager {
   static TlsIdentity of(PemFile certificates, PemFile keys) {
     var chain = CertificateFile.parse(certificates);
     var key = PrivateKeyFile.parse(keys);
-    if (!belongs(key, chain.get(0))) {
+    if (!belongs(key, chain.getFirst())) {
       if (key.getAlgorithm().equals("EC") && !canSign(key)) {
         throw new TlsException(
             "the private key in %s has an unsupported curve: use P-256, P-384, P-521, Ed25519 or RSA"
@@ -45,7 +45,7 @@ final class TlsIdentity extends X509ExtendedKeyManager {
               .formatted(
                   keys.path(),
                   certificates.path(),
-                  CertificateNames.describe(chain.get(0)),
+                  CertificateNames.describe(chain.getFirst()),
                   order
                       ? "move its own certificate to the top of the file"
                       : "use the key that the certificate was requested with"));
@@ -115,7 +115,7 @@ final class TlsIdentity extends X509ExtendedKeyManager {
   }
 
   X509Certificate certificate() {
-    return chain.get(0);
+    return chain.getFirst();
   }
 
   private @Nullable String alias(String... keyTypes) {

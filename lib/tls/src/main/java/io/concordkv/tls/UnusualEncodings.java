@@ -150,7 +150,7 @@ final class UnusualEncodings {
           KeyFactory.getInstance(algorithm(info.getAlgorithm()))
               .generatePublic(new X509EncodedKeySpec(info.getEncoded()));
       // These fields are parsed at their first use. A damaged one must fail here.
-      var unused =
+      var _ =
           List.of(
               getSubjectX500Principal(), getIssuerX500Principal(), getNotBefore(), getNotAfter());
     }

@@ -38,7 +38,7 @@ final class KeyOwnership {
   /// @param candidacy has just won
   static KeyOwnership begin(ConcordClient client, QueuedCandidacy candidacy, Lease lease) {
     var ownership = new KeyOwnership(client, candidacy, lease);
-    var unused =
+    var _ =
         ClientTimer.CALLS.after(UNWATCHED_MILLIS, TimeUnit.MILLISECONDS, () -> ownership.follow(0));
     var unusedEnd = ownership.lost.thenRun(ownership::closeWatch);
     return ownership;
@@ -92,7 +92,7 @@ final class KeyOwnership {
 
   private void retry(int retries) {
     closeWatch();
-    var unused =
+    var _ =
         ClientTimer.CALLS.after(
             RetryBackoff.millis(retries), TimeUnit.MILLISECONDS, () -> follow(retries + 1));
   }

@@ -54,7 +54,7 @@ final class QueuedCandidacy {
       ConcordClient client, Lease lease, String name, ByteString value, Duration patience)
       throws InterruptedException, TimeoutException {
     var candidacy = new QueuedCandidacy(client, lease, name, patience);
-    if (patience.isZero() || patience.isNegative()) {
+    if (!patience.isPositive()) {
       candidacy.enterEmptyQueue(value);
     } else {
       candidacy.enter(value);
@@ -194,7 +194,7 @@ final class QueuedCandidacy {
       throws InterruptedException, TimeoutException {
     try (var watcher = client.watch().key(other, revision)) {
       // A candidate without a lease has no key either.
-      var unused = lease.lost().thenAccept(ignored -> watcher.close());
+      var _ = lease.lost().thenAccept(ignored -> watcher.close());
       while (true) {
         var message = watcher.poll(Duration.ofNanos(deadlineNanos - System.nanoTime()));
         if (message == null) {

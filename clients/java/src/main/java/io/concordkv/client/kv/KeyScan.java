@@ -114,7 +114,7 @@ public final class KeyScan implements Iterable<KeyValue> {
   /// The revision of all pairs. A watch that starts with the next one misses no change. 0 if the
   /// pairs come from several shards: each has its own revision.
   public long revision() {
-    return shards.size() == 1 ? shards.get(0).revision() : 0;
+    return shards.size() == 1 ? shards.getFirst().revision() : 0;
   }
 
   /// The scanned range.
@@ -141,7 +141,7 @@ public final class KeyScan implements Iterable<KeyValue> {
   @Override
   public Iterator<KeyValue> iterator() {
     return shards.size() == 1
-        ? shards.get(0).pairs()
+        ? shards.getFirst().pairs()
         : new MergedPairs(shards.stream().map(ScanPages::pairs));
   }
 

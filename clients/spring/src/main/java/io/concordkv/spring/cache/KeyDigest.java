@@ -16,7 +16,7 @@ final class KeyDigest {
 
   static String of(Object key) {
     // A key that stores its hash on first use has the same fields from now on.
-    int unused = key.hashCode();
+    int _ = key.hashCode();
     try {
       return digest(state(key, false));
     } catch (RuntimeException withoutTransients) {

@@ -120,7 +120,7 @@ final class StateReader {
       }
       elements(inherited.get(1), declared).forEach(item -> JdkCollections.add(object, item));
     }
-    enclosing.remove(enclosing.size() - 1);
+    enclosing.removeLast();
     if (object != null) {
       return object;
     }

@@ -148,7 +148,7 @@ final class StateWriter {
       }
       layout.byName().forEach((key, field) -> add(state, key, field, value, declared));
     } finally {
-      enclosing.remove(enclosing.size() - 1);
+      enclosing.removeLast();
     }
     return List.of(name, state);
   }

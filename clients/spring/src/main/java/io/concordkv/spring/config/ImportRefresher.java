@@ -48,7 +48,7 @@ final class ImportRefresher implements FollowedKeys {
   /// A refresh can add and remove nested imports.
   @EventListener(EnvironmentChangeEvent.class)
   void wake() {
-    var unused = changed.offer(true);
+    var _ = changed.offer(true);
   }
 
   private void follow() throws InterruptedException {

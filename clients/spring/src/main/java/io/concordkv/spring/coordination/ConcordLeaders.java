@@ -94,7 +94,7 @@ public final class ConcordLeaders implements SmartLifecycle {
     var task = taskName(candidate);
     try {
       // A campaign can wait for ever, so only this read shows that an earlier refusal has ended.
-      var unused = elections.leader(name);
+      var _ = elections.leader(name);
       refusals.remove(task);
       return elections.campaign(name, ByteString.copyFromUtf8(candidate.getId()), timeToLive);
     } catch (ClientException.Rejected | IllegalArgumentException refusal) {

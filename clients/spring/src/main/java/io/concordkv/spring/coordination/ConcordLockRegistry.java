@@ -82,7 +82,7 @@ public final class ConcordLockRegistry implements LockRegistry<ConcordLockRegist
 
     @Override
     public void lockInterruptibly() throws InterruptedException {
-      var unused = tryLock(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
+      var _ = tryLock(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
     }
 
     @Override

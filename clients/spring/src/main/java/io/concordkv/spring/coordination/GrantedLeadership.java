@@ -52,7 +52,7 @@ final class GrantedLeadership implements Context {
 
   /// Leads until a loss, a yield or an interrupt. It resigns after the application has stopped.
   void run() throws InterruptedException {
-    var unused = leadership.lost().thenRun(ended::countDown);
+    var _ = leadership.lost().thenRun(ended::countDown);
     var work = new Thread(this::grant, "concord leader " + getRole());
     work.setUncaughtExceptionHandler((thread, thrown) -> fail(thrown));
     work.start();
@@ -94,8 +94,7 @@ final class GrantedLeadership implements Context {
     work.interrupt();
     try {
       // After a loss, another instance may lead at any moment. So it awaits only the first event.
-      var unused =
-          (leadership.held() ? returned : announced).await(GRACE_MILLIS, TimeUnit.MILLISECONDS);
+      var _ = (leadership.held() ? returned : announced).await(GRACE_MILLIS, TimeUnit.MILLISECONDS);
     } finally {
       call(() -> candidate.onRevoked(this));
       call(() -> events.publishOnRevoked(this, this, getRole()));
@@ -105,7 +104,7 @@ final class GrantedLeadership implements Context {
 
   /// No failure of the application may end the campaigns, or let them go on beside `onGranted`.
   private void call(Runnable callback) {
-    var unused =
+    var _ =
         CompletableFuture.runAsync(callback, Runnable::run)
             .exceptionally(thrown -> {
               failure = thrown.getCause();

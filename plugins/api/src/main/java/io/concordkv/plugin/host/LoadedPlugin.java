@@ -24,14 +24,12 @@ public final class LoadedPlugin {
   private static final int MAX_CAUSES = 8;
 
   private final String name;
-  private final Path folder;
   private final String version;
   private final PluginClassLoader loader;
 
   /// Reads the manifests. It runs no code of the plugin.
   LoadedPlugin(String name, Path folder) {
     this.name = name;
-    this.folder = folder;
     var jars = new ArrayList<URL>();
     var marked = new ArrayList<Attributes>();
     try (var files = Files.list(folder)) {

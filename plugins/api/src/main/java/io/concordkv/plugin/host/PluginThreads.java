@@ -62,7 +62,7 @@ public final class PluginThreads {
           }
         };
     var result = new CompletableFuture<T>();
-    var unused =
+    var _ =
         outcome
             .orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS)
             .whenComplete((value, failure) -> {

@@ -87,7 +87,7 @@ public final class StreamSlots implements ClientInterceptor {
   @SuppressWarnings("CollectionUndefinedEquality") // each waiter is another object
   public void await(CompletableFuture<Boolean> turn) {
     waiting.add(turn);
-    var unused =
+    var _ =
         turn.thenAccept(free -> {
           if (!free) {
             waiting.remove(turn);

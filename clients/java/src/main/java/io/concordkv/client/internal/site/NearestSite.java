@@ -68,7 +68,7 @@ public final class NearestSite<M> {
 
   /// Returns `members` with the near ones behind the first, and starts the checks if they are due.
   public List<M> order(List<M> members) {
-    var first = members.get(0);
+    var first = members.getFirst();
     if (members.size() == 1 || (chosen.isEmpty() && distance.apply(first).datacenter().isEmpty())) {
       return members;
     }

@@ -43,7 +43,7 @@ public final class Utf8Text {
   /// @throws IllegalArgumentException if a text is not valid Unicode
   public static void check(Object value) {
     if (value instanceof String text) {
-      var unused = encode(text);
+      var _ = encode(text);
     } else if (value instanceof Message message) {
       message.getAllFields().values().forEach(Utf8Text::check);
     } else if (value instanceof List<?> repeated

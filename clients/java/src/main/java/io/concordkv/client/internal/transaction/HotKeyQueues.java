@@ -189,7 +189,7 @@ public final class HotKeyQueues {
           return Grant.NONE;
         }
         // The next holder can have the shorter limit.
-        var unused = waiter.changed.awaitNanos(Math.min(leftNanos, MAX_GUESS_NANOS));
+        var _ = waiter.changed.awaitNanos(Math.min(leftNanos, MAX_GUESS_NANOS));
       }
       return waiter.dismissed ? Grant.NONE : Grant.AFTER_WAIT;
     } catch (InterruptedException e) {

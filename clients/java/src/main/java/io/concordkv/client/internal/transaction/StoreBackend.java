@@ -180,7 +180,7 @@ final class StoreBackend implements TransactionBackend.Spanning {
   public List<KeyValue> read(List<KeyRange> keys) {
     awaitTurn(keys);
     if (versions.isEmpty() && early.isEmpty() && !locks.used()) {
-      var likely = contended.find(keys.get(0), System.nanoTime());
+      var likely = contended.find(keys.getFirst(), System.nanoTime());
       if (likely != null) {
         expect(likely.read(), locks.expect(likely.written(), likely.read()));
       }

@@ -81,7 +81,7 @@ final class StreamSlotsProperty {
           channel.ends.remove(random.nextInt(open--)).run();
         } else {
           var turn = new CompletableFuture<Boolean>();
-          var unused =
+          var _ =
               turn.thenAccept(free -> {
                 if (free) {
                   started.add(turn);

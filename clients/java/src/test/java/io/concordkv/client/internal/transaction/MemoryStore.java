@@ -87,7 +87,7 @@ final class MemoryStore implements TransactionRoute {
               .setCreateRevision(old.getModRevision() > 0 ? old.getCreateRevision() : revision)
               .setModRevision(revision);
       versions
-          .computeIfAbsent(key, unused -> new TreeMap<>())
+          .computeIfAbsent(key, _ -> new TreeMap<>())
           .put(revision, write.hasPut() ? pair.build() : KeyValue.getDefaultInstance());
     }
   }
@@ -123,12 +123,12 @@ final class MemoryStore implements TransactionRoute {
 
   private List<Shard> shards(String keyspace, ByteString key, ByteString end) {
     if (!sharded.contains(keyspace)) {
-      return keyspaces.computeIfAbsent(keyspace, unused -> List.of(new Shard(0)));
+      return keyspaces.computeIfAbsent(keyspace, _ -> List.of(new Shard(0)));
     }
     int first = key.byteAt(0);
     int last = end.isEmpty() ? first : end.equals(ENDLESS) ? 'c' : end.byteAt(0) - 1;
     return keyspaces
-        .computeIfAbsent(keyspace, unused -> Stream.of('a', 'b', 'c').map(Shard::new).toList())
+        .computeIfAbsent(keyspace, _ -> Stream.of('a', 'b', 'c').map(Shard::new).toList())
         .stream()
         .filter(shard -> shard.id >= first && shard.id <= Math.max(first, last))
         .toList();

@@ -53,7 +53,7 @@ final class ReadPointProperty {
     var random = new Random(seed);
     var changing = new ChangingStore();
     changing.change(KEYS);
-    var unused =
+    var _ =
         changing.store.transact(tx -> {
           var seen = new HashMap<Key, String>();
           for (int i = 0; i < READS; i++) {

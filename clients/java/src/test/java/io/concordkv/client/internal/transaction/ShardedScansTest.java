@@ -37,7 +37,7 @@ final class ShardedScansTest {
 
   @Test
   void its_add_is_atomic_and_its_scan_counts_as_one_read() {
-    count(unused -> store.put("", "a-count", "10"));
+    count(_ -> store.put("", "a-count", "10"));
     assertThat(runs).isOne();
     assertThat(store.get("", "a-count")).isEqualTo("12");
     assertThat(store.commits)
@@ -49,7 +49,7 @@ final class ShardedScansTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void a_change_of_the_range_is_a_conflict(boolean creates) {
-    count(unused -> {
+    count(_ -> {
       if (creates) {
         store.put("", "a/3", "x");
       } else {

@@ -216,7 +216,7 @@ final class StoreTransactionsTest {
   @Test
   void an_add_that_fails_on_an_outdated_read_runs_again() {
     store.put("", "stock", "0");
-    var unused =
+    var _ =
         store.transact(tx -> {
           if (tx.get("stock").orElseThrow().equals("0")) {
             store.put("", "stock", "5");
@@ -329,7 +329,7 @@ final class StoreTransactionsTest {
   /// Adds 1 to two counters. Another client changes the first one during the run `disturbed`.
   private void count(StoreTransactions transactions, int disturbed) {
     var runs = new ArrayList<Integer>();
-    var unused =
+    var _ =
         transactions.run(
             store,
             TransactionPriority.NORMAL,
@@ -375,7 +375,7 @@ final class StoreTransactionsTest {
     count(transactions, 1);
     store.put("c", "k", "old");
     var seen = new ArrayList<String>();
-    var unused =
+    var _ =
         transactions.run(
             store,
             TransactionPriority.NORMAL,
@@ -404,7 +404,7 @@ final class StoreTransactionsTest {
 
   @Test
   void all_requests_have_the_priority() {
-    var unused =
+    var _ =
         MemoryStore.newClient()
             .run(
                 store,
@@ -501,7 +501,7 @@ final class StoreTransactionsTest {
       StoreTransactions transactions, TransactionPriority priority, boolean locksFirst) {
     Thread.currentThread().interrupt();
     try {
-      var unused =
+      var _ =
           transactions.run(
               store,
               priority,
@@ -512,7 +512,7 @@ final class StoreTransactionsTest {
                 return tx.in("a").get("hot");
               });
     } finally {
-      var unused = Thread.interrupted();
+      var _ = Thread.interrupted();
     }
   }
 
@@ -521,7 +521,7 @@ final class StoreTransactionsTest {
     var transactions = MemoryStore.newClient();
     count(transactions, 1);
 
-    var unused =
+    var _ =
         transactions.run(
             store,
             TransactionPriority.NORMAL,
@@ -562,7 +562,7 @@ final class StoreTransactionsTest {
   @Test
   void the_commit_checks_pairs_that_were_read_before_the_run_spanned_shards() {
     store.put("", "present", "1");
-    var unused =
+    var _ =
         store.transact(tx -> {
           tx.fetch("present", "missing");
           tx.in("b").put("k", "1");

@@ -93,7 +93,7 @@ final class TransactionTurnTest {
       var keys = keys(columns[3].split(""));
       var expected = columns[4];
       nowNanos.set(Duration.ofMillis(Long.parseLong(columns[0])).toNanos());
-      var turn = turns.computeIfAbsent(name, unused -> begin());
+      var turn = turns.computeIfAbsent(name, _ -> begin());
       if (event.equals("write")) {
         turn.wrote(() -> keys);
       } else if (event.equals("end")) {
@@ -186,7 +186,7 @@ final class TransactionTurnTest {
 
   @Test
   void a_waiter_leaves_after_half_of_the_time_until_its_deadline() throws Exception {
-    try (var unused = holderOf("a");
+    try (var _ = holderOf("a");
         var turn = new TransactionTurn(queues, TIMEOUT, () -> 400, () -> true)) {
       nowNanos.set(Duration.ofMillis(200).toNanos());
       var task = new FutureTask<>(() -> turn.beforeRead("", key("a").getKey()));
@@ -229,7 +229,7 @@ final class TransactionTurnTest {
 
   @Test
   void a_transaction_holds_at_most_one_turn() {
-    try (var unused = holderOf("a");
+    try (var _ = holderOf("a");
         var other = holderOf("b")) {
       assertThat(other.beforeRead("", key("a").getKey())).isFalse();
       assertThat(other.beforeRerun(2, keys("a"))).isFalse();
@@ -258,7 +258,7 @@ final class TransactionTurnTest {
 
   @Test
   void a_transaction_that_may_not_wait_takes_no_turn() {
-    try (var unused = holderOf("a");
+    try (var _ = holderOf("a");
         var urgent = new TransactionTurn(queues, TIMEOUT, () -> Long.MAX_VALUE, () -> false)) {
       assertThat(urgent.beforeRead("", key("a").getKey())).isFalse();
       assertThat(urgent.beforeRerun(1, keys("a"))).isFalse();
