@@ -199,7 +199,7 @@ final class OnePort {
       }
       var streams = handler.connection().remote();
       pipeline.addLast("headers", new HeaderBlocks(arrivals, streams::lastStreamCreated));
-      pipeline.addLast("turns", new WriteTurns());
+      pipeline.addLast("pacing", new WritePacing());
       pipeline.addLast(handler);
       if (grpc == null) {
         pipeline.addLast(Http2Requests.closing(handler));

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// The handlers that a port installs for a connection.
 @Timeout(120)
 class OnePortIT {
-  private static final int LARGE_BYTES = 5 * WriteTurns.TURN_BYTES;
+  private static final int LARGE_BYTES = 5 * WritePacing.ITERATION_BYTES;
   private static final int WINDOW_BYTES = 1 << 30;
 
   @Test
@@ -48,7 +48,7 @@ class OnePortIT {
 
       int total = 0;
       for (int sent = sentBytes(connection); sent > 0; sent = nextTurn(connection)) {
-        assertThat(sent).isLessThan(3 * WriteTurns.TURN_BYTES);
+        assertThat(sent).isLessThan(3 * WritePacing.ITERATION_BYTES);
         total += sent;
       }
       assertThat(total).isGreaterThan(LARGE_BYTES);

@@ -1,8 +1,8 @@
 package io.concordkv.cli.backup;
 
 import io.concordkv.backup.journal.ClusterCatalog;
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.journal.RestoreRequest;
-import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.backup.repository.Repository;
 import io.concordkv.backup.repository.RestorePoint;
@@ -19,7 +19,7 @@ import io.concordkv.node.auth.RolePermission;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.PortableKeyspace;
 import io.concordkv.node.cluster.ShardMap;
-import io.concordkv.node.copy.ClusterSink;
+import io.concordkv.node.copy.ClusterDestination;
 import io.concordkv.node.journal.CopyErrors;
 import io.concordkv.node.journal.RestorePreview;
 import io.concordkv.node.journal.SavedUsers;
@@ -52,7 +52,7 @@ final class AccessPreview {
       Repository repository,
       RestorePoint point,
       String original,
-      RestoreSink.Scope scope,
+      RestoreDestination.Scope scope,
       RestoreRequest.Users users) {
     var saved = saved(repository, point, original);
     var ids = repository.first(point.backup()).evidence().source().ids();
@@ -68,7 +68,7 @@ final class AccessPreview {
           new RestorePreview(
               original,
               users,
-              scope == RestoreSink.Scope.REPLACE
+              scope == RestoreDestination.Scope.REPLACE
                   || (original.isEmpty() && each.name().equals(DEFAULT)),
               point.catalog().clusterId(),
               ids,
@@ -162,7 +162,7 @@ final class AccessPreview {
     var _ =
         OfRepository.<Boolean>await((env, reply) ->
             askNext(
-                new ClusterSink(env, new RemoteLink(client, env.loop()), null),
+                new ClusterDestination(env, new RemoteLink(client, env.loop()), null),
                 lines,
                 Completion.of(reply::done, error -> reply.done(!errors.add(error)))));
     if (errors.isEmpty()) {
@@ -175,17 +175,18 @@ final class AccessPreview {
     throw unreadable == null ? OfRepository.failure(error) : unreadable;
   }
 
-  private void askNext(ClusterSink sink, List<String> lines, Completion<Boolean> reply) {
+  private void askNext(
+      ClusterDestination destination, List<String> lines, Completion<Boolean> reply) {
     if (lines.size() == questions.size()) {
       reply.done(true);
       return;
     }
     var question = questions.get(lines.size());
-    sink.preview(
+    destination.preview(
         question,
         reply.after(who -> {
           lines.add("Access to " + question.keyspace().name() + ": " + who);
-          askNext(sink, lines, reply);
+          askNext(destination, lines, reply);
         }));
   }
 

@@ -3,8 +3,8 @@ package io.concordkv.cli.backup;
 import io.concordkv.backup.job.ClusterRestore;
 import io.concordkv.backup.job.RepositoryWorker;
 import io.concordkv.backup.journal.ClusterCatalog;
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.journal.RestoreRequest;
-import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.backup.repository.BackupIndex;
 import io.concordkv.backup.repository.BackupOrder;
 import io.concordkv.backup.repository.ClockDoubts;
@@ -19,7 +19,7 @@ import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.client.ClientException;
 import io.concordkv.member.copy.RemoteLink;
 import io.concordkv.member.print.ShownText;
-import io.concordkv.node.copy.ClusterSink;
+import io.concordkv.node.copy.ClusterDestination;
 import io.concordkv.proto.v1.BackupStatusResponse;
 import java.io.IOException;
 import java.time.Duration;
@@ -112,7 +112,7 @@ final class RestoreBackupCommand extends OfRepository {
     var client = cluster();
     boolean found =
         OfRepository.<Boolean>await((env, reply) ->
-            new ClusterSink(env, new RemoteLink(client, env.loop()), null).cancel(reply));
+            new ClusterDestination(env, new RemoteLink(client, env.loop()), null).cancel(reply));
     result(
         found ? "Canceled the restore, and deleted its data" : "No restore is in progress",
         "canceled",
@@ -147,8 +147,8 @@ final class RestoreBackupCommand extends OfRepository {
     var point = point(repository, keyspace, name);
     var scope =
         keyspace.isEmpty()
-            ? RestoreSink.Scope.EMPTY_CLUSTER
-            : replace ? RestoreSink.Scope.REPLACE : RestoreSink.Scope.NEW_KEYSPACES;
+            ? RestoreDestination.Scope.EMPTY_CLUSTER
+            : replace ? RestoreDestination.Scope.REPLACE : RestoreDestination.Scope.NEW_KEYSPACES;
     boolean bump = !keepRevision && (replace || name.equals(keyspace));
     if (!dryRun) {
       requireProtection(status);
@@ -216,7 +216,7 @@ final class RestoreBackupCommand extends OfRepository {
   }
 
   /// A dry run needs no cluster, and it also shows the restorable state beside a cluster in use.
-  private List<String> access(AccessPreview preview, RestoreSink.Scope scope, String name) {
+  private List<String> access(AccessPreview preview, RestoreDestination.Scope scope, String name) {
     if (dryRun) {
       try {
         RestoreObstacle.find(cluster(), status(), scope, name).ifPresent(why -> obstacle = why);
@@ -238,11 +238,20 @@ final class RestoreBackupCommand extends OfRepository {
 
   /// Returns the notes of the cluster.
   private List<String> send(
-      Repository repository, RestorePoint point, RestoreSink.Plan plan, ProgressLine progress) {
+      Repository repository,
+      RestorePoint point,
+      RestoreDestination.Plan plan,
+      ProgressLine progress) {
     var client = cluster();
     return await((env, reply) -> {
-      var sink = new ClusterSink(env, new RemoteLink(client, env.loop()), plan);
-      restore(env, sink, repository, point, progress, reply.after(_ -> reply.done(sink.notes())));
+      var destination = new ClusterDestination(env, new RemoteLink(client, env.loop()), plan);
+      restore(
+          env,
+          destination,
+          repository,
+          point,
+          progress,
+          reply.after(_ -> reply.done(destination.notes())));
     });
   }
 
@@ -318,7 +327,7 @@ final class RestoreBackupCommand extends OfRepository {
 
   static void restore(
       Env env,
-      RestoreSink sink,
+      RestoreDestination destination,
       Repository repository,
       RestorePoint point,
       ProgressLine progress,
@@ -328,7 +337,7 @@ final class RestoreBackupCommand extends OfRepository {
     ClusterRestore.run(
         new RepositoryWorker(env, env.workers(), repository),
         point,
-        sink,
+        destination,
         sent::set,
         Completion.of(
             reply::done,
@@ -338,7 +347,7 @@ final class RestoreBackupCommand extends OfRepository {
                 var explained =
                     new ConcordException(
                         error.code(), error.getMessage() + ". Nothing was restored");
-                sink.cancel(
+                destination.cancel(
                     Completion.of(_ -> reply.failed(explained), _ -> reply.failed(explained)));
               } else {
                 reply.failed(withNextStep(error, sent.get() > 0));

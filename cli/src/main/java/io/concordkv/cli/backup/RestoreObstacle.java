@@ -1,7 +1,7 @@
 package io.concordkv.cli.backup;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
@@ -18,13 +18,16 @@ final class RestoreObstacle {
   ///
   /// @param name that of a single keyspace after the restore
   static Optional<String> find(
-      ConcordClient cluster, BackupStatusResponse status, RestoreSink.Scope scope, String name) {
+      ConcordClient cluster,
+      BackupStatusResponse status,
+      RestoreDestination.Scope scope,
+      String name) {
     if (status.getPaused()) {
       return Optional.of("it is not the primary. Restore into the primary cluster");
     } else if (!status.getRestore().getDescription().isEmpty()) {
       return Optional.of("another restore is in progress: " + status.getRestore().getDescription());
     }
-    if (scope != RestoreSink.Scope.EMPTY_CLUSTER && !KeyspaceDescriptor.isValidName(name)) {
+    if (scope != RestoreDestination.Scope.EMPTY_CLUSTER && !KeyspaceDescriptor.isValidName(name)) {
       return Optional.of("a keyspace has a name of at most 63 letters, digits and hyphens");
     }
     return switch (scope) {

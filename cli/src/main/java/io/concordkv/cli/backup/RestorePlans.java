@@ -1,14 +1,14 @@
 package io.concordkv.cli.backup;
 
 import io.concordkv.backup.journal.ClusterCatalog;
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.journal.RestoreRequest;
-import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.backup.store.BlockSeal;
 import io.concordkv.base.Bytes;
 import io.concordkv.node.journal.CopyErrors;
+import io.concordkv.node.journal.DestinationState;
 import io.concordkv.node.journal.ShardJournal;
-import io.concordkv.node.journal.SinkState;
 import io.concordkv.node.journal.TrialItems;
 import io.concordkv.proto.v1.BackupStatusResponse;
 import java.util.HexFormat;
@@ -22,11 +22,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param stored the plan for which the cluster waits; null: none
 /// @param options the typed options that select the state and the target
-record RestorePlans(RestoreSink.@Nullable Plan stored, List<String> options) {
+record RestorePlans(RestoreDestination.@Nullable Plan stored, List<String> options) {
   static RestorePlans of(BackupStatusResponse status, @Nullable Object... options) {
     var plan = Bytes.wrap(status.getRestore().getPlan().toByteArray());
     return new RestorePlans(
-        plan.isEmpty() ? null : CopyErrors.decode(plan, SinkState::readPlan),
+        plan.isEmpty() ? null : CopyErrors.decode(plan, DestinationState::readPlan),
         Stream.of(options).map(String::valueOf).toList());
   }
 
@@ -46,9 +46,9 @@ record RestorePlans(RestoreSink.@Nullable Plan stored, List<String> options) {
   /// @param plain the plan without a request
   /// @param revision null: the time selects the state
   /// @param highestPosition the highest position in the repository, whose history clients may know
-  RestoreSink.Plan plan(
+  RestoreDestination.Plan plan(
       RestorePoint point,
-      RestoreSink.Plan plain,
+      RestoreDestination.Plan plain,
       String original,
       RestoreRequest.Users users,
       @Nullable Long revision,
@@ -74,7 +74,7 @@ record RestorePlans(RestoreSink.@Nullable Plan stored, List<String> options) {
             && earlier.equals(wanted.apply(earlier.options()).withFloor(earlier.floor()))
         ? stored
         : TrialItems.shorten(
-            new RestoreSink.Plan(
+            new RestoreDestination.Plan(
                 wanted.apply(digest(options)).withFloor(floor).planId(),
                 plain.scope(),
                 plain.bump(),

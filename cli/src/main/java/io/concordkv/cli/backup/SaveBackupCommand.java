@@ -2,7 +2,7 @@ package io.concordkv.cli.backup;
 
 import io.concordkv.backup.copy.CopyJob;
 import io.concordkv.backup.job.BackupUpload;
-import io.concordkv.backup.job.RepositorySink;
+import io.concordkv.backup.job.RepositoryDestination;
 import io.concordkv.backup.job.RepositoryWorker;
 import io.concordkv.backup.repository.Repository;
 import io.concordkv.backup.repository.RepositoryClaim;
@@ -94,7 +94,7 @@ final class SaveBackupCommand extends OfRepository {
     // An unknown name fails here.
     left.forEach(client.keyspaces()::describe);
     var progress = new ProgressLine(session().err());
-    RepositorySink.Saved saved;
+    RepositoryDestination.Saved saved;
     try (progress) {
       saved =
           await((env, reply) -> {
@@ -104,8 +104,8 @@ final class SaveBackupCommand extends OfRepository {
                         "save/" + HexFormat.of().formatHex(env.entropy(8)),
                         READER_EXPIRY)
                     .allowStale(allowStale);
-            var sink =
-                RepositorySink.create(
+            var destination =
+                RepositoryDestination.create(
                     new RepositoryWorker(env, env.workers(), repository),
                     OBJECT_BYTES,
                     RepositoryClaim.first(repository, adopt)
@@ -117,7 +117,7 @@ final class SaveBackupCommand extends OfRepository {
                 new BackupUpload(
                     env,
                     source,
-                    sink,
+                    destination,
                     new CopyJob.Options(POLL, Duration.ZERO, PARALLEL_SHARDS, left),
                     false),
                 patience,
@@ -198,7 +198,7 @@ final class SaveBackupCommand extends OfRepository {
       BackupUpload upload,
       Duration patience,
       ProgressLine progress,
-      Completion<RepositorySink.Saved> reply) {
+      Completion<RepositoryDestination.Saved> reply) {
     var saved = upload.saved();
     var first = upload.problem(Duration.ZERO);
     var problem =
@@ -230,7 +230,7 @@ final class SaveBackupCommand extends OfRepository {
   }
 
   private void record(
-      Repository repository, RepositorySink.Saved saved, long fromMillis, long toMillis) {
+      Repository repository, RepositoryDestination.Saved saved, long fromMillis, long toMillis) {
     var backup =
         ListedBackup.newBuilder()
             .setId(saved.id())

@@ -9,7 +9,7 @@ import io.concordkv.mvcc.lease.StoredLease;
 import io.concordkv.node.command.ShadowCommand;
 import io.concordkv.node.etcdfile.EtcdSnapshotFile;
 import io.concordkv.proto.v1.ShadowReport.Phase;
-import io.concordkv.shadow.FollowerTerm;
+import io.concordkv.shadow.ReplicatorEpoch;
 import io.concordkv.shadow.ShadowEdit;
 import io.concordkv.shadow.ShadowObstacle;
 import java.time.Duration;
@@ -24,7 +24,7 @@ final class BaseLoader {
   private static final Duration PAUSE = Duration.ofSeconds(1);
 
   private final ShadowParts parts;
-  private final FollowerTerm term;
+  private final ReplicatorEpoch term;
   private final UserCopy users;
 
   BaseLoader(ShadowParts parts, UserCopy users) {
@@ -57,7 +57,7 @@ final class BaseLoader {
       throw new ShadowObstacle("the snapshot of etcd is damaged: " + damaged.getMessage());
     }
     term.edit(report -> {
-      FollowerTerm.closeDifferences(report);
+      ReplicatorEpoch.closeDifferences(report);
       report.setEtcdCluster(cluster).setBases(report.getBases() + 1);
       report.setFollowingSinceMillis(System.currentTimeMillis());
       report.clearReceivedBytes().clearSnapshotBytes();

@@ -22,7 +22,7 @@ final class EtcdWriteGuard {
     this.parts = parts;
   }
 
-  /// Checks etcd, and runs `writes`. Each of its calls also needs `FollowerTerm.requireCurrent`.
+  /// Checks etcd, and runs `writes`. Each of its calls also needs `ReplicatorEpoch.requireCurrent`.
   ///
   /// @throws Unconfirmed if another client may have written to etcd
   void run(Writes writes) throws InterruptedException {

@@ -12,8 +12,8 @@ import io.concordkv.node.command.ShadowCommand;
 import io.concordkv.node.command.ShadowMode;
 import io.concordkv.proto.v1.ShadowReport.Phase;
 import io.concordkv.proto.v1.ShadowStatus;
-import io.concordkv.shadow.FollowerJobs;
-import io.concordkv.shadow.FollowerTerm;
+import io.concordkv.shadow.ReplicatorEpoch;
+import io.concordkv.shadow.ReplicatorJobs;
 import io.concordkv.shadow.ShadowDirection;
 import io.concordkv.shadow.ShadowObstacle;
 import java.time.Duration;
@@ -40,7 +40,7 @@ final class FromEtcd implements ShadowDirection {
   private static final Duration MAX_PATIENCE = Duration.ofMinutes(2);
 
   private final ShadowParts parts;
-  private final FollowerTerm term;
+  private final ReplicatorEpoch term;
   private final CopyProgress progress;
   private final UserCopy users;
   private final LeaseCopy leases;
@@ -180,7 +180,7 @@ final class FromEtcd implements ShadowDirection {
         term.problem(RELOADS, "");
       }
       if (!batch.isEmpty() || progress.source() <= status.getRevision()) {
-        term.problem(FollowerJobs.COPY, "");
+        term.problem(ReplicatorJobs.COPY, "");
       }
       if (fragments && batch.isEmpty() && progress.source() <= status.getRevision()) {
         fragments = false;

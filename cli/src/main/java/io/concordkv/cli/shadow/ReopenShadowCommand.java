@@ -18,7 +18,7 @@ final class ReopenShadowCommand extends ShadowCommands.Confirmed {
   void run(ShadowOperator operator, ShadowKeyspace keyspace) throws InterruptedException {
     try (var etcd = new EtcdCluster(etcdOptions.client(session()));
         var access = new EtcdConnections(etcd)) {
-      var _ = FollowerCommand.identify(etcd);
+      var _ = ReplicatorCommand.identify(etcd);
       new KeyspaceReopening(operator, access, () -> compare(etcd, keyspace)).run();
     }
   }

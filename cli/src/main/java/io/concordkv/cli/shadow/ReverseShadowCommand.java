@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
       "That etcd must have an earlier state of the keyspace, and no other clients.",
       "The command waits for it, and runs until you stop it."
     })
-final class ReverseShadowCommand extends FollowerCommand {
+final class ReverseShadowCommand extends ReplicatorCommand {
   private static final Duration POLL = Duration.ofMillis(250);
 
   @Option(names = "--yes", description = "skip the confirmation prompt")

@@ -41,7 +41,7 @@ final class RollbackShadowCommand extends ShadowCommands.Moving {
     if (force) {
       try (var etcd = new EtcdCluster(etcdOptions.client(session()));
           var access = new EtcdConnections(etcd)) {
-        var _ = FollowerCommand.identify(etcd);
+        var _ = ReplicatorCommand.identify(etcd);
         new ForcedRollback(
                 operator, access, liftFence, revision -> differ(etcd, keyspace, revision))
             .run();

@@ -2,7 +2,7 @@ package io.concordkv.cli.shadow;
 
 import io.concordkv.cli.source.CopyProgress;
 import io.concordkv.cli.source.EtcdCluster;
-import io.concordkv.shadow.FollowerTerm;
+import io.concordkv.shadow.ReplicatorEpoch;
 import java.nio.file.Path;
 
 /// The parts that a replicator's jobs share during one epoch.
@@ -11,6 +11,6 @@ import java.nio.file.Path;
 record ShadowParts(
     EtcdCluster etcd,
     ShadowKeyspace keyspace,
-    FollowerTerm term,
+    ReplicatorEpoch term,
     CopyProgress progress,
     Path workDirectory) {}

@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
       "Replicate a running etcd into the selected, empty keyspace, with identical revisions",
       "It only reads etcd, and runs until you stop it. Run it twice to survive the loss of a machine."
     })
-final class StartShadowCommand extends FollowerCommand {
+final class StartShadowCommand extends ReplicatorCommand {
   @Option(
       names = "--users",
       paramLabel = "etcd|keyspace",

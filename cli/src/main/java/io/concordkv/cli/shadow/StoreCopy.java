@@ -3,7 +3,7 @@ package io.concordkv.cli.shadow;
 import io.concordkv.cli.source.CopyProgress;
 import io.concordkv.cli.source.EtcdCluster;
 import io.concordkv.proto.v1.ShadowReport.Phase;
-import io.concordkv.shadow.FollowerTerm;
+import io.concordkv.shadow.ReplicatorEpoch;
 import io.concordkv.shadow.ShadowCopy;
 import io.concordkv.shadow.ShadowDirection;
 import java.nio.file.Path;
@@ -16,7 +16,7 @@ record StoreCopy(ShadowParts parts, ShadowDirection direction, ResponseCompariso
     var renewal = new EtcdKeepAlive(etcd);
     return new Source() {
       @Override
-      public ShadowCopy open(FollowerTerm term) {
+      public ShadowCopy open(ReplicatorEpoch term) {
         renewal.rescheduleAll();
         var parts = new ShadowParts(etcd, keyspace, term, new CopyProgress(), workDirectory);
         return new StoreCopy(

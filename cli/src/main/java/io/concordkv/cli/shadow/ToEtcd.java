@@ -11,8 +11,8 @@ import io.concordkv.member.print.GoText;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.proto.etcdserverpb.CompactionRequest;
 import io.concordkv.proto.v1.ShadowReport;
-import io.concordkv.shadow.FollowerJobs;
-import io.concordkv.shadow.FollowerTerm;
+import io.concordkv.shadow.ReplicatorEpoch;
+import io.concordkv.shadow.ReplicatorJobs;
 import io.concordkv.shadow.ShadowDirection;
 import io.concordkv.shadow.ShadowObstacle;
 import java.time.Duration;
@@ -38,7 +38,7 @@ final class ToEtcd implements ShadowDirection {
 
   private final ShadowParts parts;
   private final EtcdCluster etcd;
-  private final FollowerTerm term;
+  private final ReplicatorEpoch term;
   private final CopyProgress progress;
   private final EtcdWriteGuard guard;
   private final EtcdKeepAlive renewal;
@@ -85,7 +85,7 @@ final class ToEtcd implements ShadowDirection {
           guard.run(() -> write(waiting));
         }
         if (!idle || progress.source() <= progress.position()) {
-          term.problem(FollowerJobs.COPY, "");
+          term.problem(ReplicatorJobs.COPY, "");
         }
       }
     } catch (EtcdWriteGuard.Unconfirmed changed) {

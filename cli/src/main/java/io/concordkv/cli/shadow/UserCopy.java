@@ -8,7 +8,7 @@ import io.concordkv.node.auth.AuthCopy;
 import io.concordkv.node.auth.AuthUser;
 import io.concordkv.node.command.ShadowCommand;
 import io.concordkv.proto.v1.ShadowStatus;
-import io.concordkv.shadow.FollowerTerm;
+import io.concordkv.shadow.ReplicatorEpoch;
 import io.concordkv.shadow.ShadowDirection;
 import io.concordkv.shadow.ShadowObstacle;
 import java.nio.charset.StandardCharsets;
@@ -28,7 +28,7 @@ final class UserCopy {
   private static final Duration SNAPSHOT_PERIOD = Duration.ofHours(1);
 
   private final ShadowParts parts;
-  private final FollowerTerm term;
+  private final ReplicatorEpoch term;
   private final ReentrantLock aligning = new ReentrantLock();
   private final SnapshotBackoff backoff = new SnapshotBackoff();
 

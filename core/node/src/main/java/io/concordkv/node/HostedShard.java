@@ -307,7 +307,7 @@ public final class HostedShard implements EtcdStore {
     } else {
       context
           .dispatcher()
-          .start(reply, caller -> parts.limits.inTurn(CallCost.GET, caller, request));
+          .start(reply, caller -> parts.limits.withSlot(CallCost.GET, caller, request));
     }
   }
 

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.concordkv.backup.journal.ClusterCatalog;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.JournalSource;
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.journal.RestoreRequest;
-import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.wiring.Completion;
@@ -22,10 +22,10 @@ import io.concordkv.node.auth.Principal;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Command;
-import io.concordkv.node.copy.ClusterSink;
+import io.concordkv.node.copy.ClusterDestination;
 import io.concordkv.node.copy.ClusterSource;
+import io.concordkv.node.journal.DestinationState;
 import io.concordkv.node.journal.ShardJournal;
-import io.concordkv.node.journal.SinkState;
 import io.concordkv.node.members.UserReplication;
 import io.concordkv.txn.Priority;
 import io.concordkv.txn.TransactionId;
@@ -69,13 +69,14 @@ final class ObstructedRestoreTest {
   }
 
   /// Stages the current state of a keyspace, and the records of the `later` changes.
-  private ClusterSink staged(String keyspace, RestoreRequest.Users users, Runnable later) {
+  private ClusterDestination staged(String keyspace, RestoreRequest.Users users, Runnable later) {
     var request = new RestoreRequest("backup", 1, keyspace, users, "", "");
-    var plan = new RestoreSink.Plan(request.planId(), RestoreSink.Scope.REPLACE, false, 0);
+    var plan =
+        new RestoreDestination.Plan(request.planId(), RestoreDestination.Scope.REPLACE, false, 0);
     return staged(keyspace, plan, later);
   }
 
-  private ClusterSink staged(String keyspace, RestoreSink.Plan plan, Runnable later) {
+  private ClusterDestination staged(String keyspace, RestoreDestination.Plan plan, Runnable later) {
     var link = calls().node().journals();
     var source = new ClusterSource(link, "test", Duration.ofMinutes(1));
     this.<Boolean>call(reply -> source.retain(ShardPositions.NONE, reply));
@@ -90,26 +91,26 @@ final class ObstructedRestoreTest {
                 reply -> source.records(id, base.piece().position(), reply))
             .records());
 
-    var sink = new ClusterSink(nodes.one("n0").env(), link, plan);
-    call(sink::open);
-    this.<Boolean>call(reply -> sink.catalog(catalog, reply));
-    this.<Boolean>call(reply -> sink.append(id, items, reply));
+    var destination = new ClusterDestination(nodes.one("n0").env(), link, plan);
+    call(destination::open);
+    this.<Boolean>call(reply -> destination.catalog(catalog, reply));
+    this.<Boolean>call(reply -> destination.append(id, items, reply));
     var cut = new ShardPositions(new TreeMap<>(Map.of(id, items.getLast().position())));
-    this.<Boolean>call(reply -> sink.commit(cut, reply));
-    return sink;
+    this.<Boolean>call(reply -> destination.commit(cut, reply));
+    return destination;
   }
 
   @Test
   void a_replay_that_exceeds_the_limit_of_pending_requests_skips_no_record() {
     nodes = TestNodes.found(1, NodeConfig.builder().maxPending(4).build());
     var roles = IntStream.range(10, 30).mapToObj(i -> "r" + i).toList();
-    var sink =
+    var destination =
         staged(
             "default",
             RestoreRequest.Users.SAVED,
             () -> roles.forEach(role -> change("default", new AuthChange.AddRole(role))));
     change("default", new AuthChange.DeleteRole(roles.getLast()));
-    this.<Boolean>call(reply -> sink.promote(List.of(), reply));
+    this.<Boolean>call(reply -> destination.promote(List.of(), reply));
     assertThat(shard("default").stateMachine().auth().roleNames()).isEqualTo(roles);
   }
 
@@ -121,9 +122,10 @@ final class ObstructedRestoreTest {
     var request =
         new RestoreRequest("backup", 1, "default", RestoreRequest.Users.SAVED, "", "")
             .withFloor(ShardJournal.bumped(bumpMicros, 0));
-    var plan = new RestoreSink.Plan(request.planId(), RestoreSink.Scope.REPLACE, true, 0);
-    var sink = staged("default", plan, () -> {});
-    this.<Boolean>call(reply -> sink.promote(List.of(), reply));
+    var plan =
+        new RestoreDestination.Plan(request.planId(), RestoreDestination.Scope.REPLACE, true, 0);
+    var destination = staged("default", plan, () -> {});
+    this.<Boolean>call(reply -> destination.promote(List.of(), reply));
     return shard("default").stateMachine().store().revision();
   }
 
@@ -152,20 +154,23 @@ final class ObstructedRestoreTest {
     enableUsers("team");
     change("team", new AuthChange.AddUser("left", PasswordHash.NONE, true));
     long replaced = shard("team").id();
-    var sink = staged("team", RestoreRequest.Users.PRESENT, () -> {});
-    sink.promote(List.of(), Completion.of(_ -> {}, _ -> {}));
+    var destination = staged("team", RestoreRequest.Users.PRESENT, () -> {});
+    destination.promote(List.of(), Completion.of(_ -> {}, _ -> {}));
 
     // The cluster pauses after the commit point, which has copied the users for the first time.
     var leader = nodes.leader().node().defaultShard().stateMachine();
-    nodes.until("it is decided", () -> leader.copies().sink().phase() == SinkState.Phase.SETTLING);
+    nodes.until(
+        "it is decided",
+        () -> leader.copies().destination().phase() == DestinationState.Phase.SETTLING);
     NAMES.forEach(name -> nodes.deafen(name, ShardMap.DEFAULT_SHARD));
     change("team", new AuthChange.DeleteUser("left"));
     NAMES.forEach(name -> nodes.deafen(name, replaced));
     nodes.simulation.runFor(Duration.ofSeconds(70));
-    assertThat(leader.copies().sink().isRestoring()).isTrue();
+    assertThat(leader.copies().destination().isRestoring()).isTrue();
 
     NAMES.forEach(name -> nodes.deafen(name, -1));
-    nodes.until("it ends", () -> !shard("default").stateMachine().copies().sink().isRestoring());
+    nodes.until(
+        "it ends", () -> !shard("default").stateMachine().copies().destination().isRestoring());
     assertThat(shard("team").id()).isNotEqualTo(replaced);
     assertThat(shard("team").stateMachine().auth().userNames()).containsExactly("root");
   }
@@ -173,25 +178,25 @@ final class ObstructedRestoreTest {
   /// Stages a `default` with authentication in a cluster without it.
   ///
   /// @param cutsOff whether `n2` then fails
-  private ClusterSink stagedUsers(boolean hasKeyspace, boolean cutsOff) {
+  private ClusterDestination stagedUsers(boolean hasKeyspace, boolean cutsOff) {
     nodes = TestNodes.found(3, NodeConfig.DEFAULT);
     if (hasKeyspace) {
       calls().create("team", KeyspaceSettings.DEFAULT, 0);
     }
-    var sink = staged("default", RestoreRequest.Users.SAVED, () -> enableUsers("default"));
+    var destination = staged("default", RestoreRequest.Users.SAVED, () -> enableUsers("default"));
     change("default", new AuthChange.Disable());
     if (cutsOff) {
       nodes.kill("n2");
       nodes.settle();
     }
-    return sink;
+    return destination;
   }
 
   @Test
   void a_restore_does_not_start_authentication_while_a_member_could_miss_it() {
-    var sink = stagedUsers(true, true);
+    var destination = stagedUsers(true, true);
 
-    assertThatThrownBy(() -> this.<Boolean>call(reply -> sink.promote(List.of(), reply)))
+    assertThatThrownBy(() -> this.<Boolean>call(reply -> destination.promote(List.of(), reply)))
         .hasMessageContainingAll("nothing was replaced", "member n2 did not confirm");
 
     assertThat(shard("default").stateMachine().auth().enabled()).isFalse();
@@ -200,47 +205,49 @@ final class ObstructedRestoreTest {
 
   @Test
   void without_further_keyspaces_a_majority_restores_authentication() {
-    var sink = stagedUsers(false, true);
+    var destination = stagedUsers(false, true);
 
-    this.<Boolean>call(reply -> sink.promote(List.of(), reply));
+    this.<Boolean>call(reply -> destination.promote(List.of(), reply));
 
     assertThat(shard("default").stateMachine().auth().enabled()).isTrue();
   }
 
   @Test
   void a_restore_of_authentication_ends_only_after_the_leases_of_members() {
-    var sink = stagedUsers(true, false);
+    var destination = stagedUsers(true, false);
     var state = nodes.leader().node().defaultShard().stateMachine();
-    sink.promote(List.of(), Completion.of(_ -> {}, _ -> {}));
+    destination.promote(List.of(), Completion.of(_ -> {}, _ -> {}));
     nodes.until("authentication is on", () -> state.auth().enabled());
 
     nodes.simulation.runFor(UserReplication.LEASE);
 
-    assertThat(state.copies().sink().isRestoring()).isTrue();
-    nodes.until("it ends", () -> !state.copies().sink().isRestoring());
-    assertThat(state.copies().sink().failure()).isEmpty();
+    assertThat(state.copies().destination().isRestoring()).isTrue();
+    nodes.until("it ends", () -> !state.copies().destination().isRestoring());
+    assertThat(state.copies().destination().failure()).isEmpty();
   }
 
   @Test
   void a_member_rules_out_authentication_only_while_no_restore_is_being_completed() {
     nodes = TestNodes.found(1, NodeConfig.DEFAULT);
     var node = calls().node();
-    var sink = staged("default", RestoreRequest.Users.SAVED, () -> {});
+    var destination = staged("default", RestoreRequest.Users.SAVED, () -> {});
     nodes.until("it rules it out", node.users()::rulesOutAuthentication);
 
-    sink.promote(List.of(), Completion.of(_ -> {}, _ -> {}));
+    destination.promote(List.of(), Completion.of(_ -> {}, _ -> {}));
 
     var copies = node.defaultShard().stateMachine().copies();
-    nodes.until("it is being completed", () -> copies.sink().phase() != SinkState.Phase.COPYING);
+    nodes.until(
+        "it is being completed",
+        () -> copies.destination().phase() != DestinationState.Phase.COPYING);
     nodes.until("it rules it out again", node.users()::rulesOutAuthentication);
-    assertThat(copies.sink().isRestoring()).isFalse();
+    assertThat(copies.destination().isRestoring()).isFalse();
   }
 
   @Test
   void default_is_replaced_only_after_its_open_transactions() {
     nodes = TestNodes.found(1, NodeConfig.DEFAULT);
     calls().create("other", KeyspaceSettings.DEFAULT, 0);
-    var sink = staged("default", RestoreRequest.Users.SAVED, () -> {});
+    var destination = staged("default", RestoreRequest.Users.SAVED, () -> {});
     var part =
         new Operation.GuardedCommit(List.of(), List.of(NodeCalls.put(Bytes.of("k"), 0)), List.of());
     var prepare =
@@ -250,9 +257,9 @@ final class ObstructedRestoreTest {
             part);
     var state = shard("default").stateMachine();
     assertThat(shard("default").steps().propose(prepare, Principal.CLUSTER, _ -> {})).isNull();
-    sink.promote(List.of(), Completion.of(_ -> {}, _ -> {}));
+    destination.promote(List.of(), Completion.of(_ -> {}, _ -> {}));
     nodes.simulation.runFor(Duration.ofSeconds(20));
     assertThat(state.transactions().intents()).hasSize(1);
-    assertThat(state.copies().sink().phase()).isEqualTo(SinkState.Phase.DRAINING);
+    assertThat(state.copies().destination().phase()).isEqualTo(DestinationState.Phase.DRAINING);
   }
 }

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /// One member of a Raft group on this node. All methods are called on its loop.
 ///
 /// Inputs (messages, proposals, ticks) only change the state of Raft and request an iteration
-/// ([#turn()]). One iteration handles all inputs that arrived together:
+/// ([#iterate()]). One iteration handles all inputs that arrived together:
 /// 1. It writes new entries and the hard state to the log, and one sync makes them durable.
 /// 2. It sends the messages of Raft. Messages that depend on the log wait for the sync.
 /// 3. It passes committed entries to the [StateMachine] ([EntryApplier]).
@@ -299,7 +299,7 @@ public final class Replica {
       return;
     }
     if (frame.kind() == QuiesceFrame.QUIESCE) {
-      turn(); // handles the inputs before this frame
+      iterate(); // handles the inputs before this frame
       var quiesce = (QuiesceFrame.Quiesce) QuiesceFrame.decode(frame);
       if (!quiescence.told(from, quiesce, quiet())) {
         wake.accept(this);
@@ -406,7 +406,7 @@ public final class Replica {
   }
 
   /// Handles the current output of Raft.
-  void turn() {
+  void iterate() {
     scheduled = false;
     if (!started || closed) {
       return;

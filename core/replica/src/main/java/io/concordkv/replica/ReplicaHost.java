@@ -234,7 +234,7 @@ public final class ReplicaHost implements AutoCloseable {
     int count = scheduled.size();
     for (int i = 0; i < count && !closed; i++) {
       var replica = scheduled.remove();
-      replica.turn();
+      replica.iterate();
       if (!replica.quiet()) {
         ticks.hasten();
       }

@@ -171,9 +171,9 @@ final class SnapshotInstaller implements SnapshotStreams.Owner {
       return;
     }
     arrived = stream;
-    replica.turn();
+    replica.iterate();
     raft.step(StreamFrame.message(from, config.raft().id(), end));
-    replica.turn();
+    replica.iterate();
     if (arrived != null && !underWay) {
       // No longer needed, or from an old term.
       arrived = null;

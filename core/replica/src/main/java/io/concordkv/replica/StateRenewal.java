@@ -26,7 +26,7 @@ final class StateRenewal {
   private boolean lacksState;
   private @Nullable Arrived arrived;
   private long waitTicks;
-  private int turn;
+  private int nextPeer;
 
   StateRenewal(
       long self,
@@ -82,7 +82,7 @@ final class StateRenewal {
       return;
     }
     waitTicks = 0;
-    long peer = peers.get(turn++ % peers.size());
+    long peer = peers.get(nextPeer++ % peers.size());
     if (role == Role.LEADER) {
       raft.transferLeadership(peer);
     } else {

@@ -61,7 +61,7 @@ final class EtcdSurvey {
   }
 
   /// Tells the operator what would weaken a switch.
-  void warn(FollowerTerm term, EtcdAccess etcd) {
+  void warn(ReplicatorEpoch term, EtcdAccess etcd) {
     var unobserved = unobservedNames(old);
     term.warning(
         "members",

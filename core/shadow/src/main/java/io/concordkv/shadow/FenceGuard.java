@@ -10,11 +10,11 @@ import java.util.TreeMap;
 /// It changes alarms only while the keyspace confirms this replicator. Without that confirmation,
 /// the clients may have returned to etcd.
 final class FenceGuard {
-  private final FollowerTerm term;
+  private final ReplicatorEpoch term;
   private final EtcdAccess etcd;
   private final OldMembers members;
 
-  FenceGuard(FollowerTerm term, EtcdAccess etcd, OldMembers members) {
+  FenceGuard(ReplicatorEpoch term, EtcdAccess etcd, OldMembers members) {
     this.term = term;
     this.etcd = etcd;
     this.members = members;

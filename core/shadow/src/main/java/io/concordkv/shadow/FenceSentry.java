@@ -51,7 +51,7 @@ public final class FenceSentry {
         host.sleep(PERIOD);
         try {
           check();
-        } catch (FollowerTerm.Ended | CancellationException ended) {
+        } catch (ReplicatorEpoch.Ended | CancellationException ended) {
           // Another replicator has taken over, or the wait is over.
         } catch (RuntimeException failure) {
           var problem = host.describe(failure);
@@ -74,15 +74,15 @@ public final class FenceSentry {
       versionNanos = host.nanos();
     }
     var report = status.getReport();
-    if ((status.getOwner() == 0 || startNanos - versionNanos >= FollowerTerm.TAKEOVER.toNanos())
+    if ((status.getOwner() == 0 || startNanos - versionNanos >= ReplicatorEpoch.TAKEOVER.toNanos())
         && report.getReversed()
         && ShadowReports.hasClients(report)
         && FenceGuard.isLifted(host, etcd, report)
         && !isAwaited(report.getOldEtcd().getCluster())) {
-      long owner = FollowerTerm.newOwner(host);
-      var taken = keyspace.update(edit -> ShadowFollower.claim(host, edit, version, owner));
+      long owner = ReplicatorEpoch.newOwner(host);
+      var taken = keyspace.update(edit -> ShadowReplicator.claim(host, edit, version, owner));
       if (taken.getOwner() == owner) {
-        restore(new FollowerTerm(host, keyspace, taken, startNanos));
+        restore(new ReplicatorEpoch(host, keyspace, taken, startNanos));
       }
     }
   }
@@ -92,7 +92,7 @@ public final class FenceSentry {
     return host.map(etcd.addresses(), etcd::probe).stream().anyMatch(each -> each.shows(cluster));
   }
 
-  private void restore(FollowerTerm term) throws InterruptedException {
+  private void restore(ReplicatorEpoch term) throws InterruptedException {
     try {
       var members = new OldMembers(term, etcd);
       var guard = new FenceGuard(term, etcd, members);
@@ -102,7 +102,7 @@ public final class FenceSentry {
       guard.prove();
     } finally {
       var _ = host.takeInterrupt();
-      ShadowFollower.release(term);
+      ShadowReplicator.release(term);
     }
   }
 }

@@ -48,7 +48,7 @@ public record ForcedRollback(
       RollbackMarker.add(calls, host.wall(), calls.header().getRevision());
     }
     // A replicator that has missed the marker stops writing within this time.
-    host.sleep(FollowerTerm.TAKEOVER);
+    host.sleep(ReplicatorEpoch.TAKEOVER);
     fences(first).forEach(calls::disarm);
     if (!calls.alarms().isEmpty()) {
       throw new ShadowObstacle(

@@ -71,9 +71,9 @@ public record KeyspaceReopening(ShadowOperator operator, EtcdAccess etcd, Runnab
         || report.getUncheckedMembersCount() > 0
         || (report.getRunningMembersCount() > 0 && !old.getStopped())) {
       report.addLosses(
-          FollowerTerm.note(
+          ReplicatorEpoch.note(
               operator.host(),
-              "no follower has seen the earlier etcd stop, at "
+              "no replicator has seen the earlier etcd stop, at "
                   + String.join(", ", report.getMemberAddressesList())));
     }
   }

@@ -13,7 +13,7 @@ final class LeaseKeeper implements Runnable {
   private static final Duration PERIOD = Duration.ofMillis(500);
 
   /// The last write of a replicator arrives within this time after the keyspace has failed.
-  private static final Duration SETTLED = FollowerTerm.TAKEOVER;
+  private static final Duration SETTLED = ReplicatorEpoch.TAKEOVER;
 
   /// As [#SETTLED], for a replicator that has caught up.
   private static final Duration IDLE = Duration.ofMillis(1500);

@@ -29,14 +29,14 @@ final class OldMembers {
 
   private final ShadowHost host;
   private final EtcdAccess etcd;
-  private final FollowerTerm term;
+  private final ReplicatorEpoch term;
   private volatile List<EtcdAccess.Sighting> sightings = List.of();
   private boolean verified;
   private long verifiedNanos;
   private long respondedNanos;
   private long unstoppedNanos;
 
-  OldMembers(FollowerTerm term, EtcdAccess etcd) {
+  OldMembers(ReplicatorEpoch term, EtcdAccess etcd) {
     this.term = term;
     this.etcd = etcd;
     host = term.host;

@@ -89,7 +89,7 @@ public final class ShadowEdit {
 
   /// The new owner excludes the commands that were sent for an earlier base.
   public boolean beginBase() {
-    owner = FollowerTerm.nextOwner(owner);
+    owner = ReplicatorEpoch.nextOwner(owner);
     return phase() == Phase.LOADING;
   }
 
@@ -133,7 +133,7 @@ public final class ShadowEdit {
 
   boolean abort(String reason) {
     boolean reversed = report.getReversed();
-    report.setAbortReason(FollowerTerm.shorten(reason));
+    report.setAbortReason(ReplicatorEpoch.shorten(reason));
     return enter(
         ShadowReports.isSwitching(report),
         phase() == Phase.FENCING && !reversed ? Phase.ABORTING : Phase.FOLLOWING,
@@ -147,7 +147,7 @@ public final class ShadowEdit {
   /// Begins reverse replication to the etcd with `header`. The report keeps all that it has about
   /// the old etcd, and the earlier differences.
   boolean reverse(ShadowHost host, EtcdAccess etcd, ResponseHeader header) {
-    FollowerTerm.closeDifferences(report);
+    ReplicatorEpoch.closeDifferences(report);
     report
         .setReversed(true)
         .setBases(1)
@@ -205,7 +205,7 @@ public final class ShadowEdit {
   /// Undoes a rollback, after its etcd has been surveyed and fenced.
   boolean reopen() {
     boolean allowed = ShadowReports.hasReturned(report);
-    FollowerTerm.closeDifferences(report);
+    ReplicatorEpoch.closeDifferences(report);
     report.setReversed(false).setForced(false);
     report.clearRunningMembers().addAllRunningMembers(report.getMemberAddressesList());
     report.getOldEtcdBuilder().setRevision(report.getSwitchedRevision());

@@ -164,7 +164,7 @@ public record ShadowOperator(ShadowHost host, ShadowStore keyspace, Terminal ter
             ? "This deletes all %d keys of the keyspace, which then accepts clients again. etcd is not changed."
                 .formatted(first.getKeys())
             : "This deletes the report, and a rollback is no longer possible. The keyspace and etcd are not changed.");
-    long owner = FollowerTerm.newOwner(host);
+    long owner = ReplicatorEpoch.newOwner(host);
     var _ =
         keyspace.update(edit -> {
           // The consent was for the store that the clients used then.

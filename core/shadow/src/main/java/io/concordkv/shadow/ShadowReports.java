@@ -88,10 +88,10 @@ public final class ShadowReports {
     if (!observed && (hasClients(report) || hasReturned(report))) {
       if (report.getOldEtcd().getUnverified()) {
         doubts.add(
-            "no follower has seen the old etcd stay unchanged and stop. Make sure that all its members have stopped, and that nobody has disarmed its alarm");
+            "no replicator has seen the old etcd stay unchanged and stop. Make sure that all its members have stopped, and that nobody has disarmed its alarm");
       } else if (report.getUncheckedMembersCount() > 0) {
         doubts.add(
-            "no follower has seen %s stop. Make sure that etcd has stopped there, and that nobody has disarmed its alarm"
+            "no replicator has seen %s stop. Make sure that etcd has stopped there, and that nobody has disarmed its alarm"
                 .formatted(String.join(", ", report.getUncheckedMembersList())));
       }
     }

@@ -33,7 +33,7 @@ final class ShadowSwitch {
   private final ShadowHost host;
   private final EtcdAccess etcd;
   private final OldMembers members;
-  private final FollowerTerm term;
+  private final ReplicatorEpoch term;
   private final ShadowDirection direction;
   private final ShadowCopy copy;
   private final ShadowReport request;
@@ -51,7 +51,7 @@ final class ShadowSwitch {
   private @Nullable String abortReason;
 
   ShadowSwitch(
-      FollowerTerm term,
+      ReplicatorEpoch term,
       ShadowReport request,
       EtcdAccess etcd,
       ShadowCopy copy,
@@ -90,7 +90,7 @@ final class ShadowSwitch {
       var limit = Duration.ofMillis(request.getMaxPauseMillis());
       within(startNanos, limit, this::drain);
       commit(startNanos);
-    } catch (FollowerTerm.Ended ended) {
+    } catch (ReplicatorEpoch.Ended ended) {
       liftOwnFence();
       throw ended;
     } catch (RuntimeException failure) {
@@ -103,7 +103,7 @@ final class ShadowSwitch {
   }
 
   /// Runs `step` until it ends, its time is over, or the operator has aborted the switch.
-  private void within(long startNanos, Duration limit, FollowerJobs.Job step)
+  private void within(long startNanos, Duration limit, ReplicatorJobs.Job step)
       throws InterruptedException {
     var left = timeLeft(startNanos, limit);
     var failure =

@@ -62,17 +62,20 @@ final class ClusterRestoreProperty {
     int continued = 0;
     for (int call = 1; ; call++) {
       var left = new AtomicInteger(call);
-      var sink = new ModelSink(() -> left.decrementAndGet() == 0);
-      boolean ended = run(world, point, sink, call);
-      assertThat(ended).isEqualTo(left.get() > 0).isEqualTo(sink.promoted != null);
+      var destination = new ModelDestination(() -> left.decrementAndGet() == 0);
+      boolean ended = run(world, point, destination, call);
+      assertThat(ended).isEqualTo(left.get() > 0).isEqualTo(destination.promoted != null);
       if (!ended) {
-        continued += sink.cut.byShard().isEmpty() || sink.cut.byShard().equals(expected) ? 0 : 1;
-        assertThat(run(world, point, sink, -call)).isTrue();
+        continued +=
+            destination.cut.byShard().isEmpty() || destination.cut.byShard().equals(expected)
+                ? 0
+                : 1;
+        assertThat(run(world, point, destination, -call)).isTrue();
       }
-      assertThat(sink.cut.byShard()).isEqualTo(expected);
+      assertThat(destination.cut.byShard()).isEqualTo(expected);
       if (outcomes != null) {
         var sent =
-            Objects.requireNonNull(sink.promoted).stream()
+            Objects.requireNonNull(destination.promoted).stream()
                 .map(id -> Integer.valueOf(id.toUtf8()))
                 .toList();
         assertThat(sent).containsAll(outcomes);
@@ -89,14 +92,14 @@ final class ClusterRestoreProperty {
 
   /// The seed chooses the order of the tasks, and the early commits.
   private static boolean run(
-      ScheduledCluster world, RestorePoint point, ModelSink sink, long seed) {
+      ScheduledCluster world, RestorePoint point, ModelDestination destination, long seed) {
     var simulation = new Simulation(seed);
     var env = simulation.env("command");
     var ends = new ArrayList<Boolean>();
     ClusterRestore.run(
         new RepositoryWorker(env, env.workers(), world.repository),
         point,
-        sink,
+        destination,
         _ -> {},
         Completion.of(ends::add, _ -> ends.add(false)));
     simulation.runFor(Duration.ofMinutes(1));

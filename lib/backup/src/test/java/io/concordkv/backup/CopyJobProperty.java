@@ -34,9 +34,9 @@ final class CopyJobProperty {
     var env = simulation.env("job");
     var chance = simulation.random("sink");
     var cluster = new ModelCluster(env);
-    var sink = new ModelSink(() -> cluster.faults && chance.nextInt(100) == 0);
+    var destination = new ModelDestination(() -> cluster.faults && chance.nextInt(100) == 0);
     if (seed % 3 == 0) {
-      sink.delay = end -> env.loop().after(Duration.ofMillis(chance.nextInt(40)), end);
+      destination.delay = end -> env.loop().after(Duration.ofMillis(chance.nextInt(40)), end);
     }
     var cuts = new ArrayList<ShardPositions>();
     var options =
@@ -46,7 +46,7 @@ final class CopyJobProperty {
         new CopyJob(
             env,
             cluster,
-            sink,
+            destination,
             options,
             new CopyJob.Listener() {
               @Override
@@ -58,14 +58,16 @@ final class CopyJobProperty {
     for (int i = 0; i < 400; i++) {
       cluster.step();
       simulation.runFor(Duration.ofMillis(5 + seed % 30));
-      assertThat(sink.cut.contains(cluster.retained))
+      assertThat(destination.cut.contains(cluster.retained))
           .as("only durable records are trimmed")
           .isTrue();
     }
     cluster.faults = false;
     simulation.runFor(Duration.ofSeconds(3));
     cuts.forEach(cluster::judge);
-    assertThat(sink.cut.contains(cluster.at(cluster.now()))).as("the end of seed " + seed).isTrue();
+    assertThat(destination.cut.contains(cluster.at(cluster.now())))
+        .as("the end of seed " + seed)
+        .isTrue();
   }
 
   @Test

@@ -26,14 +26,14 @@ final class CopyJobTest implements CopyJob.Listener {
   private final Simulation simulation = new Simulation(1).withoutFaultSites();
   private final Env env = simulation.env("job");
   private final ModelCluster cluster = new ModelCluster(env);
-  private final ModelSink sink = new ModelSink(() -> false);
+  private final ModelDestination destination = new ModelDestination(() -> false);
   private final List<String> sourceErrors = new ArrayList<>();
-  private final List<ErrorCode> sinkErrors = new ArrayList<>();
+  private final List<ErrorCode> destinationErrors = new ArrayList<>();
   private final CopyJob job =
       new CopyJob(
           env,
           cluster,
-          sink,
+          destination,
           new CopyJob.Options(Duration.ofMillis(50), Duration.ZERO, 2, List.of()),
           this);
 
@@ -43,8 +43,8 @@ final class CopyJobTest implements CopyJob.Listener {
   }
 
   @Override
-  public void sinkFailed(ConcordException error) {
-    sinkErrors.add(error.code());
+  public void destinationFailed(ConcordException error) {
+    destinationErrors.add(error.code());
     job.stop();
   }
 
@@ -60,7 +60,7 @@ final class CopyJobTest implements CopyJob.Listener {
     run();
     write(1, COPIED);
     run();
-    assertThat(sink.cut.of(1)).isEqualTo(COPIED);
+    assertThat(destination.cut.of(1)).isEqualTo(COPIED);
   }
 
   /// Runs `change` while the job cannot reach its source.
@@ -81,13 +81,13 @@ final class CopyJobTest implements CopyJob.Listener {
       write(1, later);
       write(2, 1);
     });
-    assertThat(List.of(sink.cut.of(1), sink.cut.of(2))).containsExactly(COPIED, 1L);
+    assertThat(List.of(destination.cut.of(1), destination.cut.of(2))).containsExactly(COPIED, 1L);
 
     cluster.reads.clear();
     write(1, 1);
     run();
-    assertThat(sink.cut.of(1)).isEqualTo(COPIED + later + 1);
-    assertThat(sinkErrors).isEmpty();
+    assertThat(destination.cut.of(1)).isEqualTo(COPIED + later + 1);
+    assertThat(destinationErrors).isEmpty();
   }
 
   @Test
@@ -98,7 +98,7 @@ final class CopyJobTest implements CopyJob.Listener {
       cluster.reads.put(1L, new JournalSource.Records(List.of(), true, COPIED - 1));
       cluster.leaderless = 1;
     });
-    assertThat(sinkErrors).isEmpty();
+    assertThat(destinationErrors).isEmpty();
   }
 
   @ParameterizedTest
@@ -115,13 +115,13 @@ final class CopyJobTest implements CopyJob.Listener {
         cluster.leaderless = 1;
       }
     });
-    assertThat(sinkErrors).isEmpty();
+    assertThat(destinationErrors).isEmpty();
 
     cluster.reads.clear();
     cluster.leaderless = 0;
     run();
-    assertThat(sinkErrors).containsExactly(ErrorCode.BACKUP_DAMAGED);
-    assertThat(sink.cut.of(1)).isEqualTo(COPIED);
+    assertThat(destinationErrors).containsExactly(ErrorCode.BACKUP_DAMAGED);
+    assertThat(destination.cut.of(1)).isEqualTo(COPIED);
   }
 
   @Test
@@ -129,14 +129,14 @@ final class CopyJobTest implements CopyJob.Listener {
     run();
     LongStream.rangeClosed(1, 4).forEach(shard -> write(shard, COPIED));
     run();
-    var copied = sink.cut;
+    var copied = destination.cut;
     interrupt(() -> {
       cluster.forgetAll(4);
       write(4, COPIED - 1);
       write(1, 1);
     });
-    assertThat(sinkErrors).containsExactly(ErrorCode.BACKUP_DAMAGED);
-    assertThat(sink.cut).isEqualTo(copied);
+    assertThat(destinationErrors).containsExactly(ErrorCode.BACKUP_DAMAGED);
+    assertThat(destination.cut).isEqualTo(copied);
   }
 
   @ParameterizedTest
@@ -149,15 +149,15 @@ final class CopyJobTest implements CopyJob.Listener {
     cluster.reads.put(1L, new JournalSource.Records(List.of(), true, COPIED + 1));
     run();
     assertThat(sourceErrors).anyMatch(each -> each.contains("older than its copy"));
-    assertThat(sink.cut.of(1)).isEqualTo(COPIED);
+    assertThat(destination.cut.of(1)).isEqualTo(COPIED);
   }
 
   @Test
   void a_source_that_has_a_dropped_shard_again_was_rolled_back() {
-    sink.cut = new ShardPositions(new TreeMap<>(Map.of(2L, ShardPositions.DROPPED)));
+    destination.cut = new ShardPositions(new TreeMap<>(Map.of(2L, ShardPositions.DROPPED)));
     run();
-    assertThat(sinkErrors).containsExactly(ErrorCode.BACKUP_DAMAGED);
-    assertThat(sink.cut.byShard()).containsOnlyKeys(2L);
+    assertThat(destinationErrors).containsExactly(ErrorCode.BACKUP_DAMAGED);
+    assertThat(destination.cut.byShard()).containsOnlyKeys(2L);
   }
 
   /// Only shard 4 has no transactions with the others.
@@ -165,9 +165,9 @@ final class CopyJobTest implements CopyJob.Listener {
   void a_base_waits_for_the_position_of_each_shard_that_it_may_depend_on() {
     cluster.leaderless = 2;
     run();
-    assertThat(sink.cut.byShard()).containsOnlyKeys(4L);
+    assertThat(destination.cut.byShard()).containsOnlyKeys(4L);
     cluster.leaderless = 0;
     run();
-    assertThat(sink.cut.byShard()).containsOnlyKeys(1L, 2L, 3L, 4L);
+    assertThat(destination.cut.byShard()).containsOnlyKeys(1L, 2L, 3L, 4L);
   }
 }

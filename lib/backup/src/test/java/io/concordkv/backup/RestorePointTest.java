@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.concordkv.backup.copy.CopyJob;
 import io.concordkv.backup.job.BackupUpload;
 import io.concordkv.backup.job.ClusterRestore;
-import io.concordkv.backup.job.RepositorySink;
+import io.concordkv.backup.job.RepositoryDestination;
 import io.concordkv.backup.job.RepositoryWorker;
-import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.repository.BackupPruner;
 import io.concordkv.backup.repository.ChainVerifier;
 import io.concordkv.backup.repository.RepositoryClaim;
@@ -86,11 +86,11 @@ final class RestorePointTest {
     world.run(45_000, () -> world.cluster.put(1));
     var point = world.at(RestorePoint.LATEST);
     var calls = new AtomicInteger();
-    var sink = new ModelSink(() -> calls.incrementAndGet() < 0);
-    ClusterRestore.run(world.worker, point, sink, _ -> {}, Completion.of(_ -> {}, _ -> {}));
-    assertThat(world.simulation.runUntil(() -> sink.promoted != null, Duration.ofMinutes(1)))
+    var destination = new ModelDestination(() -> calls.incrementAndGet() < 0);
+    ClusterRestore.run(world.worker, point, destination, _ -> {}, Completion.of(_ -> {}, _ -> {}));
+    assertThat(world.simulation.runUntil(() -> destination.promoted != null, Duration.ofMinutes(1)))
         .isTrue();
-    assertThat(sink.cut).isEqualTo(point.cut());
+    assertThat(destination.cut).isEqualTo(point.cut());
     assertThat(calls.get()).isLessThan(point.parts().size() * 2 / 3);
   }
 
@@ -113,11 +113,11 @@ final class RestorePointTest {
     var late = world.at(RestorePoint.LATEST);
     assertThat(
             List.of(early, late, late.only("k1", "a"), late.only("k1", "b"), late.only("k2", "a")))
-        .map(point -> point.plan(RestoreSink.Scope.REPLACE, true).id())
+        .map(point -> point.plan(RestoreDestination.Scope.REPLACE, true).id())
         .doesNotHaveDuplicates()
         .allMatch(id -> id.startsWith(world.state.current()));
-    assertThat(world.at(millis).plan(RestoreSink.Scope.REPLACE, true))
-        .isEqualTo(early.plan(RestoreSink.Scope.REPLACE, true));
+    assertThat(world.at(millis).plan(RestoreDestination.Scope.REPLACE, true))
+        .isEqualTo(early.plan(RestoreDestination.Scope.REPLACE, true));
     assertThat(early.savedMillis()).isEqualTo(millis);
   }
 
@@ -230,7 +230,7 @@ final class RestorePointTest {
         new BackupUpload(
             env,
             world.cluster,
-            RepositorySink.create(
+            RepositoryDestination.create(
                 worker, 1, RepositoryClaim.first(worker.repository(), false), List.of(skipped)),
             new CopyJob.Options(Duration.ofMillis(20), Duration.ZERO, 1, List.of(skipped)),
             false);

@@ -113,18 +113,18 @@ final class ScheduledCluster {
   }
 
   /// Restores into a destination that fails once.
-  ModelSink restore(RestorePoint point) {
+  ModelDestination restore(RestorePoint point) {
     var calls = new AtomicInteger();
-    var sink = new ModelSink(() -> calls.incrementAndGet() == 12);
+    var destination = new ModelDestination(() -> calls.incrementAndGet() == 12);
     var ends = new ArrayList<Object>();
-    for (int attempt = 0; attempt < 2 && sink.promoted == null; attempt++) {
+    for (int attempt = 0; attempt < 2 && destination.promoted == null; attempt++) {
       ends.clear();
-      ClusterRestore.run(worker, point, sink, _ -> {}, Completion.of(ends::add, ends::add));
+      ClusterRestore.run(worker, point, destination, _ -> {}, Completion.of(ends::add, ends::add));
       assertThat(simulation.runUntil(() -> !ends.isEmpty(), Duration.ofMinutes(1))).isTrue();
     }
     assertThat(ends).containsExactly(true);
-    assertThat(sink.cut.byShard().keySet())
+    assertThat(destination.cut.byShard().keySet())
         .containsExactlyInAnyOrderElementsOf(point.catalog().shardIds());
-    return sink;
+    return destination;
   }
 }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.backup.copy.CopyJob;
 import io.concordkv.backup.job.BackupUpload;
-import io.concordkv.backup.job.RepositorySink;
+import io.concordkv.backup.job.RepositoryDestination;
 import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.backup.repository.BackupForks;
 import io.concordkv.backup.repository.BackupPruner;
@@ -41,7 +41,7 @@ final class SingleBackupForksTest {
         new BackupUpload(
             world.worker.env(),
             world.cluster,
-            RepositorySink.create(world.worker, 1000, claim, List.of()),
+            RepositoryDestination.create(world.worker, 1000, claim, List.of()),
             new CopyJob.Options(Duration.ofMillis(50), Duration.ZERO, 2, List.of()),
             false);
     assertThat(world.simulation.runUntil(() -> upload.saved() != null, Duration.ofMinutes(1)))

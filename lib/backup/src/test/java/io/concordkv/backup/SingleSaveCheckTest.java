@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.backup.copy.CopyJob;
 import io.concordkv.backup.job.BackupUpload;
-import io.concordkv.backup.job.RepositorySink;
+import io.concordkv.backup.job.RepositoryDestination;
 import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.backup.repository.RepositoryClaim;
 import io.concordkv.backup.repository.SingleSaveCheck;
@@ -117,7 +117,7 @@ final class SingleSaveCheckTest {
         new BackupUpload(
             owner.worker.env(),
             owner.cluster,
-            RepositorySink.create(owner.worker, 1000, claim, List.of()),
+            RepositoryDestination.create(owner.worker, 1000, claim, List.of()),
             new CopyJob.Options(Duration.ofMillis(50), Duration.ZERO, 2, List.of()),
             false);
     assertThat(

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public final class Inbox {
   private final Scheduler loop;
   private final List<ConcurrentLinkedQueue<Batch>> lanes;
-  private final Runnable turn = this::handleNext;
+  private final Runnable nextTask = this::handleNext;
   private volatile @Nullable Receiver receiver;
   private volatile boolean closed;
 
@@ -36,7 +36,7 @@ public final class Inbox {
   public void add(long from, Lane lane, List<Frame> frames, Runnable then) {
     lanes.get(lane.code()).add(new Batch(from, frames, then));
     // One task for each batch. A task handles the most urgent batch, which may be a different one.
-    loop.post(turn);
+    loop.post(nextTask);
   }
 
   /// Drops all waiting frames.

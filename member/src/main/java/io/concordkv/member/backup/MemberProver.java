@@ -1,7 +1,7 @@
 package io.concordkv.member.backup;
 
 import io.concordkv.backup.job.RepositoryWorker;
-import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.backup.schedule.RestoreProof;
 import io.concordkv.backup.store.BackupException;
@@ -76,7 +76,7 @@ public final class MemberProver implements RestoreProof.Prover, AutoCloseable {
       var repository = target.repository().through(store -> new ReadAheadStore(store, 0, () -> {}));
       var point = RestorePoint.at(repository, backup, RestorePoint.LATEST);
       long needed =
-          DISK_PER_BYTE * point.plan(RestoreSink.Scope.EMPTY_CLUSTER, false).sizeBytes()
+          DISK_PER_BYTE * point.plan(RestoreDestination.Scope.EMPTY_CLUSTER, false).sizeBytes()
               + SPARE_DISK_BYTES;
       if (target.env().files().usableSpace() < needed) {
         throw new ConcordException(

@@ -2,7 +2,7 @@ package io.concordkv.member.backup;
 
 import io.concordkv.backup.job.ClusterRestore;
 import io.concordkv.backup.job.RepositoryWorker;
-import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.backup.schedule.RestoreProof;
 import io.concordkv.base.Bytes;
@@ -21,7 +21,7 @@ import io.concordkv.node.RestoredHashes;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
-import io.concordkv.node.copy.ClusterSink;
+import io.concordkv.node.copy.ClusterDestination;
 import io.concordkv.node.journal.TrialItems;
 import io.concordkv.transport.SilentTransport;
 import java.io.IOException;
@@ -116,7 +116,7 @@ public record TrialRestore(
             NodeConfig.DEFAULT,
             new Bootstrap("trial", "trial", new TreeMap<>(Map.of("trial", urls)), urls),
             (_, _, _) -> new SilentTransport());
-    var plain = point.plan(RestoreSink.Scope.EMPTY_CLUSTER, false);
+    var plain = point.plan(RestoreDestination.Scope.EMPTY_CLUSTER, false);
     Runnable restore =
         () ->
             worker.run(
@@ -132,14 +132,14 @@ public record TrialRestore(
       Node node,
       RepositoryWorker worker,
       RestorePoint point,
-      RestoreSink.Plan plan,
+      RestoreDestination.Plan plan,
       Completion<Restored> reply) {
     var env = worker.env();
-    var sink = new ClusterSink(env, node.journals(), plan);
+    var destination = new ClusterDestination(env, node.journals(), plan);
     ClusterRestore.run(
         worker,
         point,
-        sink,
+        destination,
         progress,
         reply.after(_ -> {
           long keys =

@@ -11,8 +11,8 @@ import io.concordkv.node.Node;
 import io.concordkv.node.copy.ClusterCall;
 import io.concordkv.node.copy.CopyContext;
 import io.concordkv.node.journal.CopyErrors;
+import io.concordkv.node.journal.DestinationState;
 import io.concordkv.node.journal.RestorePreview;
-import io.concordkv.node.journal.SinkState;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -82,7 +82,7 @@ record GuardedJournalCall(
   /// A restored copy gets the present users of its original.
   private void open(ProtectedTenants tenants) {
     var request =
-        peek(in -> Optional.ofNullable(SinkState.readPlan(in)))
+        peek(in -> Optional.ofNullable(DestinationState.readPlan(in)))
             .map(plan -> RestoreRequest.ofPlanId(plan.id()));
     var original = request.map(RestoreRequest::original).orElse("");
     audit(List.of(original));
@@ -110,13 +110,13 @@ record GuardedJournalCall(
 
   /// A repeated call must not be refused for the users that its own restore has brought.
   private boolean isPromoted(long job) {
-    var sink = context().copies().sink();
-    return sink.job() == job && sink.phase() != SinkState.Phase.COPYING;
+    var destination = context().copies().destination();
+    return destination.job() == job && destination.phase() != DestinationState.Phase.COPYING;
   }
 
   /// Ends a refused restore, so that it does not block the next one.
   private void abandon(long job, Runnable then) {
-    if (context().copies().sink().job() == job) {
+    if (context().copies().destination().job() == job) {
       node.journals()
           .send(ClusterCall.CANCEL, Bytes.EMPTY, Completion.of(_ -> then.run(), _ -> then.run()));
     } else {

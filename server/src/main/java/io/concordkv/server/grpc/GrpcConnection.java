@@ -80,9 +80,9 @@ public final class GrpcConnection extends ClientHttp2Handler {
 
   private final Queue<NetworkCall<?, ?>> due = new ConcurrentLinkedQueue<>();
   private final Queue<Runnable> encodings = new ConcurrentLinkedQueue<>();
-  private final AtomicBoolean turnPosted = new AtomicBoolean();
+  private final AtomicBoolean iterationPosted = new AtomicBoolean();
   private final FrameBatches batches = new FrameBatches();
-  private final Runnable turn = this::turn;
+  private final Runnable iteration = this::iterate;
 
   private @Nullable ChannelHandlerContext context;
   private @Nullable ConnectionPings pings;
@@ -145,9 +145,9 @@ public final class GrpcConnection extends ClientHttp2Handler {
     GrpcConnection handler() {
       var unopened = new UnopenedStreams();
       var streams = unopened.connection();
-      var turns = new UniformStreamByteDistributor(streams);
-      turns.minAllocationChunk(FRAME_BYTES);
-      streams.remote().flowController(new DefaultHttp2RemoteFlowController(streams, turns));
+      var distributor = new UniformStreamByteDistributor(streams);
+      distributor.minAllocationChunk(FRAME_BYTES);
+      streams.remote().flowController(new DefaultHttp2RemoteFlowController(streams, distributor));
       // The window of the connection refills by itself, so a call that pauses stops no other one.
       float ratio = DefaultHttp2LocalFlowController.DEFAULT_WINDOW_UPDATE_RATIO;
       streams.local().flowController(new DefaultHttp2LocalFlowController(streams, ratio, true));
@@ -276,7 +276,7 @@ public final class GrpcConnection extends ClientHttp2Handler {
   void schedule(NetworkCall<?, ?> call) {
     due.add(call);
     if (!(context().executor().inEventLoop() && encoding)) {
-      postTurn();
+      postIteration();
     }
   }
 
@@ -286,14 +286,14 @@ public final class GrpcConnection extends ClientHttp2Handler {
       task.run();
     } else {
       encodings.add(task);
-      postTurn();
+      postIteration();
     }
   }
 
-  private void postTurn() {
-    if (turnPosted.compareAndSet(false, true)) {
+  private void postIteration() {
+    if (iterationPosted.compareAndSet(false, true)) {
       try {
-        context().executor().execute(turn);
+        context().executor().execute(iteration);
       } catch (RejectedExecutionException stopped) {
         LOG.debug("the thread of a connection has ended before its calls", stopped);
       }
@@ -302,8 +302,8 @@ public final class GrpcConnection extends ClientHttp2Handler {
 
   /// Calls that become due during the flush wait for the next iteration, so other connections can
   /// continue.
-  private void turn() {
-    turnPosted.set(false);
+  private void iterate() {
+    iterationPosted.set(false);
     if (advanceCalls()) {
       flush(context());
     }

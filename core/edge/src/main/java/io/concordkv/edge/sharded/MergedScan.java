@@ -172,11 +172,11 @@ final class MergedScan implements AutoCloseable {
       if (request.getRevision() <= 0) {
         request = request.toBuilder().setRevision(first.getHeader().getRevision()).build();
       }
-      turn(first);
+      startPage(first);
       return first;
     }
 
-    private void turn(RangeResponse next) {
+    private void startPage(RangeResponse next) {
       page = next.getKvsList();
       place = 0;
       more = next.getMore() && !page.isEmpty();
@@ -222,7 +222,7 @@ final class MergedScan implements AutoCloseable {
       var present = List.of(shard);
       while (present.contains(shard)) {
         try {
-          turn(receive());
+          startPage(receive());
           return;
         } catch (StatusException e) {
           retries.await(e.getStatus());

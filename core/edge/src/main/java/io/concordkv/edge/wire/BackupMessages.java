@@ -6,7 +6,7 @@ import io.concordkv.backup.schedule.TargetState;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.node.Node;
 import io.concordkv.node.journal.ClusterCopies;
-import io.concordkv.node.journal.SinkState;
+import io.concordkv.node.journal.DestinationState;
 import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.proto.v1.BackupStatusResponse;
 import io.concordkv.proto.v1.BackupTargetStatus;
@@ -71,10 +71,10 @@ public final class BackupMessages {
   }
 
   private static RestoreStatus.Builder restore(ClusterCopies copies) {
-    var sink = copies.sink();
+    var destination = copies.destination();
     var plan = new ByteWriter();
-    if (sink.isRestoring() && sink.phase() == SinkState.Phase.COPYING) {
-      SinkState.writePlan(plan, sink.plan());
+    if (destination.isRestoring() && destination.phase() == DestinationState.Phase.COPYING) {
+      DestinationState.writePlan(plan, destination.plan());
     }
     return RestoreStatus.newBuilder()
         .setDescription(copies.describeRestore())

@@ -89,7 +89,7 @@ public final class AdmissionQueue {
   private final @Nullable BooleanSupplier backlog;
   private final Clock clock;
   private final TreeMap<Long, Connection> connections = new TreeMap<>();
-  private final FairQueue<Connection> turns = new FairQueue<>(true);
+  private final FairQueue<Connection> flows = new FairQueue<>(true);
   private final TreeSet<Queued> queued =
       new TreeSet<>(Comparator.comparingLong(Queued::dueNanos).thenComparingLong(Queued::number));
 
@@ -159,7 +159,7 @@ public final class AdmissionQueue {
     } else if (service(call).isLoaded() && allowedWaitNanos(call) < 0) {
       reject(call);
     } else {
-      turns.charge(from.flow, weight(call));
+      flows.charge(from.flow, weight(call));
       start(call);
     }
   }
@@ -200,8 +200,8 @@ public final class AdmissionQueue {
   /// connection waits for the other new ones, so one connection for each call gains nothing.
   private long expectedWaitNanos(Connection from) {
     long newcomers = from.sentCalls == 1 ? queuedFirstCalls : 0;
-    long calls = Math.min(queued.size(), newcomers + (long) from.calls.size() * turns.size());
-    long rows = Math.min(queuedRows, newcomers + from.queuedRows * turns.size());
+    long calls = Math.min(queued.size(), newcomers + (long) from.calls.size() * flows.size());
+    long rows = Math.min(queuedRows, newcomers + from.queuedRows * flows.size());
     return Math.max(
         keyspace.refillNanos(1 + Math.min(keyspace.queuedCalls, calls * keyspace.busyShards)),
         heldRows >= windowRows() ? load.drainNanos(rows) : 0);
@@ -232,10 +232,10 @@ public final class AdmissionQueue {
     long now = clock.nanos();
     var entry = new Queued(call, from, from.sentCalls == 1, now, now + allowed, arrivals++);
     if (queued.isEmpty()) {
-      node.turns.add(flow);
+      node.flows.add(flow);
     }
     if (from.calls.isEmpty()) {
-      turns.add(from.flow);
+      flows.add(from.flow);
     }
     queued.add(entry);
     from.calls.add(entry);
@@ -285,10 +285,10 @@ public final class AdmissionQueue {
     entry.from.calls.remove(entry);
     count(entry, -1);
     if (entry.from.calls.isEmpty()) {
-      turns.remove(entry.from.flow);
+      flows.remove(entry.from.flow);
     }
     if (queued.isEmpty()) {
-      node.turns.remove(flow);
+      node.flows.remove(flow);
     }
     var call = entry.call;
     if (call.exceeded) {
@@ -332,11 +332,11 @@ public final class AdmissionQueue {
   }
 
   private Queued next() {
-    return turns.first().calls.getFirst();
+    return flows.first().calls.getFirst();
   }
 
   private boolean isLight(Queued entry) {
-    return turns.hasCredit(entry.from.flow, LIGHT_FACTOR * weight(entry.call));
+    return flows.hasCredit(entry.from.flow, LIGHT_FACTOR * weight(entry.call));
   }
 
   /// Whether a call is queued, and the window and the rate limit have room for it.
@@ -360,9 +360,9 @@ public final class AdmissionQueue {
     if (isLight(entry)) {
       node.window.contend(clock.nanos());
     }
-    turns.charge(entry.from.flow, weight(call));
+    flows.charge(entry.from.flow, weight(call));
     long rows = call.exceeded ? 1 : Math.min(AdmissionWindow.LARGE_ROWS, call.cost.rows());
-    node.turns.charge(flow, rows * keyspace.busyShards);
+    node.flows.charge(flow, rows * keyspace.busyShards);
     node.window.started(call.cost.rows());
     dequeue(entry, this::start);
   }
@@ -478,7 +478,7 @@ public final class AdmissionQueue {
     all.removeIf(each ->
         demand(each) == 0
             && nowNanos - each.sentNanos > knownNanos
-            && (queued.isEmpty() || turns.isIdle(each.flow)));
+            && (queued.isEmpty() || flows.isIdle(each.flow)));
     all.forEach(each -> each.sentRows = 0);
   }
 

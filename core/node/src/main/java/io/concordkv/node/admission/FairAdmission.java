@@ -60,7 +60,7 @@ public final class FairAdmission implements NodeComponent {
   final AdmissionWindow window;
   final int maxWaiting;
   final long maxWaitNanos;
-  final FairQueue<AdmissionQueue> turns = new FairQueue<>(false);
+  final FairQueue<AdmissionQueue> flows = new FairQueue<>(false);
   boolean dispatching;
 
   /// The queues of [#charge], by keyspace.
@@ -165,12 +165,12 @@ public final class FairAdmission implements NodeComponent {
   }
 
   private AdmissionQueue nextUpTo(AdmissionQueue ready) {
-    for (var flow : turns) {
+    for (var flow : flows) {
       if (flow.owner.equals(ready) || flow.owner.canStart() || flow.owner.canCatchUp()) {
         return flow.owner;
       }
     }
-    throw new IllegalStateException("a shard with queued calls has no turn");
+    throw new IllegalStateException("a shard with queued calls has no flow");
   }
 
   /// Notes a call to `keyspace`, and returns its counts.

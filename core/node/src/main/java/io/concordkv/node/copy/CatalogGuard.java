@@ -40,7 +40,7 @@ record CatalogGuard(ClusterCopies copies) {
           created
               && copies.keyspaces().values().stream()
                   .anyMatch(each -> each.name().equals(keyspace.name()));
-      if (copies.sink().isRestoring() && (takesName || keyspace.isHidden())) {
+      if (copies.destination().isRestoring() && (takesName || keyspace.isHidden())) {
         throw CopyErrors.of(
             ErrorCode.KEYSPACE_EXISTS,
             "a restore uses it. Wait, or end that with `concord backup restore --cancel`");

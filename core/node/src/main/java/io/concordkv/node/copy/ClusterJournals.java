@@ -39,7 +39,7 @@ public final class ClusterJournals implements ClusterLink, NodeComponent {
   private final MemberExchange exchange;
   private final ShardCalls shards;
   private final SourceCalls source;
-  private final SinkDriver driver;
+  private final DestinationDriver driver;
   private final ShadowMarks marks;
   private final RestoreProtection protection;
   private final Map<ClusterCall, Handler> handlers = new TreeMap<>();
@@ -63,12 +63,12 @@ public final class ClusterJournals implements ClusterLink, NodeComponent {
     var keyspaces = new CopiedKeyspaces(context);
 
     protection = new RestoreProtection(context, shards, keyspaces);
-    driver = new SinkDriver(context, shards, keyspaces, protection);
+    driver = new DestinationDriver(context, shards, keyspaces, protection);
     context.keyspaces().guardWith(this::guard);
 
     source = new SourceCalls(context, exchange, shards);
     source.register(handlers);
-    new SinkCalls(context, shards, keyspaces, protection, driver).register(handlers);
+    new DestinationCalls(context, shards, keyspaces, protection, driver).register(handlers);
   }
 
   private ShardMapUpdate guard(ShardMap map, ShardMapUpdate update) {
@@ -87,7 +87,7 @@ public final class ClusterJournals implements ClusterLink, NodeComponent {
     return shards;
   }
 
-  public SinkDriver driver() {
+  public DestinationDriver driver() {
     return driver;
   }
 

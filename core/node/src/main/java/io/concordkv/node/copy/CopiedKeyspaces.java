@@ -1,8 +1,8 @@
 package io.concordkv.node.copy;
 
 import io.concordkv.backup.journal.ClusterCatalog;
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.journal.RestoreRequest;
-import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
@@ -16,7 +16,7 @@ import io.concordkv.node.cluster.ShardMapUpdate.Row;
 import io.concordkv.node.cluster.SitePolicy;
 import io.concordkv.node.journal.ClusterCopies;
 import io.concordkv.node.journal.CopyErrors;
-import io.concordkv.node.journal.SinkShard;
+import io.concordkv.node.journal.DestinationShard;
 import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.node.protocol.FormatReleases;
 import java.util.ArrayList;
@@ -48,8 +48,8 @@ final class CopiedKeyspaces {
 
   private String hiddenName(ClusterCatalog.Keyspace source) {
     return source.name()
-        + (copies.sink().plan() == null ? "~copying-" : "~restoring-")
-        + copies.sink().task()
+        + (copies.destination().plan() == null ? "~copying-" : "~restoring-")
+        + copies.destination().task()
         + "."
         + source.id();
   }
@@ -59,8 +59,8 @@ final class CopiedKeyspaces {
   }
 
   /// The shards of the copy that `map` has, by their local keyspace.
-  private SortedMap<Integer, List<SinkShard>> linked(ShardMap map) {
-    var linked = new TreeMap<Integer, List<SinkShard>>();
+  private SortedMap<Integer, List<DestinationShard>> linked(ShardMap map) {
+    var linked = new TreeMap<Integer, List<DestinationShard>>();
     for (var shard : copies.shards().values()) {
       var local = map.shard(shard.local());
       if (local != null) {
@@ -116,7 +116,7 @@ final class CopiedKeyspaces {
               + FormatReleases.describe(ClusterFeature.upTo(catalog.featureLevel()).format())
               + " or later, and run `concord upgrade finalize`");
     }
-    if (draft.map().version() == 0 && copies.sink().plan() == null) {
+    if (draft.map().version() == 0 && copies.destination().plan() == null) {
       // The first change of the map needs all members. A failover must not depend on that.
       draft.touch();
     }
@@ -134,7 +134,7 @@ final class CopiedKeyspaces {
     }
   }
 
-  private List<SinkShard> unfinished(List<Long> sources) {
+  private List<DestinationShard> unfinished(List<Long> sources) {
     return sources.stream()
         .map(id -> copies.shards().get(id))
         .filter(each -> each != null && each.position() == ShardPositions.ABSENT)
@@ -161,7 +161,7 @@ final class CopiedKeyspaces {
     var founders = context.keyspaces().founders(draft.map(), replicas, missing.size(), policy);
     // No cursor continues in a restored keyspace.
     int cursorId =
-        copies.sink().plan() == null
+        copies.destination().plan() == null
             ? portable.cursorId()
             : new CatalogGuard(copies).newCursorId(keyspace.id());
     var created = new ArrayList<ShardDescriptor>();
@@ -190,7 +190,7 @@ final class CopiedKeyspaces {
   }
 
   private void check(ShardMap map, ClusterCatalog.Keyspace source, KeyspaceDescriptor like) {
-    var plan = copies.sink().plan();
+    var plan = copies.destination().plan();
     var name = source.name();
     boolean isDefault = name.equals(DEFAULT.name());
     if (source.shards().isEmpty()
@@ -213,14 +213,14 @@ final class CopiedKeyspaces {
         && (shard.to().isEmpty() || shard.from().compareTo(shard.to()) < 0);
   }
 
-  private static boolean mayReplace(RestoreSink.Plan plan, String name) {
-    return plan.scope() == RestoreSink.Scope.REPLACE
-        || (plan.scope() == RestoreSink.Scope.EMPTY_CLUSTER && name.equals(DEFAULT.name()));
+  private static boolean mayReplace(RestoreDestination.Plan plan, String name) {
+    return plan.scope() == RestoreDestination.Scope.REPLACE
+        || (plan.scope() == RestoreDestination.Scope.EMPTY_CLUSTER && name.equals(DEFAULT.name()));
   }
 
   private ConcordException refusal(String reason) {
     return CopyErrors.of(
-        copies.sink().plan() == null ? ErrorCode.STANDBY_REFUSED : ErrorCode.RESTORE_REFUSED,
+        copies.destination().plan() == null ? ErrorCode.STANDBY_REFUSED : ErrorCode.RESTORE_REFUSED,
         reason);
   }
 
@@ -256,7 +256,7 @@ final class CopiedKeyspaces {
           var local =
               find(present, shard)
                   .orElseThrow(() -> new ConcordException(ErrorCode.SHARD_MAP_CHANGED));
-          rows.add(ClusterCopies.row(SinkShard.of(shard.id(), source.id(), local.id())));
+          rows.add(ClusterCopies.row(DestinationShard.of(shard.id(), source.id(), local.id())));
         }
       }
     }
@@ -276,10 +276,10 @@ final class CopiedKeyspaces {
     return end != null && end.isEmpty();
   }
 
-  private static boolean isComplete(ShardMap map, List<SinkShard> shards) {
+  private static boolean isComplete(ShardMap map, List<DestinationShard> shards) {
     return covers(
         shards.stream()
-            .filter(SinkShard::isLive)
+            .filter(DestinationShard::isLive)
             .map(each -> Objects.requireNonNull(map.shard(each.local())))
             .map(each -> new ClusterCatalog.Shard(each.id(), each.from(), each.to()))
             .toList());
@@ -306,7 +306,7 @@ final class CopiedKeyspaces {
   /// Frees the names that [#publish] needs. A replaced keyspace then ends like a dropped one.
   void retire(ShardMapDraft draft) {
     var map = draft.map();
-    if (copies.sink().plan() != null) {
+    if (copies.destination().plan() != null) {
       inherit(draft);
       replaced(map)
           .forEach(each ->
@@ -320,11 +320,11 @@ final class CopiedKeyspaces {
     for (var keyspace : List.copyOf(map.keyspaces()).reversed()) {
       var shards = linked.getOrDefault(keyspace.id(), List.of());
       var source = shards.isEmpty() ? null : copies.keyspaces().get(shards.getFirst().keyspace());
-      boolean live = shards.stream().anyMatch(SinkShard::isLive);
+      boolean live = shards.stream().anyMatch(DestinationShard::isLive);
       boolean ended =
           shards.isEmpty()
               ? !keyspace.isHidden() || keyspace.closing()
-              : !live && shards.stream().anyMatch(SinkShard::isDropped);
+              : !live && shards.stream().anyMatch(DestinationShard::isDropped);
       boolean outdated = live && source != null && !newer.add(ownName(source));
       if (ended && keyspace.id() != DEFAULT.id()) {
         draft.drop(keyspace);
@@ -339,7 +339,7 @@ final class CopiedKeyspaces {
   /// They may have changed since the restore began.
   private void inherit(ShardMapDraft draft) {
     var map = draft.map();
-    var request = copies.sink().request();
+    var request = copies.destination().request();
     boolean savedUsers = request != null && request.users() == RestoreRequest.Users.SAVED;
     for (var source : copies.keyspaces().values()) {
       var namesake = map.keyspace(source.name());
@@ -366,7 +366,7 @@ final class CopiedKeyspaces {
   /// Gives the complete keyspaces of the cut their names, settings and shards.
   ///
   /// @param loaded whether a shard has its first base, and with it the users that protect it
-  void publish(ShardMapDraft draft, Predicate<SinkShard> loaded) {
+  void publish(ShardMapDraft draft, Predicate<DestinationShard> loaded) {
     var map = draft.map();
     linked(map)
         .reversed()
@@ -374,7 +374,7 @@ final class CopiedKeyspaces {
           var source = copies.keyspaces().get(shards.getFirst().keyspace());
           if (source == null
               || !isComplete(map, shards)
-              || !shards.stream().filter(SinkShard::isLive).allMatch(loaded)) {
+              || !shards.stream().filter(DestinationShard::isLive).allMatch(loaded)) {
             return;
           }
           var holder = draft.map().keyspace(ownName(source));
@@ -405,16 +405,17 @@ final class CopiedKeyspaces {
               .with(settings)
               .withShadow(like.isShadow()));
     } else {
-      boolean closed = copies.sink().plan() != null && !like.isSharded() && hasAuthentication();
+      boolean closed =
+          copies.destination().plan() != null && !like.isSharded() && hasAuthentication();
       draft.put(
           PortableKeyspace.named(
               closed ? like.with(like.settings().withClosed(true)) : like, id, name));
     }
-    var plan = copies.sink().plan();
+    var plan = copies.destination().plan();
     if (plan == null) {
       draft.declare(id, source.declarations());
     } else {
-      boolean whole = plan.scope() == RestoreSink.Scope.EMPTY_CLUSTER;
+      boolean whole = plan.scope() == RestoreDestination.Scope.EMPTY_CLUSTER;
       draft.add(draft.map().bindings().rowsToRestore(id, source.declarations(), whole));
     }
   }

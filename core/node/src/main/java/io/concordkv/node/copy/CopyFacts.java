@@ -17,7 +17,7 @@ public record CopyFacts(
         context.clusterId(),
         copies.isUsed(),
         context.env().files().encrypts(),
-        copies.sink().isRestoring(),
+        copies.destination().isRestoring(),
         copies.pair());
   }
 

@@ -3,7 +3,7 @@ package io.concordkv.node.copy;
 import io.concordkv.base.wiring.Completion;
 import io.concordkv.node.api.FanOut;
 import io.concordkv.node.command.JournalCommand;
-import io.concordkv.node.journal.SinkShard;
+import io.concordkv.node.journal.DestinationShard;
 import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.txn.TransactionId;
 import java.util.List;
@@ -20,8 +20,8 @@ record IntentEnding(
     ShardCalls shards,
     long stamp,
     List<TransactionId> elsewhere,
-    Map<SinkShard, JournalStatus> cut) {
-  static boolean isDue(Map<SinkShard, JournalStatus> cut) {
+    Map<DestinationShard, JournalStatus> cut) {
+  static boolean isDue(Map<DestinationShard, JournalStatus> cut) {
     return cut.values().stream().anyMatch(each -> each.intents() > 0);
   }
 
@@ -48,7 +48,7 @@ record IntentEnding(
 
   private void end(List<Long> open, Completion<Boolean> reply) {
     FanOut.<Long, List<TransactionId>>all(
-        cut.keySet().stream().map(SinkShard::local).toList(),
+        cut.keySet().stream().map(DestinationShard::local).toList(),
         shards::decided,
         reply.after(records -> {
           var committed =

@@ -59,7 +59,7 @@ record ProtectionRules(
     if (tenants.entrySet().stream()
         .anyMatch(
             each -> each.getValue().enabled() && (!guessed || each.getKey().equals(replaced)))) {
-      throw SinkCalls.refusal(
+      throw DestinationCalls.refusal(
           "the saved keyspace is sharded, so it cannot keep the users of the current one. With --users=saved, it gets those of default");
     } else if (inherited != null
         && !guessed
@@ -99,7 +99,7 @@ record ProtectionRules(
     if (own != null || inherited == null) {
       return own;
     } else if (!cluster.enabled()) {
-      throw SinkCalls.refusal(
+      throw DestinationCalls.refusal(
           "this may be a copy of the protected keyspace "
               + inherited.from
               + ". Repeat it with the current release of `concord`");
@@ -122,7 +122,7 @@ record ProtectionRules(
   }
 
   private ConcordException conflict(Guard inherited) {
-    return SinkCalls.refusal(
+    return DestinationCalls.refusal(
         "%s admits other users than %s. Choose a new name with --as, or give them the data with --users=target"
             .formatted(name, inherited.from));
   }
@@ -189,7 +189,7 @@ record ProtectionRules(
               .flatMap(each -> each.sharded().values().stream())
               .anyMatch(had -> !role.permissionsIn(name).containsAll(had));
       if (gains && !roles.isSame(role.name())) {
-        throw SinkCalls.refusal(
+        throw DestinationCalls.refusal(
             "the role %s may be a new role with the old name: none of its users is proven to be a saved one. Restore without --users=saved: the command then prints the saved permissions"
                 .formatted(role.name()));
       }
@@ -228,7 +228,7 @@ record ProtectionRules(
   }
 
   private static ConcordException otherOwner(KeyspaceDescriptor namesake, String reason) {
-    return SinkCalls.refusal(
+    return DestinationCalls.refusal(
         "the current keyspace %s is not the saved one, and may have another owner: %s"
             .formatted(namesake.name(), reason));
   }

@@ -1,8 +1,8 @@
 package io.concordkv.node.copy;
 
 import io.concordkv.backup.journal.ClusterCatalog;
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.journal.RestoreRequest;
-import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.wiring.Completion;
 import io.concordkv.node.api.FanOut;
@@ -47,7 +47,7 @@ final class RestoreProtection {
   }
 
   private RestoreRequest.Users choice() {
-    var request = context.copies().sink().request();
+    var request = context.copies().destination().request();
     return request == null ? RestoreRequest.Users.PRESENT : request.users();
   }
 
@@ -57,8 +57,8 @@ final class RestoreProtection {
 
   /// The rules of the keyspaces that are not yet published. A standby has none.
   private List<ProtectionRules> rules(ShardMap map) {
-    var sink = context.copies().sink();
-    var plan = sink.plan();
+    var destination = context.copies().destination();
+    var plan = destination.plan();
     var all = new ArrayList<ProtectionRules>();
     for (var source : context.copies().keyspaces().values()) {
       var target = plan == null ? null : keyspaces.local(map, source);
@@ -72,7 +72,7 @@ final class RestoreProtection {
                 target,
                 map.keyspace(source.name()),
                 other ? original : null,
-                sink.request() == null));
+                destination.request() == null));
       }
     }
     return all;
@@ -81,8 +81,8 @@ final class RestoreProtection {
   /// An older command sends only the saved id, which changes with each restore. So its new copy
   /// counts as one of `default`, if that has authentication.
   private @Nullable KeyspaceDescriptor original(
-      ShardMap map, RestoreSink.Plan plan, ClusterCatalog.Keyspace source) {
-    var request = context.copies().sink().request();
+      ShardMap map, RestoreDestination.Plan plan, ClusterCatalog.Keyspace source) {
+    var request = context.copies().destination().request();
     if (request != null) {
       return request.users() == RestoreRequest.Users.TARGET
           ? null
@@ -117,7 +117,7 @@ final class RestoreProtection {
             reply.failed(
                 error.code() != ErrorCode.TIMEOUT
                     ? error
-                    : SinkCalls.refusal(
+                    : DestinationCalls.refusal(
                         "the current users of the keyspace are unknown: it has no leader, or one of an older release. Repair that, or accept the users of the backup with --users=saved")));
   }
 
@@ -218,7 +218,7 @@ final class RestoreProtection {
   /// hands since. The cluster does not store the ids of the saved cluster.
   private void requireOwner(
       ProtectionRules rules, ProtectionRules.@Nullable Guard guard, AuthCopy users) {
-    var request = context.copies().sink().request();
+    var request = context.copies().destination().request();
     for (var source : context.copies().keyspaces().values()) {
       if (request != null && source.name().equals(rules.name())) {
         var saved = CopiedKeyspaces.settings(source);
@@ -286,7 +286,7 @@ final class RestoreProtection {
         reply.after(guard -> {
           if (choice() != RestoreRequest.Users.SAVED && guard.isPresent() && !canSetUsers(rules)) {
             reply.failed(
-                SinkCalls.refusal(
+                DestinationCalls.refusal(
                     rules.name()
                         + " can keep its protection only when all members are upgraded. Complete the upgrade, or accept the state of the backup with --users=saved"));
           } else {

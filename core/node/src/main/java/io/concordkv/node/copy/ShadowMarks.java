@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /// Marks each keyspace in the shard map while its clients use etcd. On the loop.
 ///
 /// A journal has no record of a shadow's state. The mark reaches backups and standbys in the
-/// catalog instead, and [SinkDriver] closes the copies of marked keyspaces.
+/// catalog instead, and [DestinationDriver] closes the copies of marked keyspaces.
 final class ShadowMarks {
   private final CopyContext context;
 

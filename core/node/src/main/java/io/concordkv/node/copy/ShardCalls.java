@@ -8,7 +8,7 @@ import io.concordkv.node.api.FanOut;
 import io.concordkv.node.auth.AuthCopy;
 import io.concordkv.node.command.JournalCommand;
 import io.concordkv.node.command.TransactionCodec;
-import io.concordkv.node.journal.SinkShard;
+import io.concordkv.node.journal.DestinationShard;
 import io.concordkv.txn.TransactionId;
 import java.util.List;
 import java.util.Map;
@@ -54,7 +54,7 @@ public final class ShardCalls {
   }
 
   /// Lets a copy replay up to the cut. The reply comes then, or after a second.
-  void replay(SinkShard shard, long stamp, Completion<JournalStatus> reply) {
+  void replay(DestinationShard shard, long stamp, Completion<JournalStatus> reply) {
     call(
         shard.local(),
         MemberCall.REPLAY,

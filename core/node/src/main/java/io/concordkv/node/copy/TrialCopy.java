@@ -7,7 +7,7 @@ import io.concordkv.node.cluster.PortableKeyspace;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardMapDraft;
-import io.concordkv.node.journal.SinkShard;
+import io.concordkv.node.journal.DestinationShard;
 import java.util.List;
 
 /// The hidden keyspace in which a restore tries the items for `default`.
@@ -20,13 +20,13 @@ record TrialCopy(CopyContext context) {
       new KeyspaceSettings(0, 1L << 50, 32 << 20, false);
 
   private String name() {
-    return "default~trial-" + context.copies().sink().task();
+    return "default~trial-" + context.copies().destination().task();
   }
 
   /// Creates it, unless `default` may already have staged items, or an older member would skip it.
   void create(ShardMapDraft draft) {
     var map = draft.map();
-    if (context.copies().sink().plan() == null
+    if (context.copies().destination().plan() == null
         || !context.ids().isKnown()
         || map.keyspace(name()) != null
         || context.copies().shards().values().stream().anyMatch(TrialCopy::isDefault)) {
@@ -45,7 +45,7 @@ record TrialCopy(CopyContext context) {
                 id, keyspace.id(), Bytes.EMPTY, Bytes.EMPTY, 0, id, 0, 0, 0, nodes, nodes, false)));
   }
 
-  static boolean isDefault(SinkShard shard) {
+  static boolean isDefault(DestinationShard shard) {
     return shard.local() == ShardMap.DEFAULT_SHARD;
   }
 
@@ -62,9 +62,9 @@ record TrialCopy(CopyContext context) {
   }
 
   /// The trial in place of `default`; each other shard as it is.
-  SinkShard substitute(SinkShard shard) {
+  DestinationShard substitute(DestinationShard shard) {
     return isDefault(shard)
-        ? SinkShard.of(shard.source(), shard.keyspace(), shard())
+        ? DestinationShard.of(shard.source(), shard.keyspace(), shard())
             .at(shard.items(), shard.position(), shard.revision())
         : shard;
   }

@@ -2,10 +2,10 @@
 ///
 /// | layer | caller | server |
 /// |---|---|---|
-/// | a job and any member | `ClusterSource`, `ClusterSink` | `SourceCalls`, `SinkCalls` |
+/// | a job and any member | `ClusterSource`, `ClusterDestination` | `SourceCalls`, `DestinationCalls` |
 /// | a member and the leader of a shard | `ShardCalls` | `JournalKeeper` |
 ///
-/// The leader of the default shard runs `SinkDriver`, which replays and promotes a copy.
+/// The leader of the default shard runs `DestinationDriver`, which replays and promotes a copy.
 ///
 /// This package is internal.
 @NullMarked

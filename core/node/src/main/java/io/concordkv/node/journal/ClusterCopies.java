@@ -39,8 +39,8 @@ public final class ClusterCopies {
 
   private final TreeMap<String, JournalReader> readers = new TreeMap<>();
   private final TreeMap<Integer, ClusterCatalog.Keyspace> keyspaces = new TreeMap<>();
-  private final TreeMap<Long, SinkShard> shards = new TreeMap<>();
-  private SinkState sink = SinkState.NONE;
+  private final TreeMap<Long, DestinationShard> shards = new TreeMap<>();
+  private DestinationState destination = DestinationState.NONE;
   private PairState pair = PairState.NONE;
   private RestoreDecision decision = RestoreDecision.NONE;
   private PeerNotes peer = PeerNotes.NONE;
@@ -52,7 +52,7 @@ public final class ClusterCopies {
     readers.clear();
     keyspaces.clear();
     shards.clear();
-    sink = SinkState.NONE;
+    destination = DestinationState.NONE;
     pair = PairState.NONE;
     decision = RestoreDecision.NONE;
     peer = PeerNotes.NONE;
@@ -64,8 +64,8 @@ public final class ClusterCopies {
   /// switchover closes none: the primary has checked its shards, and a mark may lag.
   public List<Long> shadowCopies() {
     return liveShards().stream()
-        .filter(each -> sink.floor() != 0 && isShadow(keyspaces.get(each.keyspace())))
-        .map(SinkShard::local)
+        .filter(each -> destination.floor() != 0 && isShadow(keyspaces.get(each.keyspace())))
+        .map(DestinationShard::local)
         .toList();
   }
 
@@ -77,7 +77,7 @@ public final class ClusterCopies {
   /// Whether the default shard may have the role of a primary before it is closed as the copy of a
   /// shadow. Other copies are hidden until then.
   public boolean isClosingDefault() {
-    return sink.phase() == SinkState.Phase.OPENING
+    return destination.phase() == DestinationState.Phase.OPENING
         && shadowCopies().contains(ShardMap.DEFAULT_SHARD);
   }
 
@@ -118,7 +118,7 @@ public final class ClusterCopies {
     int kind = key.u8();
     switch (kind) {
       case VERSION -> version = in.varint();
-      case SINK -> sink = SinkState.read(in);
+      case SINK -> destination = DestinationState.read(in);
       case DECISION -> decision = RestoreDecision.read(in);
       case PAIR -> pair = PairState.read(in);
       case PEER -> peer = PeerNotes.read(in);
@@ -130,7 +130,7 @@ public final class ClusterCopies {
       case SHARD -> {
         long id = key.u64();
         boolean wasLive = isLive(id);
-        take(shards, id, in, SinkShard::readRow);
+        take(shards, id, in, DestinationShard::readRow);
         shape += wasLive && isLive(id) ? 0 : 1;
       }
       default -> throw new CorruptionError("the table of copies has a row of kind " + kind);
@@ -168,8 +168,8 @@ public final class ClusterCopies {
     return new Row(key.finish(), out.finish());
   }
 
-  public static Row row(SinkState sink) {
-    return row(key(SINK), sink::write);
+  public static Row row(DestinationState destination) {
+    return row(key(SINK), destination::write);
   }
 
   public static Row row(RestoreDecision decision) {
@@ -193,7 +193,7 @@ public final class ClusterCopies {
         key(KEYSPACE).u32(keyspace.id()), out -> ClusterCatalog.writeKeyspace(out, keyspace));
   }
 
-  public static Row row(SinkShard shard) {
+  public static Row row(DestinationShard shard) {
     return row(key(SHARD).u64(shard.source()), shard::writeRow);
   }
 
@@ -215,13 +215,13 @@ public final class ClusterCopies {
     return version;
   }
 
-  public SinkState sink() {
-    return sink;
+  public DestinationState destination() {
+    return destination;
   }
 
   /// That of the present or last copy; an empty one if this is no decided restore.
   public RestoreDecision decision() {
-    return decision.task() == sink.task() ? decision : RestoreDecision.NONE;
+    return decision.task() == destination.task() ? decision : RestoreDecision.NONE;
   }
 
   public PairState pair() {
@@ -242,13 +242,13 @@ public final class ClusterCopies {
   }
 
   /// The shards of the copy, by their ids in the source.
-  public SortedMap<Long, SinkShard> shards() {
+  public SortedMap<Long, DestinationShard> shards() {
     return Collections.unmodifiableSortedMap(shards);
   }
 
   /// The shards with data in the cut.
-  public List<SinkShard> liveShards() {
-    return shards.values().stream().filter(SinkShard::isLive).toList();
+  public List<DestinationShard> liveShards() {
+    return shards.values().stream().filter(DestinationShard::isLive).toList();
   }
 
   /// Whether keyspaces may be created, changed, split and dropped.
@@ -258,10 +258,10 @@ public final class ClusterCopies {
 
   /// The present restore with its next step, for operators; empty: there is none.
   public String describeRestore() {
-    if (!sink.isRestoring()) {
+    if (!destination.isRestoring()) {
       return "";
     }
-    var request = sink.request();
+    var request = destination.request();
     return "the restore of "
         + (keyspaces.size() == 1
             ? keyspaces.firstEntry().getValue().name()
@@ -272,7 +272,7 @@ public final class ClusterCopies {
                 + Instant.ofEpochMilli(request.millis())
                 + " from backup "
                 + request.backup())
-        + (sink.phase() == SinkState.Phase.COPYING
+        + (destination.phase() == DestinationState.Phase.COPYING
             ? " waits for data. If its command has ended, repeat it, or run `concord backup restore --cancel`"
             : " is being ended by the cluster. It needs a leader in each keyspace that it copies or replaces");
   }

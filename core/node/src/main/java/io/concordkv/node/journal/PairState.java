@@ -18,7 +18,7 @@ import io.concordkv.node.command.StoredNames;
 /// @param complete whether a standby has its first complete copy. With the role `ALONE`, see
 ///   [#RESTORED]
 /// @param cut the positions of the old primary that the last failover has kept, as
-///   [SinkShard#cutWithFingerprints]
+///   [DestinationShard#cutWithFingerprints]
 public record PairState(
     PairRole role,
     long id,

@@ -6,7 +6,7 @@ import java.util.List;
 
 /// The facts from the commit point of a restore.
 ///
-/// @param task that of the [SinkState]
+/// @param task that of the [DestinationState]
 /// @param tried whether a trial copy has checked the items of `default`, and gives it its users
 /// @param notes sentences for the operator about the protection of the restored keyspaces
 public record RestoreDecision(long task, boolean tried, List<String> notes) {

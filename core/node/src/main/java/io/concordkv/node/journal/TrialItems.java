@@ -1,7 +1,7 @@
 package io.concordkv.node.journal;
 
 import io.concordkv.backup.journal.JournalItem;
-import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.backup.store.BackupException;
 import io.concordkv.base.CorruptionError;
@@ -20,7 +20,7 @@ public final class TrialItems {
   private TrialItems() {}
 
   /// Returns `plan` for a trial without values, if the records of `point` allow that. Blocks.
-  public static RestoreSink.Plan shorten(RestoreSink.Plan plan, RestorePoint point) {
+  public static RestoreDestination.Plan shorten(RestoreDestination.Plan plan, RestorePoint point) {
     var keyspace = point.catalog().keyspace(KeyspaceDescriptor.DEFAULT.name());
     try {
       return keyspace == null

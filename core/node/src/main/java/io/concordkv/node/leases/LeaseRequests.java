@@ -49,7 +49,7 @@ public final class LeaseRequests {
     dispatcher.start(
         reply,
         waiting ->
-            limits.inTurn(
+            limits.withSlot(
                 CallCost.GRANT,
                 waiting,
                 caller -> grants.grant(id, ttlSeconds, headers.forResult(caller))));

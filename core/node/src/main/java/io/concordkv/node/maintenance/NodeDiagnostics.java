@@ -65,7 +65,7 @@ public final class NodeDiagnostics {
         damages,
         shard.store().reloading()
             || (shard.journal().role() == ShardRole.STANDBY
-                && shard.copies().sink().isRestoring()));
+                && shard.copies().destination().isRestoring()));
   }
 
   /// The checksum of all stored data.

@@ -157,7 +157,7 @@ public final class FeatureLevels {
     // The trial copy of a restore may be the first keyspace, and must not need all members.
     implied |=
         feature.level() < ClusterFeature.HISTORIES.level()
-            && shard.get().copies().sink().isRestoring()
+            && shard.get().copies().destination().isRestoring()
             && shard.get().tables().uses(ClusterFeature.HISTORIES);
     if (implied || !feature.needsConfirmation() || shard.get().tables().uses(feature)) {
       return List.of();

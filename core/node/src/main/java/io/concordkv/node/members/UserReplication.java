@@ -6,7 +6,7 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.node.cluster.ShardMap;
-import io.concordkv.node.journal.SinkState;
+import io.concordkv.node.journal.DestinationState;
 import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.node.protocol.NodeComponent;
 import io.concordkv.node.shard.ShardStateMachine;
@@ -66,9 +66,9 @@ public final class UserReplication implements NodeComponent {
   /// Whether this member is certain, without a quorum, that authentication is off.
   public boolean rulesOutAuthentication() {
     // The users may be in the log of a member that has restarted, or ahead of one that joins.
-    var sink = shard.copies().sink();
+    var destination = shard.copies().destination();
     return !shard.auth().used()
-        && (!sink.isRestoring() || sink.phase() == SinkState.Phase.COPYING)
+        && (!destination.isRestoring() || destination.phase() == DestinationState.Phase.COPYING)
         && replica.applyLag() == 0
         && shard.members().stream().anyMatch(member -> member.id() == self);
   }

@@ -68,7 +68,7 @@ public final class KeyspaceRequests {
 
   /// Runs `request` on the loop, once it is admitted.
   private <T> void start(Reply<T> reply, Supplier<CallCost> cost, Consumer<Reply<T>> request) {
-    dispatcher.start(reply, caller -> requestAdmission.inTurn(cost.get(), caller, request));
+    dispatcher.start(reply, caller -> requestAdmission.withSlot(cost.get(), caller, request));
   }
 
   /// Another member may have shown the client a revision that this one has yet to apply.

@@ -46,7 +46,7 @@ public final class RequestAdmission implements ShardComponent {
   }
 
   /// Runs `request` once it is admitted, and passes it the reply that it must complete.
-  public <T> void inTurn(CallCost cost, Reply<T> reply, Consumer<Reply<T>> request) {
+  public <T> void withSlot(CallCost cost, Reply<T> reply, Consumer<Reply<T>> request) {
     if (!reply.caller().isAdmitted()) {
       queue.admit(cost, reply, request);
     } else if (cost.kind() == CallCost.Kind.READ) {

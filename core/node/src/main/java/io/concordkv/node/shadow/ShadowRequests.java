@@ -82,7 +82,7 @@ public final class ShadowRequests {
     var cost = new CallCost(CallCost.Kind.WRITE, added.size() + bytes / ROW_BYTES, bytes);
     shard
         .dispatcher()
-        .start(reply, caller -> limits.inTurn(cost, caller, own -> start(command, added, own)));
+        .start(reply, caller -> limits.withSlot(cost, caller, own -> start(command, added, own)));
   }
 
   private void start(ShadowCommand command, List<Mutation> added, Reply<ShadowState> reply) {

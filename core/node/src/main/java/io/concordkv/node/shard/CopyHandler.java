@@ -305,7 +305,7 @@ final class CopyHandler implements BatchHandler<ApplyBatch.Copy> {
       journal.record(new JournalCommand.Recording(true, set.stamp()), rows);
     } else if (before == ShardRole.STANDBY) {
       journal.jumpTo(ShardJournal.bumped(journal.position(), set.floor()), rows);
-      tables.histories().renew(tables.copies().sink().plan(), journal.position(), rows);
+      tables.histories().renew(tables.copies().destination().plan(), journal.position(), rows);
       if (set.bumpsRevision()) {
         bumpRevision(set.floor(), rows);
       }

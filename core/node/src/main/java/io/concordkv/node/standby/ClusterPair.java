@@ -10,9 +10,9 @@ import io.concordkv.node.copy.ClusterJournals;
 import io.concordkv.node.copy.ClusterLink;
 import io.concordkv.node.copy.CopyContext;
 import io.concordkv.node.journal.CopyErrors;
+import io.concordkv.node.journal.DestinationShard;
 import io.concordkv.node.journal.PairRole;
 import io.concordkv.node.journal.PairState;
-import io.concordkv.node.journal.SinkShard;
 import io.concordkv.node.protocol.NodeComponent;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -221,7 +221,7 @@ public final class ClusterPair implements Standby, NodeComponent {
         shards);
   }
 
-  private String nameOf(SinkShard shard) {
+  private String nameOf(DestinationShard shard) {
     var source = context.copies().keyspaces().get(shard.keyspace());
     return source == null ? context.map().nameOfShard(shard.local()) : source.name();
   }
@@ -300,7 +300,7 @@ public final class ClusterPair implements Standby, NodeComponent {
   }
 
   private void compareAll(Completion<List<Comparison>> reply) {
-    FanOut.<SinkShard, Comparison>all(
+    FanOut.<DestinationShard, Comparison>all(
         context.copies().liveShards(),
         (shard, each) -> compare(shard, HASH_ATTEMPTS, each),
         reply.after(found ->
@@ -310,7 +310,7 @@ public final class ClusterPair implements Standby, NodeComponent {
                     .toList())));
   }
 
-  private void compare(SinkShard shard, int attempts, Completion<Comparison> reply) {
+  private void compare(DestinationShard shard, int attempts, Completion<Comparison> reply) {
     Consumer<ConcordException> failed =
         error -> {
           if (error.code() == ErrorCode.COMPACTED && attempts > 1) {

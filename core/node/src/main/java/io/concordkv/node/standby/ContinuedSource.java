@@ -9,8 +9,8 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.base.wiring.Completion;
 import io.concordkv.node.api.FanOut;
 import io.concordkv.node.copy.CopyContext;
+import io.concordkv.node.journal.DestinationShard;
 import io.concordkv.node.journal.ShardJournal;
-import io.concordkv.node.journal.SinkShard;
 import java.util.List;
 import java.util.TreeSet;
 
@@ -102,8 +102,8 @@ final class ContinuedSource implements JournalSource {
 
   /// A cluster reports the drop of each shard that it ever had.
   private void lacksShards(
-      ClusterCatalog catalog, List<SinkShard> shards, Completion<Boolean> reply) {
-    var missing = new TreeSet<>(shards.stream().map(SinkShard::source).toList());
+      ClusterCatalog catalog, List<DestinationShard> shards, Completion<Boolean> reply) {
+    var missing = new TreeSet<>(shards.stream().map(DestinationShard::source).toList());
     catalog.shardIds().forEach(missing::remove);
     if (missing.isEmpty()) {
       reply.done(false);
@@ -114,13 +114,13 @@ final class ContinuedSource implements JournalSource {
     }
   }
 
-  private void compareAll(List<SinkShard> shards, Completion<Boolean> reply) {
-    var due = doubted || !diverged.isEmpty() ? shards : List.<SinkShard>of();
+  private void compareAll(List<DestinationShard> shards, Completion<Boolean> reply) {
+    var due = doubted || !diverged.isEmpty() ? shards : List.<DestinationShard>of();
     doubted = false;
-    FanOut.<SinkShard, Boolean>some(due, this::compare, reply.after(_ -> reply.done(true)));
+    FanOut.<DestinationShard, Boolean>some(due, this::compare, reply.after(_ -> reply.done(true)));
   }
 
-  private void compare(SinkShard shard, Completion<Boolean> reply) {
+  private void compare(DestinationShard shard, Completion<Boolean> reply) {
     long id = shard.source();
     long last = Math.max(shard.position(), copied.last(id));
     if (last == 0) {

@@ -15,9 +15,9 @@ import io.concordkv.node.copy.JournalStatus;
 import io.concordkv.node.copy.MemberCall;
 import io.concordkv.node.journal.ClusterCopies;
 import io.concordkv.node.journal.CopyErrors;
+import io.concordkv.node.journal.DestinationShard;
 import io.concordkv.node.journal.PairRole;
 import io.concordkv.node.journal.PairState;
-import io.concordkv.node.journal.SinkShard;
 import io.concordkv.node.standby.Standby.Consent;
 import java.time.Duration;
 import java.util.List;
@@ -112,7 +112,7 @@ final class PairCommands {
       require(
           obstacle == null,
           obstacle
-              + (copies.sink().isRestoring()
+              + (copies.destination().isRestoring()
                   ? ": " + copies.describeRestore()
                   : ". Wait for its end"));
       withoutShadows(
@@ -246,8 +246,8 @@ final class PairCommands {
         pair.nextGeneration(PairRole.PROMOTING)
             .withFence(pair.wantedFenceMillis(), primaryIsStopped ? 0 : pair.fenceMillis());
     return List.of(
-        ClusterCopies.row(next.withCut(SinkShard.cutWithFingerprints(copies.liveShards()))),
-        ClusterCopies.row(copies.sink().settle(context.floor())));
+        ClusterCopies.row(next.withCut(DestinationShard.cutWithFingerprints(copies.liveShards()))),
+        ClusterCopies.row(copies.destination().settle(context.floor())));
   }
 
   /// Whether a standby has keyspaces that depend on the users of its primary, but lacks those.
@@ -299,7 +299,7 @@ final class PairCommands {
                   requireRole(PairRole.STANDBY);
                   return List.of(
                       ClusterCopies.row(copies.pair().as(PairRole.DETACHING).withFence(0, 0)),
-                      ClusterCopies.row(copies.sink().settle(context.floor())));
+                      ClusterCopies.row(copies.destination().settle(context.floor())));
                 },
                 awaitingPromotion(reply));
     leave(Completion.of(_ -> promote.run(), _ -> promote.run()));

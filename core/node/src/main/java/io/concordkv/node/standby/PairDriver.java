@@ -14,9 +14,9 @@ import io.concordkv.node.copy.ClusterJournals;
 import io.concordkv.node.copy.CopyContext;
 import io.concordkv.node.copy.JournalStatus;
 import io.concordkv.node.journal.ClusterCopies;
+import io.concordkv.node.journal.DestinationState;
 import io.concordkv.node.journal.PairRole;
 import io.concordkv.node.journal.PairState;
-import io.concordkv.node.journal.SinkState;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -112,7 +112,7 @@ final class PairDriver {
   /// The reason why this primary cannot hand over now; null: there is none.
   static @Nullable String obstacle(CopyContext context) {
     var map = context.map();
-    if (context.copies().sink().phase() != SinkState.Phase.IDLE) {
+    if (context.copies().destination().phase() != DestinationState.Phase.IDLE) {
       return "a restore is in progress";
     } else if (map.keyspaces().stream().anyMatch(KeyspaceDescriptor::closing)) {
       return "a keyspace is being dropped";
@@ -267,7 +267,7 @@ final class PairDriver {
                           var rows =
                               new ArrayList<>(
                                   cut.shards().stream().map(ClusterCopies::row).toList());
-                          rows.add(ClusterCopies.row(copies.sink().begin(null)));
+                          rows.add(ClusterCopies.row(copies.destination().begin(null)));
                           rows.add(ClusterCopies.deletion(StandbyCopy.READER.name()));
                           store(pair.nextGeneration(PairRole.STANDBY), rows);
                         } else {
@@ -313,7 +313,8 @@ final class PairDriver {
         store(
             pair.nextGeneration(PairRole.PROMOTING),
             List.of(
-                ClusterCopies.row(copies.sink().settle(0)), ClusterCopies.row(StandbyCopy.READER)));
+                ClusterCopies.row(copies.destination().settle(0)),
+                ClusterCopies.row(StandbyCopy.READER)));
       } else {
         store(pair.nextGeneration(PairRole.STANDBY).inGeneration(other.generation()));
       }
@@ -321,7 +322,7 @@ final class PairDriver {
 
     private void whenPromoted(PairState next) {
       var fence = Duration.ofMillis(pair.fenceMillis());
-      if (copies.sink().phase() == SinkState.Phase.IDLE
+      if (copies.destination().phase() == DestinationState.Phase.IDLE
           && isOlderThan(fence.plus(fence.dividedBy(DRIFT_DIVISOR)))) {
         store(next);
       } else {
@@ -331,7 +332,8 @@ final class PairDriver {
 
     private void seal() {
       long version = context.map().version();
-      if (version == sealedMapVersion || copies.sink().phase() != SinkState.Phase.IDLE) {
+      if (version == sealedMapVersion
+          || copies.destination().phase() != DestinationState.Phase.IDLE) {
         done(false);
       } else {
         setRoles(
@@ -361,7 +363,8 @@ final class PairDriver {
       context.env().reached("standby/step");
       context.update(
           () -> {
-            boolean restores = next.role() == PairRole.DRAINING && copies.sink().isRestoring();
+            boolean restores =
+                next.role() == PairRole.DRAINING && copies.destination().isRestoring();
             return copies.pair().equals(pair) && !restores
                 ? Stream.concat(others.stream(), Stream.of(ClusterCopies.row(next))).toList()
                 : List.of();

@@ -14,9 +14,9 @@ import io.concordkv.node.copy.ClusterJournals;
 import io.concordkv.node.copy.CopyContext;
 import io.concordkv.node.copy.CopyFacts;
 import io.concordkv.node.journal.ClusterCopies;
+import io.concordkv.node.journal.DestinationState;
 import io.concordkv.node.journal.PairRole;
 import io.concordkv.node.journal.PairState;
-import io.concordkv.node.journal.SinkState;
 import io.concordkv.node.standby.Standby.Consent;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -167,7 +167,7 @@ final class PairSetup {
                               fence.toMillis());
                       var rows = new ArrayList<>(primary.notesFor(context));
                       rows.add(ClusterCopies.row(next.as(PairRole.STANDBY, other.attempt())));
-                      rows.add(ClusterCopies.row(copies.sink().begin(null)));
+                      rows.add(ClusterCopies.row(copies.destination().begin(null)));
                       rows.add(ClusterCopies.deletion(StandbyCopy.READER.name()));
                       return rows;
                     },
@@ -199,7 +199,7 @@ final class PairSetup {
                 : ". End that first with `concord standby detach --both-writable`"));
     commands.requireRole(PairRole.ALONE, discard ? PairRole.FENCED : PairRole.ALONE);
     require(
-        copies.sink().phase() == SinkState.Phase.IDLE,
+        copies.destination().phase() == DestinationState.Phase.IDLE,
         "a restore is in progress. End it with `concord backup restore --cancel`");
     require(
         discard || context.isEmpty(),

@@ -1,8 +1,8 @@
 package io.concordkv.node.standby;
 
 import io.concordkv.backup.journal.ClusterCatalog;
+import io.concordkv.backup.journal.JournalDestination;
 import io.concordkv.backup.journal.JournalItem;
-import io.concordkv.backup.journal.JournalSink;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.wiring.Completion;
@@ -17,14 +17,14 @@ import java.util.zip.CRC32C;
 ///
 /// The cut stores the fingerprint of its last record in place of the latest time, as a negative
 /// number. Older releases read that as an unknown time.
-final class RecordFingerprints implements JournalSink {
+final class RecordFingerprints implements JournalDestination {
   /// Limit of the fingerprints after the cut. Beyond it, a shard keeps only its newest one.
   private static final int MAX_PENDING = 50_000;
 
   /// A larger record is too expensive to read twice.
   private static final int MAX_OVERLAP_BYTES = 16 << 10;
 
-  private final JournalSink sink;
+  private final JournalDestination destination;
   private final int maxPending;
 
   /// By shard and position.
@@ -35,9 +35,9 @@ final class RecordFingerprints implements JournalSink {
 
   private int count;
 
-  RecordFingerprints(Env env, JournalSink sink) {
+  RecordFingerprints(Env env, JournalDestination destination) {
     maxPending = env.limit("standby/fingerprints", MAX_PENDING, 8);
-    this.sink = sink;
+    this.destination = destination;
   }
 
   /// Below [ShardPositions#ABSENT]. The time tells equal writes in two histories apart.
@@ -69,11 +69,12 @@ final class RecordFingerprints implements JournalSink {
 
   @Override
   public void open(Completion<ShardPositions> reply) {
-    sink.open(
+    destination.open(
         reply.after(cut -> {
           known.clear();
           large.clear();
-          sink.newestMillis()
+          destination
+              .newestMillis()
               .byShard()
               .forEach((shard, stored) -> {
                 if (stored < ShardPositions.ABSENT) {
@@ -87,14 +88,14 @@ final class RecordFingerprints implements JournalSink {
 
   @Override
   public ShardPositions newestMillis() {
-    var times = new TreeMap<>(sink.newestMillis().byShard());
+    var times = new TreeMap<>(destination.newestMillis().byShard());
     times.values().removeIf(stored -> stored < 0);
     return new ShardPositions(times);
   }
 
   @Override
   public void catalog(ClusterCatalog catalog, Completion<Boolean> reply) {
-    sink.catalog(catalog, reply);
+    destination.catalog(catalog, reply);
   }
 
   @Override
@@ -115,7 +116,7 @@ final class RecordFingerprints implements JournalSink {
     } else {
       large.remove(shard);
     }
-    sink.append(shard, items, reply);
+    destination.append(shard, items, reply);
   }
 
   @Override
@@ -132,7 +133,7 @@ final class RecordFingerprints implements JournalSink {
         stored.put(shard, last);
       }
     });
-    sink.commit(
+    destination.commit(
         cut,
         new ShardPositions(stored),
         reply.after(done -> {

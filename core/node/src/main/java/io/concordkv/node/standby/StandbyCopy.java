@@ -6,15 +6,15 @@ import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.node.copy.ClusterDestination;
 import io.concordkv.node.copy.ClusterJournals;
 import io.concordkv.node.copy.ClusterLink;
-import io.concordkv.node.copy.ClusterSink;
 import io.concordkv.node.copy.ClusterSource;
 import io.concordkv.node.copy.CopyContext;
-import io.concordkv.node.copy.SinkDriver;
+import io.concordkv.node.copy.DestinationDriver;
+import io.concordkv.node.journal.DestinationShard;
 import io.concordkv.node.journal.JournalReader;
 import io.concordkv.node.journal.ShardJournal;
-import io.concordkv.node.journal.SinkShard;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -33,7 +33,7 @@ final class StandbyCopy implements CopyJob.Listener {
 
   private final long task;
   private final CopyContext context;
-  private final SinkDriver driver;
+  private final DestinationDriver driver;
   private final ContinuedSource source;
   private final CopyJob job;
   private final ArrayDeque<Goal> goals = new ArrayDeque<>();
@@ -45,20 +45,21 @@ final class StandbyCopy implements CopyJob.Listener {
   private long primaryIncarnation;
 
   /// A cut that has all that the primary reported at a time.
-  private record Goal(long askedNanos, List<SinkShard> cut) {}
+  private record Goal(long askedNanos, List<DestinationShard> cut) {}
 
   StandbyCopy(ClusterJournals journals, ClusterLink primary) {
     context = journals.context();
     driver = journals.driver();
-    task = context.copies().sink().task();
-    var sink =
-        new RecordFingerprints(context.env(), new ClusterSink(context.env(), journals, null));
-    source = new ContinuedSource(context, source(context, primary), sink);
+    task = context.copies().destination().task();
+    var destination =
+        new RecordFingerprints(
+            context.env(), new ClusterDestination(context.env(), journals, null));
+    source = new ContinuedSource(context, source(context, primary), destination);
     job =
         new CopyJob(
             context.env(),
             source,
-            sink,
+            destination,
             new CopyJob.Options(POLL, COMMIT, PARALLEL_SHARDS, List.of()),
             this);
   }
@@ -75,7 +76,7 @@ final class StandbyCopy implements CopyJob.Listener {
 
   /// Whether a new job must replace this one, which may wait for the positions of a wrong source.
   boolean isOutdated() {
-    return task != context.copies().sink().task() || source.hasRecovered();
+    return task != context.copies().destination().task() || source.hasRecovered();
   }
 
   /// With another incarnation, another cluster may be at the address of the primary.
@@ -115,7 +116,7 @@ final class StandbyCopy implements CopyJob.Listener {
   }
 
   /// The records of the last report that the cut lacks. A new base counts as one.
-  long missing(SinkShard shard) {
+  long missing(DestinationShard shard) {
     long missing = Math.max(0, reported.of(shard.source()) - Math.max(0, shard.position()));
     return missing >= ShardJournal.LEAST_BUMP ? 1 : missing;
   }
@@ -146,7 +147,7 @@ final class StandbyCopy implements CopyJob.Listener {
   }
 
   @Override
-  public void sinkFailed(ConcordException error) {
+  public void destinationFailed(ConcordException error) {
     problem =
         error.code() == ErrorCode.BACKUP_DAMAGED
             ? withChoices(String.valueOf(error.getMessage()))

@@ -7,8 +7,8 @@ import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.copy.CopyContext;
 import io.concordkv.node.copy.JournalStatus;
 import io.concordkv.node.copy.SourceCalls;
+import io.concordkv.node.journal.DestinationShard;
 import io.concordkv.node.journal.PairState;
-import io.concordkv.node.journal.SinkShard;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -22,16 +22,16 @@ import org.jspecify.annotations.Nullable;
 record StandbyCut(
     long clusterId,
     PairState pair,
-    List<SinkShard> shards,
+    List<DestinationShard> shards,
     List<ClusterCatalog.Keyspace> keyspaces) {
   static StandbyCut of(CopyContext context) {
     var copies = context.copies();
-    var shards = new ArrayList<SinkShard>();
+    var shards = new ArrayList<DestinationShard>();
     for (var shard : copies.liveShards()) {
       var local = context.map().shard(shard.local());
       if (local != null) {
         shards.add(
-            new SinkShard(
+            new DestinationShard(
                 local.id(),
                 local.keyspace(),
                 shard.source(),
@@ -51,7 +51,7 @@ record StandbyCut(
         && new LinkedHashSet<>(keyspaces).containsAll(SourceCalls.keyspaces(map));
   }
 
-  private static boolean isAt(SinkShard shard, @Nullable JournalStatus status) {
+  private static boolean isAt(DestinationShard shard, @Nullable JournalStatus status) {
     return status != null && status.position() == shard.position();
   }
 
@@ -64,7 +64,7 @@ record StandbyCut(
     return new StandbyCut(
         in.u64(),
         PairState.read(in),
-        in.list(SinkShard::read),
+        in.list(DestinationShard::read),
         in.list(ClusterCatalog::readKeyspace));
   }
 }

@@ -1,7 +1,7 @@
 package io.concordkv.node.table;
 
 import io.concordkv.backup.journal.HistoryIds;
-import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
@@ -64,9 +64,9 @@ public final class HistoryTable implements ReplicatedTable<HistoryChange> {
   /// Begins a new history, in the batch that ends the old one.
   ///
   /// @param restore the restore that has replaced `default`; null: all keyspaces begin a new one
-  public void renew(RestoreSink.@Nullable Plan restore, long salt, WriteBatch batch) {
+  public void renew(RestoreDestination.@Nullable Plan restore, long salt, WriteBatch batch) {
     if (ids.isKnown()) {
-      if (restore != null && restore.scope() == RestoreSink.Scope.EMPTY_CLUSTER) {
+      if (restore != null && restore.scope() == RestoreDestination.Scope.EMPTY_CLUSTER) {
         // The id of a plan begins with that of its backup.
         origin = restore.id().split("[/ ]", 2)[0];
       }

@@ -89,10 +89,10 @@ final class ShardPolls {
     void ask(SortedSet<Long> shards) {
       askedNanos = clock.nanos();
       open.put(number, this);
-      var inTurn = new LinkedHashSet<>(shards.tailSet(next));
-      inTurn.addAll(shards);
+      var rotated = new LinkedHashSet<>(shards.tailSet(next));
+      rotated.addAll(shards);
       var committed = committed();
-      for (long shard : inTurn.stream().limit(maxAsked).toList()) {
+      for (long shard : rotated.stream().limit(maxAsked).toList()) {
         var known = pending(List.of(shard)).stream().filter(committed::contains).toList();
         send.accept(shard, new Inquiry(number, mapVersion, coordinators, known));
         next = shard + 1;

@@ -43,7 +43,7 @@ final class ShardRoutes
   /// The last known leaders of shards without a replica here.
   private final ShardNotes<Long> learned;
 
-  private int turn;
+  private int nextNode;
 
   /// @param format11 whether all members can read the frames of this format
   /// @param receiver gets the messages to this node, with their shards
@@ -82,8 +82,8 @@ final class ShardRoutes
       return 0;
     }
     var nodes = descriptor.placement();
-    turn = (turn + 1) % nodes.size();
-    return nodes.get(turn);
+    nextNode = (nextNode + 1) % nodes.size();
+    return nodes.get(nextNode);
   }
 
   /// The nodes of which one leads the shard or knows its leader, if it has one.

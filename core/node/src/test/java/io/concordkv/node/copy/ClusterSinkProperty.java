@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.backup.journal.ClusterCatalog;
 import io.concordkv.backup.journal.JournalItem;
-import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
@@ -14,7 +14,7 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.wiring.Completion;
-import io.concordkv.node.journal.SinkShard;
+import io.concordkv.node.journal.DestinationShard;
 import io.concordkv.testkit.Gen;
 import io.concordkv.testkit.RareCases;
 import io.concordkv.testkit.Simulation;
@@ -29,11 +29,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// The calls of a [ClusterSink] give a cluster exactly the appended items, the cut and the last
-/// catalog, although they are divided, lost, repeated and interrupted by new jobs.
+/// The calls of a [ClusterDestination] give a cluster exactly the appended items, the cut and the
+/// last catalog, although they are divided, lost, repeated and interrupted by new jobs.
 final class ClusterSinkProperty {
-  private static final RestoreSink.Plan PLAN =
-      new RestoreSink.Plan("plan", RestoreSink.Scope.REPLACE, false, 0);
+  private static final RestoreDestination.Plan PLAN =
+      new RestoreDestination.Plan("plan", RestoreDestination.Scope.REPLACE, false, 0);
   private static final Bytes LARGE = Bytes.wrap(new byte[230 << 10]);
   private static final long SHARD = 1;
 
@@ -44,7 +44,7 @@ final class ClusterSinkProperty {
     final Env env;
     final List<JournalItem> staged = new ArrayList<>();
     final TreeMap<Integer, ClusterCatalog.Keyspace> keyspaces = new TreeMap<>();
-    final TreeMap<Long, SinkShard> shards = new TreeMap<>();
+    final TreeMap<Long, DestinationShard> shards = new TreeMap<>();
     long job;
     int calls;
 
@@ -80,14 +80,14 @@ final class ClusterSinkProperty {
         for (var each : ClusterCatalog.read(in).keyspaces()) {
           keyspaces.put(each.id(), each);
           shards.computeIfAbsent(
-              each.shards().getFirst().id(), id -> SinkShard.of(id, each.id(), id));
+              each.shards().getFirst().id(), id -> DestinationShard.of(id, each.id(), id));
         }
       } else if (call == ClusterCall.STAGE) {
         assertThat(in.varint()).isEqualTo(SHARD);
         staged.subList((int) in.varint(), staged.size()).clear();
         staged.addAll(in.list(JournalItem::read));
       } else {
-        in.list(SinkShard::read).forEach(each -> shards.put(each.source(), each));
+        in.list(DestinationShard::read).forEach(each -> shards.put(each.source(), each));
       }
       return Bytes.EMPTY;
     }
@@ -142,14 +142,14 @@ final class ClusterSinkProperty {
         20,
         (gen, cases) -> {
           var target = new Target(gen);
-          var sink = new ClusterSink(target.env, target, PLAN);
+          var destination = new ClusterDestination(target.env, target, PLAN);
           var items = new ArrayList<JournalItem>();
           var ends = new TreeSet<Long>();
           int committed = 0;
-          target.await(sink::open);
+          target.await(destination::open);
           for (int step = 0; step < 40; step++) {
             if (gen.oneIn(10)) {
-              target.await(sink::open);
+              target.await(destination::open);
               items.subList(committed, items.size()).clear();
               ends.clear();
             }
@@ -158,7 +158,7 @@ final class ClusterSinkProperty {
             ends.add(run.getLast().position());
             cases.cover(
                 "a divided append",
-                target.<Boolean>await(reply -> sink.append(SHARD, run, reply)) > 1);
+                target.<Boolean>await(reply -> destination.append(SHARD, run, reply)) > 1);
             assertThat(target.staged).isEqualTo(items);
 
             int count = gen.between(committed + 1, items.size());
@@ -167,7 +167,8 @@ final class ClusterSinkProperty {
               long before =
                   committed == 0 ? 0 : requireNonNull(target.shards.get(SHARD)).revision();
               target.<Boolean>await(reply ->
-                  sink.commit(new ShardPositions(new TreeMap<>(Map.of(SHARD, position))), reply));
+                  destination.commit(
+                      new ShardPositions(new TreeMap<>(Map.of(SHARD, position))), reply));
               committed = count;
               var stored = requireNonNull(target.shards.get(SHARD));
               assertThat(stored.items()).isEqualTo(count);
@@ -187,13 +188,13 @@ final class ClusterSinkProperty {
         12,
         (gen, cases) -> {
           var target = new Target(gen);
-          var sink = new ClusterSink(target.env, target, PLAN);
+          var destination = new ClusterDestination(target.env, target, PLAN);
           var source = new TreeMap<Integer, ClusterCatalog.Keyspace>();
           int created = 0;
           for (int step = 0; step < 12; step++) {
             boolean reopens = step == 0 || gen.oneIn(3);
             if (reopens) {
-              target.await(sink::open);
+              target.await(destination::open);
             }
             source.keySet().removeIf(_ -> gen.oneIn(5));
             source.replaceAll((id, old) ->
@@ -205,7 +206,7 @@ final class ClusterSinkProperty {
             var catalog = new ClusterCatalog(1, step, 1, List.copyOf(source.values()));
             cases.cover(
                 "three calls for a catalog",
-                target.<Boolean>await(reply -> sink.catalog(catalog, reply)) > 2);
+                target.<Boolean>await(reply -> destination.catalog(catalog, reply)) > 2);
             assertThat(target.keyspaces).containsAllEntriesOf(source);
             assertThat(target.shards.keySet()).containsAll(catalog.shardIds());
             if (reopens) {
@@ -238,17 +239,17 @@ final class ClusterSinkProperty {
   void a_call_is_repeated_for_a_limited_time_and_never_for_a_deposed_standby_job(
       boolean restore, ClusterCall call, ErrorCode code, int seconds) {
     var simulation = new Simulation(1);
-    var sink =
-        new ClusterSink(
+    var destination =
+        new ClusterDestination(
             simulation.env("job"),
             (_, _, reply) -> reply.failed(new ConcordException(code)),
             restore ? PLAN : null);
     var errors = new ArrayList<ErrorCode>();
     var reply = Completion.<Boolean>of(_ -> {}, error -> errors.add(error.code()));
     if (call == ClusterCall.OPEN) {
-      sink.open(reply.after(_ -> {}));
+      destination.open(reply.after(_ -> {}));
     } else {
-      sink.commit(ShardPositions.NONE, reply);
+      destination.commit(ShardPositions.NONE, reply);
     }
     assertThat(simulation.runUntil(() -> !errors.isEmpty(), Duration.ofMinutes(2))).isTrue();
     assertThat(errors).containsExactly(code);

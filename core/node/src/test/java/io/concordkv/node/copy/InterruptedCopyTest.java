@@ -3,7 +3,7 @@ package io.concordkv.node.copy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.backup.journal.JournalSource.BasePart;
-import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
@@ -109,11 +109,11 @@ final class InterruptedCopyTest {
     assertThat(memory.freeBytes(MemoryUse.ANSWERS)).isEqualTo(freeBytes);
   }
 
-  private ClusterSink open(String id) {
-    var plan = new RestoreSink.Plan(id, RestoreSink.Scope.EMPTY_CLUSTER, false, 0);
-    var sink = new ClusterSink(member.env(), member.node().journals(), plan);
-    assertThat(await(start(sink::open))).isEqualTo(ShardPositions.NONE);
-    return sink;
+  private ClusterDestination open(String id) {
+    var plan = new RestoreDestination.Plan(id, RestoreDestination.Scope.EMPTY_CLUSTER, false, 0);
+    var destination = new ClusterDestination(member.env(), member.node().journals(), plan);
+    assertThat(await(start(destination::open))).isEqualTo(ShardPositions.NONE);
+    return destination;
   }
 
   @Test
@@ -122,12 +122,12 @@ final class InterruptedCopyTest {
     var first = open("first");
     var promotion = this.<Boolean>start(reply -> first.promote(List.of(), reply));
     var _ = start(first::cancel);
-    nodes.until("it is cancelled", () -> !copies.sink().isRestoring());
-    assertThat(copies.sink().failure()).isNotEmpty();
+    nodes.until("it is cancelled", () -> !copies.destination().isRestoring());
+    assertThat(copies.destination().failure()).isNotEmpty();
 
     var _ = open("second");
 
     assertThat(await(promotion)).isEqualTo(ErrorCode.COPY_OUTDATED);
-    assertThat(copies.sink().isRestoring()).isTrue();
+    assertThat(copies.destination().isRestoring()).isTrue();
   }
 }

@@ -4,8 +4,8 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.backup.journal.ClusterCatalog;
+import io.concordkv.backup.journal.JournalDestination;
 import io.concordkv.backup.journal.JournalItem;
-import io.concordkv.backup.journal.JournalSink;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.wiring.Completion;
@@ -22,7 +22,7 @@ final class RecordFingerprintsProperty {
   private static final Bytes LARGE = Bytes.wrap(new byte[16 << 10]);
 
   /// Keeps the last commit.
-  private static final class StoredCut implements JournalSink {
+  private static final class StoredCut implements JournalDestination {
     ShardPositions cut = ShardPositions.NONE;
     ShardPositions newest = ShardPositions.NONE;
 

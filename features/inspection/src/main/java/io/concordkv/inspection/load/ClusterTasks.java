@@ -29,12 +29,12 @@ record ClusterTasks(
   /// Call it on the loop of the node.
   static ClusterTasks of(Node node) {
     var copies = node.defaultShard().stateMachine().copies();
-    var sink = copies.sink();
+    var destination = copies.destination();
     return new ClusterTasks(
-        sink.plan() == null ? 0 : sink.task(),
-        sink.isRestoring(),
-        sink.isRestoring() ? describe(copies) : "",
-        sink.failure(),
+        destination.plan() == null ? 0 : destination.task(),
+        destination.isRestoring(),
+        destination.isRestoring() ? describe(copies) : "",
+        destination.failure(),
         node.upgrade().rollbackFormat(),
         copies.pair().role());
   }
@@ -45,7 +45,7 @@ record ClusterTasks(
             .limit(MAX_NAMES)
             .map(keyspace -> keyspace.name())
             .collect(Collectors.joining(", "));
-    var request = copies.sink().request();
+    var request = copies.destination().request();
     return (names.isEmpty() ? "" : " of " + names)
         + (request == null
             ? ""

@@ -57,7 +57,7 @@ final class ContinuityCheck {
               } else {
                 shard.newestMillis = Math.max(shard.newestMillis, millis);
                 passed.add(shard);
-                endTurn();
+                releaseSlot();
               }
             }));
   }
@@ -72,7 +72,7 @@ final class ContinuityCheck {
               if (exact.of(shard.id) != ShardPositions.ABSENT && exact.of(shard.id) < copied) {
                 job.restart(shard.rolledBack());
               } else {
-                endTurn();
+                releaseSlot();
               }
             }));
   }
@@ -85,12 +85,12 @@ final class ContinuityCheck {
             job.listener.sourceFailed(shard.id, shard.failure(error.code(), error.getMessage()));
           }
           if (job.runs(attempt)) {
-            endTurn();
+            releaseSlot();
           }
         });
   }
 
-  private void endTurn() {
+  private void releaseSlot() {
     running--;
     run();
   }

@@ -1,7 +1,7 @@
 package io.concordkv.backup.copy;
 
 import io.concordkv.backup.journal.ClusterCatalog;
-import io.concordkv.backup.journal.DatedSink;
+import io.concordkv.backup.journal.DatedDestination;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.ConcordException;
@@ -46,11 +46,11 @@ final class CopyAttempt {
   private long committedNanos;
 
   /// Whether the destination is storing a catalog or a commit. It handles only one at a time.
-  private boolean sinkBusy;
+  private boolean destinationBusy;
 
   private @Nullable Runnable afterCommit;
 
-  /// Whether a [DatedSink] gets the next report without the usual pause.
+  /// Whether a [DatedDestination] gets the next report without the usual pause.
   private boolean reportDue = true;
 
   private long reportedNanos;
@@ -69,7 +69,7 @@ final class CopyAttempt {
     committedNanos = now() - job.options.commit().toNanos();
     finder = new CutFinder(cut, job.env.limit("backup/waiting-steps", MAX_WAITING_STEPS, 4));
     readers = new ShardReaders(job, this);
-    var newest = job.sink.newestMillis();
+    var newest = job.destination.newestMillis();
     cut.byShard().keySet().forEach(id -> shard(id).newestMillis = newest.of(id));
     doubtSource();
   }
@@ -117,7 +117,7 @@ final class CopyAttempt {
           announce(
               read,
               () -> {
-                if (job.sink instanceof DatedSink dated) {
+                if (job.destination instanceof DatedDestination dated) {
                   dated.catalogSeen(asked.millis);
                 }
                 follow(read, known);
@@ -134,14 +134,14 @@ final class CopyAttempt {
   private void announce(ClusterCatalog read, Runnable then) {
     if (read.equals(catalog)) {
       then.run();
-    } else if (sinkBusy) {
+    } else if (destinationBusy) {
       afterCommit = () -> announce(read, then);
     } else {
-      sinkBusy = true;
-      job.sink.catalog(
+      destinationBusy = true;
+      job.destination.catalog(
           read,
           stored(() -> {
-            sinkBusy = false;
+            destinationBusy = false;
             catalog = read;
             catalogs++;
             // A keyspace that is being dropped can be read for a moment only.
@@ -187,7 +187,7 @@ final class CopyAttempt {
     polledNanos = now();
     job.listener.polled(read, recent);
     boolean answered = want(recent);
-    if (answered && !(job.sink instanceof DatedSink)) {
+    if (answered && !(job.destination instanceof DatedDestination)) {
       report(asked, recent);
     } else if (answered && (reportDue || now() - reportedNanos >= job.options.commit().toNanos())) {
       // A deposed leader, or a new one that still applies its log, lacks acknowledged writes.
@@ -306,24 +306,24 @@ final class CopyAttempt {
 
   /// Commits the present cut, if it is new and due.
   void commit() {
-    if (sinkBusy || !job.runs(this)) {
+    if (destinationBusy || !job.runs(this)) {
       return;
     }
     var cut = finder.advance();
     if (!isDue(cut) || (cut.equals(committed) && catalogs == committedCatalogs)) {
       return;
     }
-    sinkBusy = true;
+    destinationBusy = true;
     committedNanos = now();
     var newest = new TreeMap<Long, Long>();
     shards.values().stream()
         .filter(each -> each.newestMillis > 0 && cut.of(each.id) != ShardPositions.DROPPED)
         .forEach(each -> newest.put(each.id, each.newestMillis));
-    job.sink.commit(
+    job.destination.commit(
         cut,
         new ShardPositions(newest),
         stored(() -> {
-          sinkBusy = false;
+          destinationBusy = false;
           committed = cut;
           committedCatalogs = catalogs;
           job.listener.committed(cut);
@@ -341,7 +341,7 @@ final class CopyAttempt {
     long overdueNanos = now() - committedNanos - job.options.commit().toNanos();
     if (cut.byShard().size() > committed.byShard().size()) {
       return true;
-    } else if (job.sink instanceof DatedSink) {
+    } else if (job.destination instanceof DatedDestination) {
       // The reports set the pace, unless a shard holds them up.
       return overdueNanos >= 2 * job.options.poll().toNanos()
           || (!reports.isEmpty() && cut.contains(reports.getFirst().positions));
@@ -363,7 +363,7 @@ final class CopyAttempt {
   }
 
   private void confirm(Question asked) {
-    if (!(job.sink instanceof DatedSink dated)) {
+    if (!(job.destination instanceof DatedDestination dated)) {
       job.caughtUp(asked.nanos);
       return;
     }

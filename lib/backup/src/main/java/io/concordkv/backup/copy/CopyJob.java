@@ -1,8 +1,8 @@
 package io.concordkv.backup.copy;
 
 import io.concordkv.backup.journal.ClusterCatalog;
+import io.concordkv.backup.journal.JournalDestination;
 import io.concordkv.backup.journal.JournalItem;
-import io.concordkv.backup.journal.JournalSink;
 import io.concordkv.backup.journal.JournalSource;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.ConcordException;
@@ -49,7 +49,7 @@ public final class CopyJob {
     default void sourceFailed(long shard, ConcordException error) {}
 
     /// A call to the destination has failed, and the job will begin again.
-    default void sinkFailed(ConcordException error) {}
+    default void destinationFailed(ConcordException error) {}
   }
 
   /// @param poll the pause between two polls
@@ -60,7 +60,7 @@ public final class CopyJob {
 
   final Env env;
   final JournalSource source;
-  final JournalSink sink;
+  final JournalDestination destination;
   final Options options;
   final Listener listener;
   private @Nullable CopyAttempt attempt;
@@ -70,10 +70,14 @@ public final class CopyJob {
 
   /// Starts a job.
   public CopyJob(
-      Env env, JournalSource source, JournalSink sink, Options options, Listener listener) {
+      Env env,
+      JournalSource source,
+      JournalDestination destination,
+      Options options,
+      Listener listener) {
     this.env = env;
     this.source = source;
-    this.sink = sink;
+    this.destination = destination;
     this.options = options;
     this.listener = listener;
     env.loop().post(this::begin);
@@ -99,7 +103,7 @@ public final class CopyJob {
 
   private void begin() {
     if (!stopped) {
-      sink.open(Completion.of(this::opened, this::restart));
+      destination.open(Completion.of(this::opened, this::restart));
     }
   }
 
@@ -125,7 +129,7 @@ public final class CopyJob {
       var backoff = new Backoff(options.poll, LONGEST_PAUSE);
       env.loop().after(restarts == 0 ? options.poll : backoff.pause(restarts), this::begin);
       restarts = Math.min(restarts + 1, MAX_DOUBLINGS);
-      listener.sinkFailed(error);
+      listener.destinationFailed(error);
     }
   }
 }

@@ -1,6 +1,6 @@
 package io.concordkv.backup.copy;
 
-import io.concordkv.backup.journal.DatedSink;
+import io.concordkv.backup.journal.DatedDestination;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.Bytes;
@@ -56,7 +56,7 @@ final class ShardReaders {
     }
   }
 
-  private void endTurn() {
+  private void releaseSlot() {
     running--;
     startQueued();
   }
@@ -77,10 +77,10 @@ final class ShardReaders {
                 readBase(shard, Bytes.EMPTY);
               } else if (items.isEmpty() || (unknownNeeds && waitingBytes > maxWaitingBytes)) {
                 shard.busy = false;
-                endTurn();
+                releaseSlot();
               } else if (unknownNeeds) {
                 awaitSurvey(shard, items);
-                endTurn();
+                releaseSlot();
               } else {
                 append(shard, items);
               }
@@ -100,7 +100,7 @@ final class ShardReaders {
               }
               var piece = List.<JournalItem>of(part.piece());
               var end = part.end();
-              job.sink.append(
+              job.destination.append(
                   shard.id,
                   piece,
                   attempt.stored(() -> {
@@ -108,7 +108,7 @@ final class ShardReaders {
                     if (end != null) {
                       shard.needsBase = false;
                       awaitSurvey(shard, List.of(end));
-                      endTurn();
+                      releaseSlot();
                     } else if (job.runs(attempt)) {
                       readBase(shard, part.cursor());
                     }
@@ -130,7 +130,7 @@ final class ShardReaders {
     for (var shard : waiting) {
       var items =
           withNeeds(shard.unsurveyed, shard.id == first.id ? survey : new ShardPositions(indirect));
-      if (job.sink instanceof DatedSink dated
+      if (job.destination instanceof DatedDestination dated
           && items.getFirst() instanceof JournalItem.Change record) {
         dated.surveyed(shard.id, record.millis());
       }
@@ -155,7 +155,7 @@ final class ShardReaders {
   }
 
   private void append(ShardProgress shard, List<JournalItem> items) {
-    job.sink.append(
+    job.destination.append(
         shard.id,
         items,
         attempt.stored(() -> {
@@ -163,7 +163,7 @@ final class ShardReaders {
           shard.busy = false;
           attempt.appended(shard, items);
           offer(shard);
-          endTurn();
+          releaseSlot();
           attempt.commit();
         }));
   }
@@ -177,7 +177,7 @@ final class ShardReaders {
     if (code != ErrorCode.KEYSPACE_NOT_FOUND) {
       job.listener.sourceFailed(shard.id, shard.failure(code, why));
     }
-    endTurn();
+    releaseSlot();
   }
 
   private static long sizeBytes(List<JournalItem> items) {

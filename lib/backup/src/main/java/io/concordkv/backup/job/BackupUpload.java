@@ -27,12 +27,12 @@ public final class BackupUpload {
 
   private final Clock clock;
   private final JournalSource source;
-  private final RepositorySink sink;
+  private final RepositoryDestination destination;
   private final CopyJob job;
   private final HashRecorder hashes;
   private final TreeSet<Long> based = new TreeSet<>();
   private final TreeMap<Long, Failures> failures = new TreeMap<>();
-  private @Nullable ConcordException sinkError;
+  private @Nullable ConcordException destinationError;
   private int shards;
   private long copiedBytes;
   private int confirmations;
@@ -54,18 +54,18 @@ public final class BackupUpload {
   public BackupUpload(
       Env env,
       JournalSource source,
-      RepositorySink sink,
+      RepositoryDestination destination,
       CopyJob.Options options,
       boolean continuous) {
     clock = env.clock();
     savedNanos = clock.nanos();
     copiedNanos = savedNanos;
     this.source = source;
-    this.sink = sink;
-    sink.setContinuous(continuous);
+    this.destination = destination;
+    destination.setContinuous(continuous);
     var events = new Events(continuous);
-    hashes = new HashRecorder(env, source, sink, events::sourceFailed);
-    job = new CopyJob(env, source, sink, options, events);
+    hashes = new HashRecorder(env, source, destination, events::sourceFailed);
+    job = new CopyJob(env, source, destination, options, events);
     if (!continuous) {
       job.relaxPolls();
     }
@@ -99,24 +99,24 @@ public final class BackupUpload {
 
     @Override
     public void committed(ShardPositions cut) {
-      if (sink.saved() != null) {
-        sinkError = null;
+      if (destination.saved() != null) {
+        destinationError = null;
       }
     }
 
     @Override
     public void caughtUp(long askedNanos) {
       savedNanos = askedNanos;
-      doubtNanos = !doubted && !sink.doubt().isEmpty() ? clock.nanos() : doubtNanos;
-      doubted = !sink.doubt().isEmpty();
+      doubtNanos = !doubted && !destination.doubt().isEmpty() ? clock.nanos() : doubtNanos;
+      doubted = !destination.doubt().isEmpty();
       hashes.savedAt(askedNanos);
       hashed = hashes.wasDoneAt(askedNanos);
       if (continuous || hashed) {
         failures.values().removeIf(each -> each.lastNanos - askedNanos < 0);
         complete |=
-            sink.saved() != null
-                && (!doubted || sink.isResumed())
-                && (sink.savedMillis() > 0 || ++confirmations >= MAX_CONFIRMATIONS);
+            destination.saved() != null
+                && (!doubted || destination.isResumed())
+                && (destination.savedMillis() > 0 || ++confirmations >= MAX_CONFIRMATIONS);
       }
       if (complete && !continuous) {
         job.stop();
@@ -134,11 +134,11 @@ public final class BackupUpload {
     }
 
     @Override
-    public void sinkFailed(ConcordException error) {
-      sinkError = error;
+    public void destinationFailed(ConcordException error) {
+      destinationError = error;
       copiedBytes = 0;
       based.clear();
-      hashes.sinkFailed();
+      hashes.destinationFailed();
       hashed = false;
     }
   }
@@ -151,13 +151,13 @@ public final class BackupUpload {
   /// new backup has the same time to appear in the listings of the target.
   public @Nullable ConcordException problem(Duration patience) {
     forgetOldFailures();
-    if (sinkError == null
+    if (destinationError == null
         && doubted
         && (complete || clock.nanos() - doubtNanos >= patience.toNanos())) {
-      return new ConcordException(ErrorCode.BACKUP_FAILED, sink.doubt());
+      return new ConcordException(ErrorCode.BACKUP_FAILED, destination.doubt());
     }
-    return sinkError != null
-        ? sinkError
+    return destinationError != null
+        ? destinationError
         : failures.values().stream()
             .filter(each ->
                 each.lastNanos - each.firstNanos >= patience.toNanos()
@@ -168,13 +168,13 @@ public final class BackupUpload {
   }
 
   /// Null until this job has confirmed the backup. A single one then also has its hashes.
-  public RepositorySink.@Nullable Saved saved() {
-    return complete ? sink.saved() : null;
+  public RepositoryDestination.@Nullable Saved saved() {
+    return complete ? destination.saved() : null;
   }
 
   /// As [#saved], with the restorable times.
-  public RepositorySink.@Nullable State state() {
-    return complete ? sink.state() : null;
+  public RepositoryDestination.@Nullable State state() {
+    return complete ? destination.state() : null;
   }
 
   /// Whether a reader would miss uploads, because the listings of the target lack them.
@@ -189,7 +189,7 @@ public final class BackupUpload {
 
   /// A restore to this time has each write that was acknowledged before it; 0: unknown.
   public long savedMillis() {
-    return sink.savedMillis();
+    return destination.savedMillis();
   }
 
   /// Whether the backup lacks changes from before a time, and is on its way to get them.
@@ -215,7 +215,7 @@ public final class BackupUpload {
 
   /// Keeps the reader registered while the target fails and the job does not.
   public void keepJournals() {
-    if (sinkError != null) {
+    if (destinationError != null) {
       source.retain(ShardPositions.NONE, Completion.of(_ -> {}, _ -> {}));
     }
   }
@@ -226,7 +226,7 @@ public final class BackupUpload {
   public void stop(boolean release, Runnable then) {
     job.stop();
     hashes.stop();
-    Runnable discard = () -> sink.discard(Completion.of(_ -> then.run(), _ -> then.run()));
+    Runnable discard = () -> destination.discard(Completion.of(_ -> then.run(), _ -> then.run()));
     if (release) {
       source.release(Completion.of(_ -> discard.run(), _ -> discard.run()));
     } else {

@@ -1,7 +1,7 @@
 package io.concordkv.backup.job;
 
 import io.concordkv.backup.journal.JournalItem;
-import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.backup.repository.BackupHistory;
 import io.concordkv.backup.repository.RestorePoint;
@@ -32,7 +32,7 @@ public final class ClusterRestore {
 
   private final RepositoryWorker worker;
   private final RestorePoint point;
-  private final RestoreSink sink;
+  private final RestoreDestination destination;
   private final IntConsumer progress;
   private final Completion<Boolean> reply;
   private final TreeSet<Long> restored;
@@ -56,12 +56,12 @@ public final class ClusterRestore {
   private ClusterRestore(
       RepositoryWorker worker,
       RestorePoint point,
-      RestoreSink sink,
+      RestoreDestination destination,
       IntConsumer progress,
       Completion<Boolean> reply) {
     this.worker = worker;
     this.point = point;
-    this.sink = sink;
+    this.destination = destination;
     this.progress = progress;
     this.reply = reply;
     restored = new TreeSet<>(point.catalog().shardIds());
@@ -71,15 +71,15 @@ public final class ClusterRestore {
   public static void run(
       RepositoryWorker worker,
       RestorePoint point,
-      RestoreSink sink,
+      RestoreDestination destination,
       IntConsumer progress,
       Completion<Boolean> reply) {
-    var job = new ClusterRestore(worker, point, sink, progress, reply);
-    sink.open(
+    var job = new ClusterRestore(worker, point, destination, progress, reply);
+    destination.open(
         job.then(cut -> {
           job.start = cut;
           job.appended.putAll(cut.byShard());
-          sink.catalog(point.catalog(), job.then(_ -> job.readNext()));
+          destination.catalog(point.catalog(), job.then(_ -> job.readNext()));
         }));
   }
 
@@ -124,7 +124,7 @@ public final class ClusterRestore {
         || (uncommittedBytes > 0 && worker.env().fault("restore.commit-early"))) {
       uncommittedBytes = 0;
       calls++;
-      sink.commit(new ShardPositions(appended), then(_ -> endCall()));
+      destination.commit(new ShardPositions(appended), then(_ -> endCall()));
     } else if (readAhead != null) {
       readAhead.forEach(this::take);
       readAhead = null;
@@ -177,7 +177,7 @@ public final class ClusterRestore {
       }
     }
     uncommittedBytes += bytes;
-    sink.append(shard, batch, then(_ -> send(shard, items)));
+    destination.append(shard, batch, then(_ -> send(shard, items)));
   }
 
   private void endCall() {
@@ -195,7 +195,7 @@ public final class ClusterRestore {
       return;
     }
     var committed = decided.values().stream().flatMap(TreeSet::stream).toList();
-    sink.commit(cut, then(_ -> sink.promote(committed, reply)));
+    destination.commit(cut, then(_ -> destination.promote(committed, reply)));
   }
 
   /// Continues in a task of its own, unless any call has failed.

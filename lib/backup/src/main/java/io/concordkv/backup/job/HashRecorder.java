@@ -22,7 +22,7 @@ final class HashRecorder {
 
   private final Env env;
   private final JournalSource source;
-  private final RepositorySink sink;
+  private final RepositoryDestination destination;
   private final BiConsumer<Long, ConcordException> failed;
 
   /// The last copied position of each shard that has changed since its hash.
@@ -45,11 +45,11 @@ final class HashRecorder {
   HashRecorder(
       Env env,
       JournalSource source,
-      RepositorySink sink,
+      RepositoryDestination destination,
       BiConsumer<Long, ConcordException> failed) {
     this.env = env;
     this.source = source;
-    this.sink = sink;
+    this.destination = destination;
     this.failed = failed;
     roundNanos = env.clock().nanos();
     addedNanos = roundNanos;
@@ -108,7 +108,7 @@ final class HashRecorder {
         least,
         added.after(hash -> {
           workNanos += env.clock().nanos() - start;
-          hash.ifPresentOrElse(each -> sink.add(each, added), () -> added.done(false));
+          hash.ifPresentOrElse(each -> destination.add(each, added), () -> added.done(false));
         }));
   }
 
@@ -120,7 +120,7 @@ final class HashRecorder {
   }
 
   /// Notes that the destination has dropped its unstored hashes.
-  void sinkFailed() {
+  void destinationFailed() {
     unsaved.forEach(due::putIfAbsent);
     unsaved.clear();
   }

@@ -17,7 +17,7 @@ public record RestoreRequest(
   private static final Pattern ID =
       Pattern.compile(
           "([^ ]+) (\\d{1,18}) ([^ ]*) (PRESENT|TARGET|SAVED) (\\w*) (\\w*)(?:"
-              + RestoreSink.Plan.SHORT_TRIAL
+              + RestoreDestination.Plan.SHORT_TRIAL
               + ")?");
 
   private static final Pattern FLOOR = Pattern.compile("_(\\d{1,18})$");

@@ -3,7 +3,7 @@ package io.concordkv.backup.repository;
 import io.concordkv.backup.copy.CutFinder;
 import io.concordkv.backup.journal.ClusterCatalog;
 import io.concordkv.backup.journal.JournalItem;
-import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.backup.store.BackupException;
 import io.concordkv.backup.store.BlockSeal;
@@ -345,8 +345,8 @@ public record RestorePoint(
   }
 
   /// The plan for a cluster. A repeated command has an equal one, and so continues.
-  public RestoreSink.Plan plan(RestoreSink.Scope scope, boolean bump) {
-    return new RestoreSink.Plan(fingerprint(), scope, bump, sizeBytes());
+  public RestoreDestination.Plan plan(RestoreDestination.Scope scope, boolean bump) {
+    return new RestoreDestination.Plan(fingerprint(), scope, bump, sizeBytes());
   }
 
   /// An estimate of the size of the restored items.

@@ -2,7 +2,7 @@ package io.concordkv.backup.schedule;
 
 import io.concordkv.backup.copy.CopyJob;
 import io.concordkv.backup.job.BackupUpload;
-import io.concordkv.backup.job.RepositorySink;
+import io.concordkv.backup.job.RepositoryDestination;
 import io.concordkv.backup.job.RepositoryWorker;
 import io.concordkv.backup.journal.JournalSource;
 import io.concordkv.backup.journal.SourceIdentity;
@@ -186,20 +186,21 @@ public final class ScheduleRunner {
   private void resume() {
     if (schedule.continuous() && !currentId.isEmpty()) {
       current =
-          upload(renewal.count(), RepositorySink.resume(worker, objectBytes, claim, currentId));
+          upload(
+              renewal.count(), RepositoryDestination.resume(worker, objectBytes, claim, currentId));
     }
   }
 
-  private BackupUpload upload(long number, RepositorySink sink) {
+  private BackupUpload upload(long number, RepositoryDestination destination) {
     var poll =
         Duration.ofMillis(
             schedule.continuous() ? Math.clamp(schedule.uploadMillis() / 2, 50, 1000) : 500);
     var options =
         new CopyJob.Options(
             poll, Duration.ofMillis(schedule.uploadMillis()), PARALLEL_SHARDS, List.of());
-    sink.observeGaps(onGap);
+    destination.observeGaps(onGap);
     var reader = readers.apply("schedule/" + schedule.name() + "/" + number % 2);
-    return new BackupUpload(worker.env(), reader, sink, options, schedule.continuous());
+    return new BackupUpload(worker.env(), reader, destination, options, schedule.continuous());
   }
 
   /// Does the due work, and returns the present state. Call it several times a second.
@@ -252,7 +253,7 @@ public final class ScheduleRunner {
           new Running(
               upload(
                   renewal.count() + 1,
-                  RepositorySink.create(worker, objectBytes, claim, List.of())),
+                  RepositoryDestination.create(worker, objectBytes, claim, List.of())),
               nowMillis(),
               schedule.requestedMillis(),
               source.ids().defaultHistory());

@@ -1,6 +1,6 @@
 package io.concordkv.backup.schedule;
 
-import io.concordkv.backup.job.RepositorySink;
+import io.concordkv.backup.job.RepositoryDestination;
 import io.concordkv.backup.job.RepositoryWorker;
 import io.concordkv.backup.repository.BackupCoverage;
 import io.concordkv.backup.repository.BackupIndex;
@@ -81,7 +81,7 @@ final class TargetUpkeep {
     dueIn(Duration.ZERO);
   }
 
-  void note(RepositorySink.State state) {
+  void note(RepositoryDestination.State state) {
     var entry = new Entry(state.saved().id(), state.coverage(), state.saved().sizeBytes());
     uploaded.put(entry.id, entry);
     if (uploaded.size() > MAX_LISTED) {

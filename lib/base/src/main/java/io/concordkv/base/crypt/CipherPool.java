@@ -14,7 +14,7 @@ final class CipherPool {
       new AtomicReferenceArray<>(MAX_IDLE);
 
   /// The place whose cipher gets another key next, if all places are taken.
-  private final AtomicInteger turn = new AtomicInteger();
+  private final AtomicInteger nextVictim = new AtomicInteger();
 
   /// @param key the data key of the next blocks; null if none is needed
   @SuppressWarnings("ReferenceEquality") // an open file has one key object
@@ -27,7 +27,8 @@ final class CipherPool {
         return cipher;
       }
     }
-    var other = full ? idle.getAndSet(Math.floorMod(turn.getAndIncrement(), MAX_IDLE), null) : null;
+    var other =
+        full ? idle.getAndSet(Math.floorMod(nextVictim.getAndIncrement(), MAX_IDLE), null) : null;
     var cipher = other == null ? new BlockCipher() : other;
     cipher.key = key;
     return cipher;

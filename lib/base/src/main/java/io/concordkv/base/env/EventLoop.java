@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Usually the loop's own thread runs the tasks. A thread that would only wait for the answer to
 /// its task can run the loop itself while the loop is idle ([#postAndHelp]; Hendler, Incze, Shavit,
-/// Tzafrir, "Flat Combining", 2010). The field `turn` is the lock for that: a compare-and-swap
-/// takes it and a volatile write releases it, so the next thread sees all earlier changes.
+/// Tzafrir, "Flat Combining", 2010). The field `runner` is that lock: a compare-and-swap takes it
+/// and a volatile write releases it, so the next thread sees all earlier changes.
 ///
 /// No posted task is left waiting. A thread that posts either takes the free lock or wakes the
 /// loop's thread. A thread that releases the lock checks the stack again and wakes the loop's
@@ -41,7 +41,7 @@ final class EventLoop implements Scheduler {
   private final TimerHeap timers = new TimerHeap();
 
   /// The thread that may run tasks; null if there is none.
-  private final AtomicReference<@Nullable Thread> turn = new AtomicReference<>();
+  private final AtomicReference<@Nullable Thread> runner = new AtomicReference<>();
 
   /// The deadline of the next timer when the lock was last released.
   private volatile long deadline = NONE;
@@ -97,7 +97,7 @@ final class EventLoop implements Scheduler {
   }
 
   boolean isCurrent() {
-    return Thread.currentThread().equals(turn.get());
+    return Thread.currentThread().equals(runner.get());
   }
 
   @Override
@@ -114,7 +114,7 @@ final class EventLoop implements Scheduler {
   public void postAndHelp(Runnable task, BooleanSupplier done) {
     push(task);
     var self = Thread.currentThread();
-    if (!turn.compareAndSet(null, self)) {
+    if (!runner.compareAndSet(null, self)) {
       // The holder of the lock checks the stack again when it releases the lock.
       return;
     }
@@ -129,7 +129,7 @@ final class EventLoop implements Scheduler {
       escaped = thrown;
       stopped = true;
     } finally {
-      boolean earlier = giveUpTurn();
+      boolean earlier = releaseLoop();
       if (earlier || posted.get() != null || stopped) {
         LockSupport.unpark(thread);
       }
@@ -159,11 +159,11 @@ final class EventLoop implements Scheduler {
   private void run() {
     try {
       while (!stopped) {
-        if (turn.compareAndSet(null, thread)) {
+        if (runner.compareAndSet(null, thread)) {
           while (!stopped && runAll()) {
             // The tasks may have posted more.
           }
-          giveUpTurn();
+          releaseLoop();
         }
         park();
       }
@@ -176,7 +176,7 @@ final class EventLoop implements Scheduler {
 
   /// Starts no more tasks. Another thread may still run one, which may fail as well.
   private void end() {
-    while (escaped == null && turn.get() != null) {
+    while (escaped == null && runner.get() != null) {
       LockSupport.parkNanos(this, MOMENT_NANOS);
     }
     try {
@@ -185,7 +185,7 @@ final class EventLoop implements Scheduler {
         fatal.accept(why);
       }
     } finally {
-      turn.set(null);
+      runner.set(null);
     }
   }
 
@@ -195,13 +195,13 @@ final class EventLoop implements Scheduler {
   }
 
   /// Releases the lock. Returns whether the next timer is due earlier than the previous deadline.
-  private boolean giveUpTurn() {
+  private boolean releaseLoop() {
     long before = deadline;
     long next = timers.isEmpty() ? NONE : timers.nextDeadlineNanos();
     if (next != before) {
       deadline = next;
     }
-    turn.set(null);
+    runner.set(null);
     return next != NONE && (before == NONE || next - before < 0);
   }
 
@@ -247,7 +247,7 @@ final class EventLoop implements Scheduler {
       return;
     }
     long due = deadline;
-    if (turn.get() != null) {
+    if (runner.get() != null) {
       LockSupport.parkNanos(this, MOMENT_NANOS);
     } else if (posted.get() == null) {
       if (due == NONE) {

@@ -160,7 +160,7 @@ public final class SharedView {
     private static final int KEPT_COMMITS = 1024;
 
     private final AtomicReference<@Nullable SharedView> current = new AtomicReference<>();
-    private final Runnable awaitTurn;
+    private final Runnable awaitTaskEnd;
     private final Supplier<RuntimeException> closed;
 
     /// Whether a reader found the latest view closed.
@@ -169,10 +169,10 @@ public final class SharedView {
     /// Views up to this commit stay open. Rarely written, since readers share its cache line.
     private long keepUntil;
 
-    /// @param awaitTurn returns when the current task of the loop has ended
+    /// @param awaitTaskEnd returns when the current task of the loop has ended
     /// @param closed makes the exception for a reader of a closed store
-    Latest(Runnable awaitTurn, Supplier<RuntimeException> closed) {
-      this.awaitTurn = awaitTurn;
+    Latest(Runnable awaitTaskEnd, Supplier<RuntimeException> closed) {
+      this.awaitTaskEnd = awaitTaskEnd;
       this.closed = closed;
     }
 
@@ -217,7 +217,7 @@ public final class SharedView {
         if (looks < MAX_SPINS) {
           Thread.onSpinWait();
         } else {
-          awaitTurn.run();
+          awaitTaskEnd.run();
         }
       }
     }

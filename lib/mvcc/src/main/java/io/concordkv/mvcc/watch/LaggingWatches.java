@@ -15,7 +15,7 @@ final class LaggingWatches {
   private final WatchOptions options;
 
   /// A watch that was served goes to the end.
-  private final TreeMap<Long, RegisteredWatch> byTurn = new TreeMap<>();
+  private final TreeMap<Long, RegisteredWatch> bySequence = new TreeMap<>();
 
   /// Their streams, except for full ones. The one that was served last is the last.
   private final LinkedHashSet<WatchStream> behind = new LinkedHashSet<>();
@@ -25,22 +25,22 @@ final class LaggingWatches {
   }
 
   int size() {
-    return byTurn.size();
+    return bySequence.size();
   }
 
   List<RegisteredWatch> all() {
-    return List.copyOf(byTurn.values());
+    return List.copyOf(bySequence.values());
   }
 
   void add(RegisteredWatch watch) {
-    byTurn.put(watch.turn, watch);
-    watch.stream.lagging.put(watch.turn, watch);
+    bySequence.put(watch.sequence, watch);
+    watch.stream.lagging.put(watch.sequence, watch);
     resume(watch.stream);
   }
 
   void remove(RegisteredWatch watch) {
-    byTurn.remove(watch.turn);
-    watch.stream.lagging.remove(watch.turn);
+    bySequence.remove(watch.sequence);
+    watch.stream.lagging.remove(watch.sequence);
   }
 
   /// Lets the lagging watches of a stream be served again.

@@ -42,7 +42,7 @@ final class RegisteredWatch {
   boolean positionDue;
 
   /// The position in the queue of lagging watches.
-  long turn;
+  long sequence;
 
   /// Whether its next read of the history is for this watch only.
   boolean alone;

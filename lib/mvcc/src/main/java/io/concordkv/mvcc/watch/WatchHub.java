@@ -71,15 +71,16 @@ public final class WatchHub {
 
   private final LaggingWatches lagging;
   private final PreviousPairs previousPairs;
-  private long turns;
+  private long nextSequence;
   private double fanOut;
 
   // The streams with a due position, or with a request for progress that waits for events.
   private final LinkedHashSet<WatchStream> awaitingProgress = new LinkedHashSet<>();
 
-  // The synced watches by sequence number (`turn`), to visit them in a fixed order when the content
+  // The synced watches by sequence number (`sequence`), to visit them in a fixed order when the
+  // content
   // is replaced.
-  private final TreeMap<Long, RegisteredWatch> syncedByTurn = new TreeMap<>();
+  private final TreeMap<Long, RegisteredWatch> syncedBySequence = new TreeMap<>();
 
   private final RecentRevisions recent;
   private final TouchedWatches touchedWatches;
@@ -108,7 +109,8 @@ public final class WatchHub {
     lagging = new LaggingWatches(options);
     previousPairs = new PreviousPairs(store, env, options, this::send);
     recent = new RecentRevisions(options.recentBytes());
-    touchedWatches = new TouchedWatches(synced, syncedByTurn.values(), options.catchUpRevisions());
+    touchedWatches =
+        new TouchedWatches(synced, syncedBySequence.values(), options.catchUpRevisions());
     grace = new CompactionGrace(store, env.loop());
     jitter = env.random("watch-progress");
     published = store.revision();
@@ -138,12 +140,12 @@ public final class WatchHub {
 
   /// The number of watches that get events, also the lagging ones.
   public int watchers() {
-    return syncedByTurn.size() + lagging.size();
+    return syncedBySequence.size() + lagging.size();
   }
 
   /// The moving average of the work for the synced watches that a revision causes, in responses.
   public long fanOut() {
-    return syncedByTurn.isEmpty() ? 0 : (long) fanOut;
+    return syncedBySequence.isEmpty() ? 0 : (long) fanOut;
   }
 
   public int laggingWatchers() {
@@ -163,7 +165,7 @@ public final class WatchHub {
   private void reportCompaction() {
     if (reportedCompaction != store.compactRevision()) {
       reportedCompaction = store.compactRevision();
-      syncedByTurn.values().forEach(watch -> watch.stream.noteCompaction(watch));
+      syncedBySequence.values().forEach(watch -> watch.stream.noteCompaction(watch));
       lagging.all().forEach(watch -> watch.stream.noteCompaction(watch));
       answerProgress();
     }
@@ -172,13 +174,13 @@ public final class WatchHub {
   private void send(List<Revision> revisions) {
     boolean behind = false;
     for (int from = 0, to; from < revisions.size(); from = to) {
-      to = syncedByTurn.isEmpty() ? revisions.size() : TouchedWatches.endOfRun(revisions, from);
+      to = syncedBySequence.isEmpty() ? revisions.size() : TouchedWatches.endOfRun(revisions, from);
       var run = revisions.subList(from, to);
       if (reading) {
         run.forEach(recent::add);
       }
       published = run.getLast().number();
-      behind |= !syncedByTurn.isEmpty() && !sendRun(run);
+      behind |= !syncedBySequence.isEmpty() && !sendRun(run);
     }
     // Earlier lagging watches are already being served, or wait for their consumers.
     if (behind) {
@@ -199,7 +201,7 @@ public final class WatchHub {
       if (watch.state == RegisteredWatch.State.SYNCED
           && (late || !sendLive(watch, published, watch.pending, sharing))) {
         synced.remove(watch);
-        syncedByTurn.remove(watch.turn);
+        syncedBySequence.remove(watch.sequence);
         lag(watch, watch.pending.isEmpty() ? published : firstRevision(watch.pending));
         all = false;
         env.reached("watch/fell-behind");
@@ -235,11 +237,11 @@ public final class WatchHub {
     grace.release();
     previousPairs.flush();
     if (store.revision() != published) {
-      for (var watch : new ArrayList<>(syncedByTurn.values())) {
+      for (var watch : new ArrayList<>(syncedBySequence.values())) {
         long next = Math.max(watch.next, published + 1);
         if (next <= store.revision()) {
           synced.remove(watch);
-          syncedByTurn.remove(watch.turn);
+          syncedBySequence.remove(watch.sequence);
           lag(watch, next);
         }
       }
@@ -261,7 +263,7 @@ public final class WatchHub {
     var reason = endReason.get();
     if (reason != null) {
       previousPairs.flush();
-      for (var watch : new ArrayList<>(syncedByTurn.values())) {
+      for (var watch : new ArrayList<>(syncedBySequence.values())) {
         var _ = watch.stream.cancel(watch.id, reason);
       }
     }
@@ -270,7 +272,7 @@ public final class WatchHub {
   /// Ends all watches as compacted, so that their clients read again.
   public void endAll() {
     previousPairs.flush();
-    var all = new ArrayList<>(syncedByTurn.values());
+    var all = new ArrayList<>(syncedBySequence.values());
     all.addAll(lagging.all());
     for (var watch : all) {
       stop(watch);
@@ -305,7 +307,7 @@ public final class WatchHub {
     switch (watch.state) {
       case SYNCED -> {
         synced.remove(watch);
-        syncedByTurn.remove(watch.turn);
+        syncedBySequence.remove(watch.sequence);
       }
       case LAGGING -> lagging.remove(watch);
       case COMPACTED, CLOSED -> {}
@@ -511,9 +513,9 @@ public final class WatchHub {
   private void sync(RegisteredWatch watch) {
     watch.state = RegisteredWatch.State.SYNCED;
     watch.keptUp = false;
-    watch.turn = turns++;
+    watch.sequence = nextSequence++;
     synced.add(watch);
-    syncedByTurn.put(watch.turn, watch);
+    syncedBySequence.put(watch.sequence, watch);
     watch.stream.queuePosition(watch);
     if (endReason.get() != null) {
       env.loop().post(this::endIfFinal);
@@ -523,7 +525,7 @@ public final class WatchHub {
   private void lag(RegisteredWatch watch, long next) {
     watch.state = RegisteredWatch.State.LAGGING;
     watch.next = next;
-    watch.turn = turns++;
+    watch.sequence = nextSequence++;
     lagging.add(watch);
   }
 }

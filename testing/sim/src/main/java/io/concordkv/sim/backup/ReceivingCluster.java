@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.concordkv.backup.job.ClusterRestore;
 import io.concordkv.backup.job.RepositoryWorker;
-import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.repository.Repository;
 import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.base.Bytes;
@@ -22,7 +22,7 @@ import io.concordkv.node.api.HistoryRetention;
 import io.concordkv.node.auth.AuthCopy;
 import io.concordkv.node.command.ShardRole;
 import io.concordkv.node.copy.ClusterCall;
-import io.concordkv.node.copy.ClusterSink;
+import io.concordkv.node.copy.ClusterDestination;
 import io.concordkv.sim.cluster.SwarmConfig;
 import io.concordkv.sim.cluster.SwarmToggle;
 import io.concordkv.sim.net.FrameObserver;
@@ -207,17 +207,17 @@ final class ReceivingCluster {
 
   private void command(Repository repository, RestorePoint point, boolean bump, List<Object> ends) {
     var env = simulation.env("command");
-    var sink =
-        new ClusterSink(
+    var destination =
+        new ClusterDestination(
             env,
             (call, request, reply) -> send(env, call, request, reply),
-            point.plan(RestoreSink.Scope.EMPTY_CLUSTER, bump));
+            point.plan(RestoreDestination.Scope.EMPTY_CLUSTER, bump));
     env.loop()
         .post(() ->
             ClusterRestore.run(
                 new RepositoryWorker(env, env.workers(), repository),
                 point,
-                sink,
+                destination,
                 _ -> {},
                 Completion.of(
                     ends::add,

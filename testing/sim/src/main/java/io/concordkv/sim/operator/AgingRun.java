@@ -2,7 +2,7 @@ package io.concordkv.sim.operator;
 
 import static java.util.Objects.requireNonNull;
 
-import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.repository.ClockDoubts;
 import io.concordkv.backup.repository.Repository;
 import io.concordkv.backup.repository.RestorePoint;
@@ -249,7 +249,7 @@ public final class AgingRun {
     trial.restore(
         cluster.target,
         RestorePoint.at(repository, "", RestorePoint.LATEST),
-        RestoreSink.Scope.EMPTY_CLUSTER,
+        RestoreDestination.Scope.EMPTY_CLUSTER,
         false);
     Violation.unless(
         trial.read().orElseThrow().equals(Map.of("default", keys)),

@@ -1,6 +1,6 @@
 package io.concordkv.sim.operator;
 
-import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.repository.BackupForks;
 import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.backup.store.BackupException;
@@ -223,7 +223,7 @@ final class BackupPromises {
     trial.site.start();
     String difference;
     try {
-      trial.restore(volume.store, point, RestoreSink.Scope.EMPTY_CLUSTER, false);
+      trial.restore(volume.store, point, RestoreDestination.Scope.EMPTY_CLUSTER, false);
       difference =
           cluster.timeline.difference(
               from, Math.max(from, point.millis()), trial.read().orElseThrow());

@@ -3,9 +3,9 @@ package io.concordkv.sim.operator;
 import io.concordkv.backup.copy.CopyJob;
 import io.concordkv.backup.job.BackupUpload;
 import io.concordkv.backup.job.ClusterRestore;
-import io.concordkv.backup.job.RepositorySink;
+import io.concordkv.backup.job.RepositoryDestination;
 import io.concordkv.backup.job.RepositoryWorker;
-import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.repository.BackupPruner;
 import io.concordkv.backup.repository.Repository;
 import io.concordkv.backup.repository.RepositoryClaim;
@@ -27,8 +27,8 @@ import io.concordkv.node.Node;
 import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.copy.ClusterDestination;
 import io.concordkv.node.copy.ClusterLink;
-import io.concordkv.node.copy.ClusterSink;
 import io.concordkv.node.copy.ClusterSource;
 import io.concordkv.node.journal.TrialItems;
 import io.concordkv.node.standby.StandbyStatus;
@@ -239,7 +239,7 @@ final class OperatedCluster {
     return new BackupUpload(
         terminal,
         new ClusterSource(link(), "save/" + nowMillis(), Duration.ofMinutes(1)),
-        RepositorySink.create(worker, 64 << 10, claim, List.of()),
+        RepositoryDestination.create(worker, 64 << 10, claim, List.of()),
         new CopyJob.Options(PAUSE, Duration.ZERO, 4, List.of()),
         continuous);
   }
@@ -279,17 +279,18 @@ final class OperatedCluster {
   }
 
   /// As `concord backup restore`, with `--cancel` after a failure.
-  void restore(ObjectStore store, RestorePoint point, RestoreSink.Scope scope, boolean bump) {
+  void restore(
+      ObjectStore store, RestorePoint point, RestoreDestination.Scope scope, boolean bump) {
     restore(store, point, TrialItems.shorten(point.plan(scope, bump), point));
   }
 
-  void restore(ObjectStore store, RestorePoint point, RestoreSink.Plan plan) {
-    var sink = new ClusterSink(terminal, link(), plan);
+  void restore(ObjectStore store, RestorePoint point, RestoreDestination.Plan plan) {
+    var destination = new ClusterDestination(terminal, link(), plan);
     try {
       this.<Boolean>await(
-          done -> ClusterRestore.run(worker(terminal, store), point, sink, _ -> {}, done));
+          done -> ClusterRestore.run(worker(terminal, store), point, destination, _ -> {}, done));
     } catch (ConcordException failed) {
-      this.<Boolean>await(sink::cancel);
+      this.<Boolean>await(destination::cancel);
       throw failed;
     }
   }

@@ -1,6 +1,6 @@
 package io.concordkv.sim.operator;
 
-import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.repository.Repository;
 import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.backup.schedule.BackupSchedule;
@@ -133,9 +133,9 @@ final class SiteOperator {
         told(
             "scope",
             random.nextBoolean()
-                ? RestoreSink.Scope.REPLACE
-                : pick(List.of(RestoreSink.Scope.values())));
-    boolean whole = scope == RestoreSink.Scope.EMPTY_CLUSTER;
+                ? RestoreDestination.Scope.REPLACE
+                : pick(List.of(RestoreDestination.Scope.values())));
+    boolean whole = scope == RestoreDestination.Scope.EMPTY_CLUSTER;
     var name = told("keyspace", pick(point.catalog().keyspaces()).name());
     var as = random.nextInt(4) == 0 ? told("as", pick(NAMES)) : name;
     cluster.restore(

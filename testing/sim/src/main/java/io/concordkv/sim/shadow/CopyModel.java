@@ -7,7 +7,7 @@ import io.concordkv.mvcc.KeyValue;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.node.command.ShadowCommand;
 import io.concordkv.proto.v1.ShadowReport.Phase;
-import io.concordkv.shadow.FollowerTerm;
+import io.concordkv.shadow.ReplicatorEpoch;
 import io.concordkv.shadow.ShadowCopy;
 import io.concordkv.shadow.ShadowDirection;
 import io.concordkv.shadow.ShadowEdit;
@@ -21,14 +21,14 @@ import java.util.stream.LongStream;
 final class CopyModel implements ShadowCopy, ShadowDirection {
   private static final Duration POLL = Duration.ofMillis(200);
 
-  private final FollowerTerm term;
+  private final ReplicatorEpoch term;
   private final SiteKeyspace keyspace;
   private final EtcdNetwork etcd;
   private final boolean reversed;
   private long position;
   private long source;
 
-  CopyModel(FollowerTerm term, SiteKeyspace keyspace, EtcdNetwork etcd) {
+  CopyModel(ReplicatorEpoch term, SiteKeyspace keyspace, EtcdNetwork etcd) {
     this.term = term;
     this.keyspace = keyspace;
     this.etcd = etcd;
@@ -70,7 +70,7 @@ final class CopyModel implements ShadowCopy, ShadowDirection {
     var _ = keyspace.apply(new ShadowCommand.Clear(owner));
     var _ = keyspace.apply(new ShadowCommand.Load(owner, versions, 0, 0));
     var _ = keyspace.apply(new ShadowCommand.Load(owner, List.of(), versions.size() + 1L, 0));
-    term.edit(FollowerTerm::closeDifferences);
+    term.edit(ReplicatorEpoch::closeDifferences);
     var _ = term.update(ShadowEdit::follow);
   }
 

@@ -3,14 +3,14 @@ package io.concordkv.sim.shadow;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import io.concordkv.proto.v1.ShadowReport;
 import io.concordkv.shadow.FenceSentry;
-import io.concordkv.shadow.FollowerTerm;
 import io.concordkv.shadow.ForcedRollback;
 import io.concordkv.shadow.KeyspaceReopening;
+import io.concordkv.shadow.ReplicatorEpoch;
 import io.concordkv.shadow.ShadowCopy;
-import io.concordkv.shadow.ShadowFollower;
 import io.concordkv.shadow.ShadowHost;
 import io.concordkv.shadow.ShadowObstacle;
 import io.concordkv.shadow.ShadowOperator;
+import io.concordkv.shadow.ShadowReplicator;
 import io.concordkv.shadow.ShadowReports;
 import io.concordkv.shadow.SwitchRequest;
 import io.concordkv.shadow.WayBack;
@@ -112,7 +112,7 @@ final class MigrationCommands {
     var copies =
         new ShadowCopy.Source() {
           @Override
-          public ShadowCopy open(FollowerTerm term) {
+          public ShadowCopy open(ReplicatorEpoch term) {
             return new CopyModel(term, keyspace, etcd);
           }
 
@@ -126,7 +126,7 @@ final class MigrationCommands {
                 });
           }
         };
-    new ShadowFollower(keyspace.process(), keyspace, etcd, copies, begun).run();
+    new ShadowReplicator(keyspace.process(), keyspace, etcd, copies, begun).run();
   }
 
   void start() {

@@ -237,10 +237,10 @@ final class MigrationWorld {
   }
 
   /// One renewal of each replicator may be on its way when a rollback is forced, and one be late.
-  void checkRenewal(EtcdModel etcd, SimProcess follower) {
+  void checkRenewal(EtcdModel etcd, SimProcess replicator) {
     Violation.unless(
         report().getEarlierMarkersList().containsAll(etcd.roles)
-            || lateRenewals.merge(follower.name(), 1, Integer::sum) <= 2,
+            || lateRenewals.merge(replicator.name(), 1, Integer::sum) <= 2,
         "shadow.leases",
         "a replicator renews leases after a forced rollback");
   }

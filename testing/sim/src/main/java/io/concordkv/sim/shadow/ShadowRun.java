@@ -144,7 +144,7 @@ public final class ShadowRun {
     }
   }
 
-  private long followers() {
+  private long replicators() {
     return commands.count(world.report().getReversed() ? "reverse" : "start");
   }
 
@@ -159,7 +159,7 @@ public final class ShadowRun {
             .toList();
     if (ShadowReports.hasReturned(report)) {
       commands.rollBack();
-    } else if (followers() == 0 && (!switched || report.getRunningMembersCount() > 0)) {
+    } else if (replicators() == 0 && (!switched || report.getRunningMembersCount() > 0)) {
       follow();
     } else if (!ShadowReports.hasClients(report)) {
       world.old().members.forEach(this::start);
@@ -207,7 +207,7 @@ public final class ShadowRun {
       case REVERSE_TO_NEW -> commands.restoreAndReverse();
       case FORCE -> force();
       case SPARE -> {
-        if (followers() < 2) {
+        if (replicators() < 2) {
           follow();
         }
       }
@@ -342,7 +342,7 @@ public final class ShadowRun {
     commands.killAll();
     world.clusters.forEach(etcd -> etcd.members.forEach(this::start));
     for (int round = 0; round < 5; round++) {
-      if (followers() == 0) {
+      if (replicators() == 0) {
         follow();
       }
       pause(5);

@@ -2,7 +2,7 @@ package io.concordkv.sim.operator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.repository.Repository;
 import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.base.Bytes;
@@ -146,7 +146,9 @@ class PartialRestoreProperty {
     private void restore(OperatedCluster target, RestorePoint point, long millis) {
       for (var name : KEYSPACES) {
         var scope =
-            name.equals("default") ? RestoreSink.Scope.REPLACE : RestoreSink.Scope.NEW_KEYSPACES;
+            name.equals("default")
+                ? RestoreDestination.Scope.REPLACE
+                : RestoreDestination.Scope.NEW_KEYSPACES;
         target.restore(source.target, point.only(name, name), scope, gen.flag());
       }
       var restored = target.read().orElseThrow();

@@ -3,7 +3,7 @@ package io.concordkv.sim.operator;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.repository.Repository;
 import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.base.Bytes;
@@ -100,7 +100,7 @@ class RestoreCostTest {
     var point = save(keys, Compare.Target.VERSION);
     var disk = simulation.disk("target0");
     long before = disk.writtenBytes();
-    target.restore(source.target, point, RestoreSink.Scope.EMPTY_CLUSTER, true);
+    target.restore(source.target, point, RestoreDestination.Scope.EMPTY_CLUSTER, true);
     var state = target.node().defaultShard().stateMachine();
     long index = state.applied().last().index();
     state.flushAlone();
@@ -125,7 +125,7 @@ class RestoreCostTest {
           }
         });
 
-    flushing.restore(source.target, point, RestoreSink.Scope.EMPTY_CLUSTER, true);
+    flushing.restore(source.target, point, RestoreDestination.Scope.EMPTY_CLUSTER, true);
 
     assertThat(pairs(flushing)).hasSize(keys + 1).isEqualTo(pairs(source));
     int pieces = new TreeSet<>(reads).size();
@@ -136,11 +136,11 @@ class RestoreCostTest {
   @Test
   void a_record_that_compares_a_value_needs_a_trial_with_values() {
     var point = save(600, Compare.Target.VALUE);
-    var wrong = point.plan(RestoreSink.Scope.EMPTY_CLUSTER, true).withShortTrial();
+    var wrong = point.plan(RestoreDestination.Scope.EMPTY_CLUSTER, true).withShortTrial();
     assertThatThrownBy(() -> target.restore(source.target, point, wrong))
         .hasMessageContaining("did not plan for");
     assertThat(pairs(target)).isEmpty();
-    target.restore(source.target, point, RestoreSink.Scope.EMPTY_CLUSTER, true);
+    target.restore(source.target, point, RestoreDestination.Scope.EMPTY_CLUSTER, true);
     assertThat(pairs(target)).hasSize(601).isEqualTo(pairs(source));
   }
 }

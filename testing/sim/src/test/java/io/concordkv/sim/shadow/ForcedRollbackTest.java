@@ -84,7 +84,7 @@ final class ForcedRollbackTest {
   }
 
   @Test
-  void without_the_keyspace_it_lifts_only_fences_and_the_follower_later_reports_both_stores() {
+  void without_the_keyspace_it_lifts_only_fences_and_the_replicator_later_reports_both_stores() {
     migration.switchOver();
     var full = AlarmMember.newBuilder().setAlarm(AlarmType.NOSPACE).setMemberID(1L << 40).build();
     old.setAlarm(full, true);
@@ -105,7 +105,7 @@ final class ForcedRollbackTest {
   }
 
   @Test
-  void it_asks_first_and_lifts_the_fence_only_when_no_follower_can_write() {
+  void it_asks_first_and_lifts_the_fence_only_when_no_replicator_can_write() {
     migration.switchOver();
     migration.consents = false;
     assertThat(force(old, true, false)).contains("declined", "which is at revision");

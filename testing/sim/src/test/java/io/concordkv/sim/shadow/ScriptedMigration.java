@@ -6,12 +6,12 @@ import io.concordkv.node.command.ShadowCommand;
 import io.concordkv.proto.etcdserverpb.AlarmMember;
 import io.concordkv.proto.v1.ShadowReport.Phase;
 import io.concordkv.proto.v1.ShadowStatus;
-import io.concordkv.shadow.FollowerTerm;
+import io.concordkv.shadow.ReplicatorEpoch;
 import io.concordkv.shadow.ShadowCopy;
 import io.concordkv.shadow.ShadowDirection;
-import io.concordkv.shadow.ShadowFollower;
 import io.concordkv.shadow.ShadowObstacle;
 import io.concordkv.shadow.ShadowOperator;
+import io.concordkv.shadow.ShadowReplicator;
 import io.concordkv.shadow.ShadowStore;
 import io.concordkv.shadow.SwitchRequest;
 import java.time.Duration;
@@ -53,7 +53,7 @@ final class ScriptedMigration implements AutoCloseable {
   private final MigrationCommands commands = new MigrationCommands(world);
   private final List<SimProcess> processes = new ArrayList<>();
   private Step chosen = Step.COMPARISON;
-  private Consumer<FollowerTerm> change = _ -> {};
+  private Consumer<ReplicatorEpoch> change = _ -> {};
 
   /// Starts a shadow of the first etcd.
   ScriptedMigration() {
@@ -72,7 +72,7 @@ final class ScriptedMigration implements AutoCloseable {
     return etcd.members.getFirst().isFenced();
   }
 
-  void at(Step step, Consumer<FollowerTerm> action) {
+  void at(Step step, Consumer<ReplicatorEpoch> action) {
     chosen = step;
     change = action;
   }
@@ -146,13 +146,13 @@ final class ScriptedMigration implements AutoCloseable {
 
   private void takeOver() {
     commands.killAll();
-    replaceFollower();
+    replaceReplicator();
     long owner = world.status.getOwner();
     await(() -> world.status.getOwner() != owner);
   }
 
   /// Kills the replicator, and starts one that has the hooks of this class.
-  void replaceFollower() {
+  void replaceReplicator() {
     processes.stream()
         .filter(process -> process.name().startsWith("follower"))
         .forEach(process -> process.env.kill());
@@ -163,7 +163,7 @@ final class ScriptedMigration implements AutoCloseable {
     var copies =
         new ShadowCopy.Source() {
           @Override
-          public ShadowCopy open(FollowerTerm term) {
+          public ShadowCopy open(ReplicatorEpoch term) {
             return new HookedCopy(term, new CopyModel(term, keyspace, etcd));
           }
 
@@ -172,14 +172,14 @@ final class ScriptedMigration implements AutoCloseable {
             target.renewedNanos = world.simulation.nanos();
           }
         };
-    var follower =
-        new ShadowFollower(process, new ShownStore(keyspace), etcd, copies, world.report());
+    var replicator =
+        new ShadowReplicator(process, new ShownStore(keyspace), etcd, copies, world.report());
     var _ =
         process.start(
             "follower",
             () -> {
               try {
-                follower.run();
+                replicator.run();
               } catch (RuntimeException | InterruptedException end) {
                 process.log("ends: " + end);
               }
@@ -236,10 +236,10 @@ final class ScriptedMigration implements AutoCloseable {
   }
 
   private final class HookedCopy implements ShadowCopy, ShadowDirection {
-    private final FollowerTerm term;
+    private final ReplicatorEpoch term;
     private final CopyModel model;
 
-    HookedCopy(FollowerTerm term, CopyModel model) {
+    HookedCopy(ReplicatorEpoch term, CopyModel model) {
       this.term = term;
       this.model = model;
     }

@@ -39,7 +39,7 @@ class ShadowRunTest {
   }
 
   @Test
-  void a_follower_that_cannot_resume_the_way_back_still_fences_the_old_etcd() {
+  void a_replicator_that_cannot_resume_the_way_back_still_fences_the_old_etcd() {
     var story = new ArrayList<String>();
     assertThat(ShadowRun.run(7089, story::add).violation()).isNull();
     assertThat(story).anyMatch(line -> line.contains("keeps running to fence it"));

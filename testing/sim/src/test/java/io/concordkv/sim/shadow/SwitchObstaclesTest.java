@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.concordkv.proto.etcdserverpb.AlarmMember;
 import io.concordkv.proto.etcdserverpb.AlarmType;
 import io.concordkv.proto.v1.ShadowReport.Phase;
-import io.concordkv.shadow.FollowerTerm;
+import io.concordkv.shadow.ReplicatorEpoch;
 import io.concordkv.shadow.SwitchRequest;
 import io.concordkv.sim.shadow.ScriptedMigration.Step;
 import java.time.Duration;
@@ -42,7 +42,7 @@ final class SwitchObstaclesTest {
   }
 
   private void requireLogins(
-      FollowerTerm term, boolean inEtcd, boolean inKeyspace, boolean copied) {
+      ReplicatorEpoch term, boolean inEtcd, boolean inKeyspace, boolean copied) {
     term.edit(report -> report.setEtcdRequiresLogin(inEtcd));
     migration.shown = status -> status.setAuthEnabled(inKeyspace).setCopiesUsers(copied);
   }
@@ -120,7 +120,7 @@ final class SwitchObstaclesTest {
   }
 
   @Test
-  void the_follower_lifts_its_fence_if_the_keyspace_fails_and_the_switch_stays_aborted() {
+  void the_replicator_lifts_its_fence_if_the_keyspace_fails_and_the_switch_stays_aborted() {
     migration.at(Step.COUNTS, _ -> world.simulation.world().post(world.site::stop));
     var _ = migration.switchOver(MAX_PAUSE);
     migration.await(() -> etcd.alarms.isEmpty());
@@ -134,8 +134,8 @@ final class SwitchObstaclesTest {
   /// The next replicator takes over after 5 s.
   @ParameterizedTest
   @CsvSource({"4, false", "30, true"})
-  void the_pause_under_a_dead_follower_counts(int maxPauseSeconds, boolean completed) {
-    migration.at(Step.COUNTS, _ -> world.simulation.world().post(migration::replaceFollower));
+  void the_pause_under_a_dead_replicator_counts(int maxPauseSeconds, boolean completed) {
+    migration.at(Step.COUNTS, _ -> world.simulation.world().post(migration::replaceReplicator));
     var _ = migration.switchOver(Duration.ofSeconds(maxPauseSeconds));
     migration.await(() -> world.isOpen() || world.report().getPhase() == Phase.FOLLOWING);
     assertThat(world.isOpen()).isEqualTo(completed);

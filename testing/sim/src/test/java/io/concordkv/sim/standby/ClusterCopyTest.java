@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.concordkv.backup.journal.ClusterCatalog;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.JournalSource;
-import io.concordkv.backup.journal.RestoreSink;
-import io.concordkv.backup.journal.RestoreSink.Scope;
+import io.concordkv.backup.journal.RestoreDestination;
+import io.concordkv.backup.journal.RestoreDestination.Scope;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
@@ -23,15 +23,15 @@ import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.SitePolicy;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.copy.ClusterCall;
+import io.concordkv.node.copy.ClusterDestination;
 import io.concordkv.node.copy.ClusterLink;
-import io.concordkv.node.copy.ClusterSink;
 import io.concordkv.node.copy.ClusterSource;
 import io.concordkv.node.journal.ClusterCopies;
+import io.concordkv.node.journal.DestinationState;
 import io.concordkv.node.journal.JournalKeys;
 import io.concordkv.node.journal.JournalRecords;
 import io.concordkv.node.journal.PairRole;
 import io.concordkv.node.journal.PairState;
-import io.concordkv.node.journal.SinkState;
 import io.concordkv.node.standby.Standby;
 import io.concordkv.node.standby.StandbyStatus;
 import io.concordkv.node.table.ShardKeys;
@@ -64,9 +64,11 @@ class ClusterCopyTest {
     return (call, request, reply) -> node(site).journals().send(call, request, reply);
   }
 
-  private ClusterSink sink(SimSite site, Scope scope) {
-    return new ClusterSink(
-        site.other().envs().getFirst(), link(site), new RestoreSink.Plan("plan", scope, true, 0));
+  private ClusterDestination destination(SimSite site, Scope scope) {
+    return new ClusterDestination(
+        site.other().envs().getFirst(),
+        link(site),
+        new RestoreDestination.Plan("plan", scope, true, 0));
   }
 
   private List<JournalItem> base(long shard) {
@@ -89,22 +91,22 @@ class ClusterCopyTest {
     return sites.call(reply -> source.records(1, after, reply));
   }
 
-  private ClusterSink staged(ClusterSink sink) {
+  private ClusterDestination staged(ClusterDestination destination) {
     var catalog = sites.call(source::catalog);
-    sites.call(sink::open);
-    sites.<Boolean>call(reply -> sink.catalog(catalog, reply));
+    sites.call(destination::open);
+    sites.<Boolean>call(reply -> destination.catalog(catalog, reply));
     var cut = new TreeMap<Long, Long>();
     for (long shard : catalog.shardIds()) {
       var items = base(shard);
-      sites.<Boolean>call(reply -> sink.append(shard, items, reply));
+      sites.<Boolean>call(reply -> destination.append(shard, items, reply));
       cut.put(shard, items.getLast().position());
     }
-    sites.<Boolean>call(reply -> sink.commit(new ShardPositions(cut), reply));
-    return sink;
+    sites.<Boolean>call(reply -> destination.commit(new ShardPositions(cut), reply));
+    return destination;
   }
 
-  private void promote(ClusterSink sink) {
-    sites.<Boolean>call(reply -> sink.promote(List.of(), reply));
+  private void promote(ClusterDestination destination) {
+    sites.<Boolean>call(reply -> destination.promote(List.of(), reply));
   }
 
   private void fill(int keys) {
@@ -184,10 +186,10 @@ class ClusterCopyTest {
 
   @Test
   void readers_take_a_new_base_after_a_restore_and_after_an_unsafe_recovery() {
-    var sink = staged(sink(east, Scope.REPLACE));
+    var destination = staged(destination(east, Scope.REPLACE));
     fill(2);
     long before = base(1).getLast().position();
-    promote(sink);
+    promote(destination);
     fill(2);
     assertThat(records(before).needsBase()).isTrue();
 
@@ -198,20 +200,21 @@ class ClusterCopyTest {
 
   @Test
   void a_base_that_exceeds_the_memory_is_refused_before_it_is_stored() {
-    var sink = staged(sink(west, Scope.EMPTY_CLUSTER));
+    var destination = staged(destination(west, Scope.EMPTY_CLUSTER));
     var huge =
         new JournalItem.BasePiece(9, 0, List.of(), new ByteWriter().varint(1L << 50).finish());
-    assertThatThrownBy(() -> sites.<Boolean>call(reply -> sink.append(1, List.of(huge), reply)))
+    assertThatThrownBy(
+            () -> sites.<Boolean>call(reply -> destination.append(1, List.of(huge), reply)))
         .hasMessageContaining("memory");
   }
 
   @Test
   void a_write_during_a_restore_into_an_empty_cluster_is_kept() {
     sites.create(east, "a");
-    var sink = staged(sink(west, Scope.EMPTY_CLUSTER));
+    var destination = staged(destination(west, Scope.EMPTY_CLUSTER));
     assertThatThrownBy(() -> sites.create(west, "a")).hasMessageContaining("a restore uses it");
     sites.put(west, "default", "own");
-    assertThatThrownBy(() -> promote(sink)).hasMessageContaining("Nothing was replaced");
+    assertThatThrownBy(() -> promote(destination)).hasMessageContaining("Nothing was replaced");
     assertThat(sites.keys(west, "default")).containsExactly("own");
     assertThat(TwoSites.names(west)).containsExactly("default");
   }
@@ -219,7 +222,8 @@ class ClusterCopyTest {
   @Test
   void a_promotion_continues_after_a_restart_amid_a_base() {
     fill(60);
-    staged(sink(west, Scope.EMPTY_CLUSTER)).promote(List.of(), Completion.of(_ -> {}, _ -> {}));
+    staged(destination(west, Scope.EMPTY_CLUSTER))
+        .promote(List.of(), Completion.of(_ -> {}, _ -> {}));
     var state = node(west).defaultShard().stateMachine();
     sites.until(() -> state.journal().replayed() == 2);
     long index = state.applied().last().index();
@@ -232,8 +236,8 @@ class ClusterCopyTest {
 
   @Test
   void a_newer_job_ends_the_older_one_and_invalid_items_are_refused() {
-    var older = staged(sink(west, Scope.EMPTY_CLUSTER));
-    var newer = sink(west, Scope.EMPTY_CLUSTER);
+    var older = staged(destination(west, Scope.EMPTY_CLUSTER));
+    var newer = destination(west, Scope.EMPTY_CLUSTER);
     assertThat(sites.call(newer::open).of(1)).isPositive();
     assertThatThrownBy(() -> promote(older)).hasMessageContaining("another job");
     var rows = new ByteWriter().varint(1).bytes(ShardKeys.APPLIED).bytes(Bytes.EMPTY).finish();
@@ -255,11 +259,11 @@ class ClusterCopyTest {
     sites.put(east, "a", "saved");
     sites.<StandbyStatus>ask(
         reply -> node(west).standby().follow("east", Duration.ZERO, Set.of(), reply));
-    var sink = staged(sink(east, Scope.REPLACE));
+    var destination = staged(destination(east, Scope.REPLACE));
     sites.put(east, "a", "later");
     sites.put(east, "default", "later");
     sites.pass(3);
-    promote(sink);
+    promote(destination);
     sites.pass(25);
     sites.ask(node(west).standby()::switchover);
     assertThat(TwoSites.names(west)).containsExactly("default", "a");
@@ -321,10 +325,10 @@ class ClusterCopyTest {
   void a_replacing_keyspace_gets_the_latest_datacenters_of_the_replaced_one() {
     node(east).placement().publish(new TreeMap<>(Map.of("datacenter", "east")));
     sites.create(east, "a");
-    var sink = staged(sink(east, Scope.REPLACE));
+    var destination = staged(destination(east, Scope.REPLACE));
     var policy = new SitePolicy(List.of("east"), List.of("east"));
     sites.<ShardMap>ask(reply -> node(east).keyspaces().locate("a", _ -> policy, reply));
-    promote(sink);
+    promote(destination);
     var map = SimSite.map(node(east));
     assertThat(map.sites().policy(Objects.requireNonNull(map.keyspace("a")).id()))
         .isEqualTo(policy);
@@ -334,18 +338,18 @@ class ClusterCopyTest {
   void a_promotion_commits_an_intent_whose_decision_is_in_the_cut() {
     sites.create(east, "a");
     sites.create(east, "b");
-    var sink = staged(sink(west, Scope.EMPTY_CLUSTER));
+    var destination = staged(destination(west, Scope.EMPTY_CLUSTER));
     commitInBoth();
     var cut = new TreeMap<Long, Long>();
     for (long shard : List.of(2L, 3L)) {
       JournalSource.Records read = sites.call(reply -> source.records(shard, 1, reply));
       var first = read.records().getFirst();
-      sites.<Boolean>call(reply -> sink.append(shard, List.of(first), reply));
+      sites.<Boolean>call(reply -> destination.append(shard, List.of(first), reply));
       cut.put(shard, first.position());
     }
-    sites.<Boolean>call(reply -> sink.commit(new ShardPositions(cut), reply));
+    sites.<Boolean>call(reply -> destination.commit(new ShardPositions(cut), reply));
     sites.pass(2);
-    promote(sink);
+    promote(destination);
     assertThat(sites.keys(west, "a")).containsExactly("k");
     assertThat(sites.keys(west, "b")).containsExactly("k");
   }
@@ -366,8 +370,8 @@ class ClusterCopyTest {
 
   @Test
   void a_job_that_a_newer_one_has_ended_changes_nothing() {
-    var older = staged(sink(west, Scope.EMPTY_CLUSTER));
-    var newer = sink(west, Scope.EMPTY_CLUSTER);
+    var older = staged(destination(west, Scope.EMPTY_CLUSTER));
+    var newer = destination(west, Scope.EMPTY_CLUSTER);
     long position = sites.call(newer::open).of(1);
     fill(1);
     sites.create(east, "a");
@@ -390,12 +394,12 @@ class ClusterCopyTest {
 
   @Test
   void a_keyspace_without_its_base_replaces_nothing() {
-    var sink = staged(sink(east, Scope.REPLACE));
+    var destination = staged(destination(east, Scope.REPLACE));
     sites.create(east, "a");
     sites.put(east, "a", "kept");
     var catalog = sites.call(source::catalog);
-    sites.<Boolean>call(reply -> sink.catalog(catalog, reply));
-    assertThatThrownBy(() -> promote(sink)).hasMessageContaining("lacks shards of a");
+    sites.<Boolean>call(reply -> destination.catalog(catalog, reply));
+    assertThatThrownBy(() -> promote(destination)).hasMessageContaining("lacks shards of a");
     assertThat(sites.keys(east, "a")).containsExactly("kept");
   }
 
@@ -422,11 +426,12 @@ class ClusterCopyTest {
             Map.entry(with.apply("a", List.of(range(2, "", "mm"))), layout),
             Map.entry(with.apply("a", List.of(range(2, "mm", ""))), layout),
             Map.entry(with.apply("a", List.of(range(2, "", "mm"), range(3, "mm", ""))), layout))) {
-      var sink = sink(west, Scope.EMPTY_CLUSTER);
-      sites.call(sink::open);
-      assertThatThrownBy(() -> sites.<Boolean>call(reply -> sink.catalog(each.getKey(), reply)))
+      var destination = destination(west, Scope.EMPTY_CLUSTER);
+      sites.call(destination::open);
+      assertThatThrownBy(
+              () -> sites.<Boolean>call(reply -> destination.catalog(each.getKey(), reply)))
           .hasMessageContaining(each.getValue());
-      assertThat(sites.call(sink::cancel)).as("a restore is left").isFalse();
+      assertThat(sites.call(destination::cancel)).as("a restore is left").isFalse();
     }
     assertThat(TwoSites.names(west)).containsExactly("default");
   }
@@ -435,15 +440,15 @@ class ClusterCopyTest {
   void a_restore_needs_free_disk_and_a_cluster_without_leases_and_keyspaces() {
     sites.simulation.disk("west0").limitSpace(1L << 30);
     var large =
-        new ClusterSink(
+        new ClusterDestination(
             east.envs().getFirst(),
             link(west),
-            new RestoreSink.Plan("plan", Scope.REPLACE, true, 600 << 20));
+            new RestoreDestination.Plan("plan", Scope.REPLACE, true, 600 << 20));
     assertThatThrownBy(() -> sites.call(large::open)).hasMessageContaining("Enlarge the disk");
     sites.<Answer<Result>>ask(reply -> node(west).defaultShard().grantLease(7, 600, reply));
     sites.create(east, "a");
     for (var site : List.of(east, west)) {
-      assertThatThrownBy(() -> sites.call(sink(site, Scope.EMPTY_CLUSTER)::open))
+      assertThatThrownBy(() -> sites.call(destination(site, Scope.EMPTY_CLUSTER)::open))
           .hasMessageContaining("is not empty");
     }
   }
@@ -451,22 +456,22 @@ class ClusterCopyTest {
   @Test
   void a_decided_restore_is_not_cancelled_or_displaced_and_its_promotion_may_be_repeated() {
     fill(60);
-    var sink = staged(sink(west, Scope.EMPTY_CLUSTER));
-    sink.promote(List.of(), Completion.of(_ -> {}, _ -> {}));
+    var destination = staged(destination(west, Scope.EMPTY_CLUSTER));
+    destination.promote(List.of(), Completion.of(_ -> {}, _ -> {}));
     var copies = node(west).defaultShard().stateMachine().copies();
-    sites.until(() -> copies.sink().phase() == SinkState.Phase.SETTLING);
-    assertThatThrownBy(() -> sites.call(sink::cancel)).hasMessageContaining("too late");
-    assertThatThrownBy(() -> sites.call(sink(west, Scope.REPLACE)::open))
+    sites.until(() -> copies.destination().phase() == DestinationState.Phase.SETTLING);
+    assertThatThrownBy(() -> sites.call(destination::cancel)).hasMessageContaining("too late");
+    assertThatThrownBy(() -> sites.call(destination(west, Scope.REPLACE)::open))
         .hasMessageContaining("still completing");
-    promote(sink);
+    promote(destination);
     sites.put(west, "default", "new");
-    promote(sink);
+    promote(destination);
     assertThat(sites.keys(west, "default")).hasSize(61);
   }
 
   @Test
   void a_restore_excludes_a_change_of_roles_and_a_standby_takes_none() {
-    var own = sink(west, Scope.EMPTY_CLUSTER);
+    var own = destination(west, Scope.EMPTY_CLUSTER);
     sites.call(own::open);
     assertThatThrownBy(() -> sites.follow(west, 0))
         .hasMessageContaining("a restore is in progress");
@@ -474,7 +479,7 @@ class ClusterCopyTest {
     sites.follow(west, 0);
     assertThatThrownBy(() -> sites.call(own::open)).hasMessageContaining("Restore into east");
 
-    staged(sink(east, Scope.REPLACE));
+    staged(destination(east, Scope.REPLACE));
     assertThatThrownBy(() -> sites.run(east, Standby::switchover))
         .hasMessageContaining("a restore is in progress");
     assertThatThrownBy(() -> sites.run(west, Standby::switchover))

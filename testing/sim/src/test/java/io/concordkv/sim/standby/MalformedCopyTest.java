@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.JournalSource;
-import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
@@ -18,8 +18,8 @@ import io.concordkv.node.api.Answer;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.node.command.TransactionCodec;
+import io.concordkv.node.copy.ClusterDestination;
 import io.concordkv.node.copy.ClusterLink;
-import io.concordkv.node.copy.ClusterSink;
 import io.concordkv.node.copy.ClusterSource;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.testkit.Repetitions;
@@ -95,7 +95,7 @@ class MalformedCopyTest {
     return out.finish();
   }
 
-  private ClusterSink staged(Bytes base, List<Bytes> commands) {
+  private ClusterDestination staged(Bytes base, List<Bytes> commands) {
     sites.put(site, "default", "present");
     var items = new ArrayList<JournalItem>();
     items.add(new JournalItem.BasePiece(1, 0, List.of(), base));
@@ -121,28 +121,30 @@ class MalformedCopyTest {
               List.of(),
               command));
     }
-    var sink =
-        new ClusterSink(
+    var destination =
+        new ClusterDestination(
             sites.west.envs().getFirst(),
             link,
-            new RestoreSink.Plan("plan", RestoreSink.Scope.REPLACE, false, 0).withShortTrial());
+            new RestoreDestination.Plan("plan", RestoreDestination.Scope.REPLACE, false, 0)
+                .withShortTrial());
     var catalog = sites.call(source::catalog);
-    sites.call(sink::open);
-    sites.<Boolean>call(reply -> sink.catalog(catalog, reply));
-    sites.<Boolean>call(reply -> sink.append(1, items.subList(0, 4), reply));
+    sites.call(destination::open);
+    sites.<Boolean>call(reply -> destination.catalog(catalog, reply));
+    sites.<Boolean>call(reply -> destination.append(1, items.subList(0, 4), reply));
     amidBase.run();
-    sites.<Boolean>call(reply -> sink.append(1, items.subList(4, items.size()), reply));
+    sites.<Boolean>call(reply -> destination.append(1, items.subList(4, items.size()), reply));
     var cut = new ShardPositions(new TreeMap<>(Map.of(1L, items.getLast().position())));
-    sites.<Boolean>call(reply -> sink.commit(cut, reply));
-    return sink;
+    sites.<Boolean>call(reply -> destination.commit(cut, reply));
+    return destination;
   }
 
   /// Restores, uses the result, and restarts. Returns the first error; empty: none.
   private String restore(Bytes base, List<Bytes> commands) {
     var error = "";
     try {
-      var sink = staged(base, commands);
-      sites.<Boolean>call(reply -> sink.promote(List.of(TransactionCodec.encodeId(ID)), reply));
+      var destination = staged(base, commands);
+      sites.<Boolean>call(
+          reply -> destination.promote(List.of(TransactionCodec.encodeId(ID)), reply));
       sites.keys(site, "default");
       write(new Mutation.Compact(sites.put(site, "default", "new")));
     } catch (ConcordException refused) {

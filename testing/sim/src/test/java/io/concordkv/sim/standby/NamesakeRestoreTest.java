@@ -6,16 +6,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.backup.journal.ClusterCatalog;
 import io.concordkv.backup.journal.JournalSource;
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.journal.RestoreRequest;
-import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.Bytes;
 import io.concordkv.node.api.Header;
 import io.concordkv.node.auth.AuthChange;
 import io.concordkv.node.auth.PasswordHash;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.copy.ClusterDestination;
 import io.concordkv.node.copy.ClusterLink;
-import io.concordkv.node.copy.ClusterSink;
 import io.concordkv.node.copy.ClusterSource;
 import java.time.Duration;
 import java.util.List;
@@ -34,11 +34,11 @@ final class NamesakeRestoreTest {
   @Test
   void a_copy_is_refused_if_the_name_of_its_original_changes_hands_during_the_restore() {
     createTeam("first");
-    var sink = stagedCopy();
+    var destination = stagedCopy();
     sites.<ShardMap>ask(reply -> node(site).keyspaces().drop("team", reply));
     createTeam("second");
 
-    assertThatThrownBy(() -> sites.<Boolean>call(reply -> sink.promote(List.of(), reply)))
+    assertThatThrownBy(() -> sites.<Boolean>call(reply -> destination.promote(List.of(), reply)))
         .hasMessageContaining("may have another owner");
     assertThat(TwoSites.names(site)).containsExactly("default", "team");
   }
@@ -54,7 +54,7 @@ final class NamesakeRestoreTest {
     }
   }
 
-  private ClusterSink stagedCopy() {
+  private ClusterDestination stagedCopy() {
     var source = new ClusterSource(link, "test", Duration.ofSeconds(30));
     sites.<Boolean>call(reply -> source.retain(ShardPositions.NONE, reply));
     ClusterCatalog catalog = sites.call(source::catalog);
@@ -66,13 +66,15 @@ final class NamesakeRestoreTest {
     var end = Objects.requireNonNull(base.end());
 
     var request = new RestoreRequest("backup", 1, "team", RestoreRequest.Users.PRESENT, "", "");
-    var plan = new RestoreSink.Plan(request.planId(), RestoreSink.Scope.NEW_KEYSPACES, false, 0);
-    var sink = new ClusterSink(sites.west.envs().getFirst(), link, plan);
-    sites.call(sink::open);
-    sites.<Boolean>call(reply -> sink.catalog(catalog.withKeyspaces(List.of(copy)), reply));
-    sites.<Boolean>call(reply -> sink.append(shard, List.of(base.piece(), end), reply));
+    var plan =
+        new RestoreDestination.Plan(
+            request.planId(), RestoreDestination.Scope.NEW_KEYSPACES, false, 0);
+    var destination = new ClusterDestination(sites.west.envs().getFirst(), link, plan);
+    sites.call(destination::open);
+    sites.<Boolean>call(reply -> destination.catalog(catalog.withKeyspaces(List.of(copy)), reply));
+    sites.<Boolean>call(reply -> destination.append(shard, List.of(base.piece(), end), reply));
     var cut = new ShardPositions(new TreeMap<>(Map.of(shard, end.position())));
-    sites.<Boolean>call(reply -> sink.commit(cut, reply));
-    return sink;
+    sites.<Boolean>call(reply -> destination.commit(cut, reply));
+    return destination;
   }
 }

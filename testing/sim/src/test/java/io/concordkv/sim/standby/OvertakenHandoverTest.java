@@ -4,7 +4,7 @@ import static io.concordkv.sim.standby.TwoSites.node;
 import static io.concordkv.sim.standby.TwoSites.serves;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.wiring.Completion;
 import io.concordkv.mvcc.Operation;
@@ -68,13 +68,14 @@ class OvertakenHandoverTest {
 
   @Test
   void a_restore_keeps_the_primary_from_draining() {
-    var plan = new RestoreSink.Plan("plan", RestoreSink.Scope.REPLACE, false, 0);
+    var plan = new RestoreDestination.Plan("plan", RestoreDestination.Scope.REPLACE, false, 0);
 
     var roles =
-        overtake(() -> store(() -> ClusterCopies.row(context().copies().sink().begin(plan))));
+        overtake(
+            () -> store(() -> ClusterCopies.row(context().copies().destination().begin(plan))));
 
     assertThat(roles).containsExactly(PairRole.PRIMARY);
-    assertThat(context().copies().sink().plan()).isEqualTo(plan);
+    assertThat(context().copies().destination().plan()).isEqualTo(plan);
   }
 
   @Test

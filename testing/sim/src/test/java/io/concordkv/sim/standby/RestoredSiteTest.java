@@ -5,7 +5,7 @@ import static io.concordkv.sim.standby.TwoSites.serves;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.base.Bytes;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
@@ -14,8 +14,8 @@ import io.concordkv.node.RestoredRevision;
 import io.concordkv.node.SnapshotRestoration;
 import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.Bootstrap;
+import io.concordkv.node.copy.ClusterDestination;
 import io.concordkv.node.copy.ClusterLink;
-import io.concordkv.node.copy.ClusterSink;
 import io.concordkv.node.maintenance.NodeSnapshots;
 import io.concordkv.node.standby.Standby;
 import io.concordkv.node.standby.Standby.Consent;
@@ -170,11 +170,12 @@ final class RestoredSiteTest {
   void a_waiting_cluster_refuses_the_restore_of_a_backup() {
     startWithSilentPeer();
     ClusterLink link = (call, request, reply) -> node(north).journals().send(call, request, reply);
-    var plan = new RestoreSink.Plan("backup", RestoreSink.Scope.EMPTY_CLUSTER, true, 0);
-    var sink = new ClusterSink(north.envs().getFirst(), link, plan);
-    assertThatThrownBy(() -> sites.call(sink::open)).hasMessageContaining("standby detach");
+    var plan =
+        new RestoreDestination.Plan("backup", RestoreDestination.Scope.EMPTY_CLUSTER, true, 0);
+    var destination = new ClusterDestination(north.envs().getFirst(), link, plan);
+    assertThatThrownBy(() -> sites.call(destination::open)).hasMessageContaining("standby detach");
     assertThatThrownBy(() -> sites.detach(north)).hasMessageContaining("--both-writable");
     sites.detach(north, Consent.BOTH_WRITABLE);
-    sites.call(sink::open);
+    sites.call(destination::open);
   }
 }

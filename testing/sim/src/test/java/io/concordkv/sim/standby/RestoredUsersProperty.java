@@ -4,8 +4,8 @@ import static io.concordkv.sim.standby.TwoSites.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.backup.journal.JournalSource;
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.journal.RestoreRequest;
-import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.wiring.Completion;
@@ -15,11 +15,11 @@ import io.concordkv.node.api.Reply;
 import io.concordkv.node.auth.AuthChange;
 import io.concordkv.node.auth.PasswordHash;
 import io.concordkv.node.command.Command;
+import io.concordkv.node.copy.ClusterDestination;
 import io.concordkv.node.copy.ClusterLink;
-import io.concordkv.node.copy.ClusterSink;
 import io.concordkv.node.copy.ClusterSource;
+import io.concordkv.node.journal.DestinationState;
 import io.concordkv.node.journal.JournalRecords;
-import io.concordkv.node.journal.SinkState;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.testkit.Repetitions;
 import java.time.Duration;
@@ -60,7 +60,7 @@ final class RestoredUsersProperty {
     sites.create(site, "a");
     KEYSPACES.forEach(each -> sites.put(site, each, "saved"));
     change(new AuthChange.AddUser("left", PasswordHash.NONE, true));
-    var sink = staged();
+    var destination = staged();
     KEYSPACES.forEach(each -> sites.put(site, each, "later"));
     change(new AuthChange.DeleteUser("left"));
     change(new AuthChange.AddUser("root", PasswordHash.NONE, true));
@@ -70,8 +70,8 @@ final class RestoredUsersProperty {
     if (early) {
       enable();
     }
-    sink.promote(List.of(), Completion.of(_ -> {}, _ -> {}));
-    sites.until(() -> state().copies().sink().phase() != SinkState.Phase.COPYING);
+    destination.promote(List.of(), Completion.of(_ -> {}, _ -> {}));
+    sites.until(() -> state().copies().destination().phase() != DestinationState.Phase.COPYING);
     if (!early) {
       passEntries(chance.nextInt(14));
       enable();
@@ -83,7 +83,7 @@ final class RestoredUsersProperty {
     passEntries(Integer.MAX_VALUE);
     sites.pass(3);
 
-    assertThat(state().copies().sink().failure()).isEmpty();
+    assertThat(state().copies().destination().failure()).isEmpty();
     for (var each : KEYSPACES) {
       var state = TwoSites.shard(site, each).stateMachine();
       assertThat(state.store().count(Span.prefix(Bytes.EMPTY))).isOne();
@@ -128,7 +128,8 @@ final class RestoredUsersProperty {
               }
             });
       }
-      return state().applied().last().index() >= end || !state().copies().sink().isRestoring();
+      return state().applied().last().index() >= end
+          || !state().copies().destination().isRestoring();
     });
   }
 
@@ -138,18 +139,19 @@ final class RestoredUsersProperty {
   }
 
   /// Stages a base and a record of each shard.
-  private ClusterSink staged() {
+  private ClusterDestination staged() {
     var source = new ClusterSource(link, "test", Duration.ofSeconds(30));
     var request = new RestoreRequest("backup", 1, "", RestoreRequest.Users.PRESENT, "", "");
-    var sink =
-        new ClusterSink(
+    var destination =
+        new ClusterDestination(
             sites.west.envs().getFirst(),
             link,
-            new RestoreSink.Plan(request.planId(), RestoreSink.Scope.REPLACE, true, 0));
+            new RestoreDestination.Plan(
+                request.planId(), RestoreDestination.Scope.REPLACE, true, 0));
     sites.<Boolean>call(reply -> source.retain(ShardPositions.NONE, reply));
     var catalog = sites.call(source::catalog);
-    sites.call(sink::open);
-    sites.<Boolean>call(reply -> sink.catalog(catalog, reply));
+    sites.call(destination::open);
+    sites.<Boolean>call(reply -> destination.catalog(catalog, reply));
     var cut = new TreeMap<Long, Long>();
     for (long shard : catalog.shardIds()) {
       JournalSource.BasePart base = sites.call(reply -> source.base(shard, Bytes.EMPTY, reply));
@@ -157,10 +159,11 @@ final class RestoredUsersProperty {
       var user = new Command.Auth(new AuthChange.AddUser("recorded", PasswordHash.NONE, true));
       var record =
           JournalRecords.of(end.position() + 1, 0, end.revision(), user, ShardPositions.NONE);
-      sites.<Boolean>call(reply -> sink.append(shard, List.of(base.piece(), end, record), reply));
+      sites.<Boolean>call(
+          reply -> destination.append(shard, List.of(base.piece(), end, record), reply));
       cut.put(shard, record.position());
     }
-    sites.<Boolean>call(reply -> sink.commit(new ShardPositions(cut), reply));
-    return sink;
+    sites.<Boolean>call(reply -> destination.commit(new ShardPositions(cut), reply));
+    return destination;
   }
 }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.backup.journal.JournalSource;
-import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.wiring.Completion;
@@ -13,10 +13,10 @@ import io.concordkv.mvcc.Operation;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.command.ShadowCommand;
 import io.concordkv.node.command.ShadowMode;
-import io.concordkv.node.copy.ClusterSink;
+import io.concordkv.node.copy.ClusterDestination;
 import io.concordkv.node.copy.ClusterSource;
+import io.concordkv.node.journal.DestinationState;
 import io.concordkv.node.journal.PairRole;
-import io.concordkv.node.journal.SinkState;
 import io.concordkv.node.shadow.ShadowState;
 import io.concordkv.node.standby.Standby;
 import java.time.Duration;
@@ -125,14 +125,15 @@ class ShadowCopyTest {
     enter(keyspace, ShadowMode.CLOSED);
     sites.pass(3);
     sites.detach(west, Standby.Consent.BOTH_WRITABLE);
-    var sink = stage();
+    var destination = stage();
     var ended = new ArrayList<Boolean>();
     var accepted = new ArrayList<Boolean>();
     var put = new Operation.Put(Bytes.of("stray"), Bytes.EMPTY, 0, false, false, false);
-    sink.promote(List.of(), Completion.of(ended::add, _ -> ended.add(false)));
+    destination.promote(List.of(), Completion.of(ended::add, _ -> ended.add(false)));
     while (ended.isEmpty()) {
       sites.simulation.runFor(Duration.ofNanos(200_000));
-      if (node(west).journals().context().copies().sink().phase() == SinkState.Phase.OPENING) {
+      if (node(west).journals().context().copies().destination().phase()
+          == DestinationState.Phase.OPENING) {
         west.store(keyspace)
             .ifPresent(
                 store -> store.shard().write(put, Reply.from(_ -> accepted.add(true), _ -> {})));
@@ -147,22 +148,22 @@ class ShadowCopyTest {
   }
 
   /// Sends all keyspaces of `east` to a restore in `west`.
-  private ClusterSink stage() {
+  private ClusterDestination stage() {
     var source = new ClusterSource(node(east).journals(), "test", Duration.ofSeconds(30));
-    var plan = new RestoreSink.Plan("plan", RestoreSink.Scope.EMPTY_CLUSTER, true, 0);
-    var sink = new ClusterSink(east.envs().getFirst(), node(west).journals(), plan);
+    var plan = new RestoreDestination.Plan("plan", RestoreDestination.Scope.EMPTY_CLUSTER, true, 0);
+    var destination = new ClusterDestination(east.envs().getFirst(), node(west).journals(), plan);
     sites.<Boolean>call(reply -> source.retain(ShardPositions.NONE, reply));
     var catalog = sites.call(source::catalog);
-    sites.call(sink::open);
-    sites.<Boolean>call(reply -> sink.catalog(catalog, reply));
+    sites.call(destination::open);
+    sites.<Boolean>call(reply -> destination.catalog(catalog, reply));
     var cut = new TreeMap<Long, Long>();
     for (long shard : catalog.shardIds()) {
       JournalSource.BasePart base = sites.call(reply -> source.base(shard, Bytes.EMPTY, reply));
       var end = Objects.requireNonNull(base.end());
-      sites.<Boolean>call(reply -> sink.append(shard, List.of(base.piece(), end), reply));
+      sites.<Boolean>call(reply -> destination.append(shard, List.of(base.piece(), end), reply));
       cut.put(shard, end.position());
     }
-    sites.<Boolean>call(reply -> sink.commit(new ShardPositions(cut), reply));
-    return sink;
+    sites.<Boolean>call(reply -> destination.commit(new ShardPositions(cut), reply));
+    return destination;
   }
 }

@@ -2,8 +2,8 @@ package io.concordkv.cli.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.journal.RestoreRequest;
-import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.backup.repository.Repository;
 import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.backup.store.ObjectStore;
@@ -79,7 +79,11 @@ final class RestoreDryRunIT {
       var point = RestorePoint.at(repository, "", RestorePoint.LATEST).only("default", "default");
       var _ =
           new AccessPreview(
-              repository, point, "default", RestoreSink.Scope.REPLACE, RestoreRequest.Users.SAVED);
+              repository,
+              point,
+              "default",
+              RestoreDestination.Scope.REPLACE,
+              RestoreRequest.Users.SAVED);
     }
     return reads.stream().filter(name -> name.contains("/data-")).count();
   }

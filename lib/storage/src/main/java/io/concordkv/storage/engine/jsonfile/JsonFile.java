@@ -20,7 +20,7 @@ final class JsonFile {
 
   private final FileSystem files;
   private final String directory;
-  private final ReentrantLock turn = new ReentrantLock();
+  private final ReentrantLock lock = new ReentrantLock();
   private long saved;
 
   JsonFile(FileSystem files, String directory) {
@@ -51,7 +51,7 @@ final class JsonFile {
   /// content to the next. Blocks. Returns the size of the file, or 0 if the file was newer. On a
   /// full disk it throws the error and changes nothing.
   long save(View view, long sequence, long mark) {
-    turn.lock();
+    lock.lock();
     try {
       if (sequence <= saved) {
         return 0;
@@ -73,7 +73,7 @@ final class JsonFile {
       saved = sequence;
       return content.length();
     } finally {
-      turn.unlock();
+      lock.unlock();
     }
   }
 
@@ -92,11 +92,11 @@ final class JsonFile {
 
   /// Waits for the current save and prevents later ones.
   void close() {
-    turn.lock();
+    lock.lock();
     try {
       saved = Long.MAX_VALUE;
     } finally {
-      turn.unlock();
+      lock.unlock();
     }
   }
 

@@ -77,13 +77,13 @@ public final class CompactionScheduler {
 
   /// The state of this engine's compaction slot, for which the engines of a node compete. The
   /// engine keeps the slot until no compaction has a step left.
-  private enum Turn {
+  private enum Slot {
     NONE,
     REQUESTED,
     GRANTED
   }
 
-  private Turn turn = Turn.NONE;
+  private Slot slot = Slot.NONE;
 
   /// The number of aborted compactions whose files still exist.
   private int deleting;
@@ -392,18 +392,18 @@ public final class CompactionScheduler {
   }
 
   private void resume() {
-    if (turn == Turn.GRANTED && ready.isEmpty() && steps == 0) {
-      turn = Turn.NONE;
+    if (slot == Slot.GRANTED && ready.isEmpty() && steps == 0) {
+      slot = Slot.NONE;
       store.caches().compactions().release();
-    } else if (turn == Turn.GRANTED) {
+    } else if (slot == Slot.GRANTED) {
       runSteps();
-    } else if (turn == Turn.NONE && !ready.isEmpty()) {
-      turn = Turn.REQUESTED;
+    } else if (slot == Slot.NONE && !ready.isEmpty()) {
+      slot = Slot.REQUESTED;
       store
           .caches()
           .compactions()
           .acquire(() -> {
-            turn = Turn.GRANTED;
+            slot = Slot.GRANTED;
             resume();
           });
     }

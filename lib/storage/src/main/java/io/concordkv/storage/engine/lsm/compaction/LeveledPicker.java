@@ -38,7 +38,7 @@ final class LeveledPicker implements CompactionPicker {
   private final TableOptions tables;
 
   /// For each level, the last key of the table that was picked last.
-  private final Bytes[] turns = new Bytes[Levels.COUNT];
+  private final Bytes[] lastPicked = new Bytes[Levels.COUNT];
 
   /// The size from which level 1 is due in this flush interval.
   private double level1Bytes;
@@ -51,7 +51,7 @@ final class LeveledPicker implements CompactionPicker {
     level1Bytes = baseBytes;
     this.options = options;
     this.tables = tables;
-    Arrays.fill(turns, Bytes.EMPTY);
+    Arrays.fill(lastPicked, Bytes.EMPTY);
   }
 
   /// Sets the rotation by the number of the interval, since replicas with equal levels can have
@@ -61,7 +61,7 @@ final class LeveledPicker implements CompactionPicker {
     for (int level = 1; level < Levels.COUNT; level++) {
       var tables = levels.level(level);
       int at = tables.isEmpty() ? 0 : (int) (((interval * SPREAD) >>> 33) % tables.size());
-      turns[level] = tables.isEmpty() ? Bytes.EMPTY : tables.get(at).info().largest();
+      lastPicked[level] = tables.isEmpty() ? Bytes.EMPTY : tables.get(at).info().largest();
     }
     level1Bytes = Math.min((double) baseBytes, cheapestLevel1(levels));
   }
@@ -178,13 +178,13 @@ final class LeveledPicker implements CompactionPicker {
 
   private @Nullable CompactionTask next(Levels levels, int level, RunningCompactions running) {
     var all = levels.level(level);
-    int at = Levels.firstStartingAtOrAbove(all, turns[level].successor());
+    int at = Levels.firstStartingAtOrAbove(all, lastPicked[level].successor());
     for (int i = 0; i < Math.min(TRIES, all.size()); i++) {
       var table = all.get((at + i) % all.size());
       if (!running.has(table)) {
         var task = task(levels, level, List.of(table));
         if (fits(task, running)) {
-          turns[level] = table.info().largest();
+          lastPicked[level] = table.info().largest();
           return task;
         }
       }

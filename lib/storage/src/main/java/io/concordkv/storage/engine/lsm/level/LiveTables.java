@@ -98,12 +98,12 @@ public final class LiveTables {
 
   /// As [#runSteps], once this engine has a slot to flush.
   public <T> void runFlush(Supplier<Optional<T>> step, Consumer<T> then) {
-    var turns = store.caches().flushes();
-    turns.acquire(() ->
+    var slots = store.caches().flushes();
+    slots.acquire(() ->
         runSteps(
             step,
             result -> {
-              turns.release();
+              slots.release();
               then.accept(result);
             }));
   }

@@ -7,10 +7,10 @@ import io.concordkv.storage.engine.lsm.table.TableFileCache;
 /// The cached blocks, open files and slots for background work of an engine. The engines of a node
 /// share them, so that their number does not multiply the limits.
 public record TableCaches(
-    BlockCache blocks, TableFileCache files, WriterTurns flushes, WriterTurns compactions) {
+    BlockCache blocks, TableFileCache files, WriterSlots flushes, WriterSlots compactions) {
   /// Caches whose slots are not shared with other engines.
   public TableCaches(BlockCache blocks, TableFileCache files) {
-    this(blocks, files, new WriterTurns(), new WriterTurns());
+    this(blocks, files, new WriterSlots(), new WriterSlots());
   }
 
   public static TableCaches of(CacheOptions options) {

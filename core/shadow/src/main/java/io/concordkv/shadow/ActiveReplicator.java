@@ -5,7 +5,7 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /// The jobs of the replicator that owns a shadow.
-final class ActiveFollower {
+final class ActiveReplicator {
   private static final Duration REPORT_PERIOD = Duration.ofSeconds(1);
   private static final Duration POLL = Duration.ofMillis(50);
   private static final Duration TICK = Duration.ofMillis(500);
@@ -15,7 +15,7 @@ final class ActiveFollower {
   /// Periodic reads take at most a twentieth of the time, however large the stores are.
   private static final int SLOWDOWN = 20;
 
-  private final FollowerTerm term;
+  private final ReplicatorEpoch term;
   private final EtcdAccess etcd;
   private final ShadowCopy.Source copies;
   private final LeaseKeeper leases;
@@ -24,7 +24,8 @@ final class ActiveFollower {
   private final boolean reversed;
   private @Nullable ShadowSwitch lastSwitch;
 
-  ActiveFollower(FollowerTerm term, EtcdAccess etcd, ShadowCopy.Source copies, LeaseKeeper leases) {
+  ActiveReplicator(
+      ReplicatorEpoch term, EtcdAccess etcd, ShadowCopy.Source copies, LeaseKeeper leases) {
     this.term = term;
     this.etcd = etcd;
     this.copies = copies;
@@ -36,7 +37,7 @@ final class ActiveFollower {
 
   /// Returns when the shadow needs no replicator any more.
   void run() throws InterruptedException {
-    try (var jobs = new FollowerJobs(term)) {
+    try (var jobs = new ReplicatorJobs(term)) {
       // No report or rollback may rest on the probes of an earlier epoch.
       members.look();
       jobs.repeat("the check of the old etcd", OldMembers.ROUND, 0, members::look);
@@ -57,7 +58,7 @@ final class ActiveFollower {
   /// Returns after a switch.
   private void follow(ShadowCopy copy) throws InterruptedException {
     var direction = copy.direction();
-    try (var jobs = new FollowerJobs(term)) {
+    try (var jobs = new ReplicatorJobs(term)) {
       if (reversed) {
         jobs.start("the removal of fences", ALIGN_PERIOD, guard::lift);
         jobs.start("the check for a forced rollback", TICK, this::checkMarker);
@@ -65,7 +66,7 @@ final class ActiveFollower {
         jobs.repeat("the survey of members", SURVEY_PERIOD, 0, this::survey);
         jobs.repeat("the removal of fences", ALIGN_PERIOD, 0, this::liftFences);
       }
-      jobs.repeat(FollowerJobs.COPY, POLL, 0, direction::copy);
+      jobs.repeat(ReplicatorJobs.COPY, POLL, 0, direction::copy);
       jobs.repeat("the check of revisions", TICK, 0, direction::tick);
       jobs.repeat("the copy of leases and users", ALIGN_PERIOD, 2, () -> align(copy));
       jobs.repeat("the comparison", REPORT_PERIOD, SLOWDOWN, copy::sample);
@@ -79,7 +80,7 @@ final class ActiveFollower {
     }
     var report = term.known().getReport();
     if (report.getForced()) {
-      throw new FollowerTerm.Ended();
+      throw new ReplicatorEpoch.Ended();
     }
     term.event(
         "switched to %s at revision %d, after a pause of %d ms"
@@ -89,7 +90,7 @@ final class ActiveFollower {
                 report.getPauseMillis()));
   }
 
-  private boolean report(FollowerJobs jobs) throws InterruptedException {
+  private boolean report(ReplicatorJobs jobs) throws InterruptedException {
     return jobs.attempt(
         "the report",
         () -> {
@@ -97,7 +98,7 @@ final class ActiveFollower {
             leases.hear(term.report());
           } catch (RuntimeException failure) {
             throw term.keyspace.classify(failure) == ShadowStore.Failure.NO_KEYSPACE
-                ? new FollowerTerm.Ended()
+                ? new ReplicatorEpoch.Ended()
                 : failure;
           }
         });
@@ -110,7 +111,7 @@ final class ActiveFollower {
         && etcd.any().header().getClusterId() == report.getEtcdCluster()) {
       long limit = RollbackMarker.revision(etcd.any(), report);
       var _ = term.update(edit -> edit.force(report.getEtcdCluster(), limit, term.host.millis()));
-      throw new FollowerTerm.Ended();
+      throw new ReplicatorEpoch.Ended();
     }
     term.foundNoMarker(startNanos);
   }

@@ -9,7 +9,7 @@ import java.util.List;
 /// The catalog has exactly the keyspaces to restore, with the names that they get. The cluster
 /// ignores needs: the caller appends only the items up to its cut. It may commit at any time, so
 /// that a repeated restore continues there.
-public interface RestoreSink extends JournalSink {
+public interface RestoreDestination extends JournalDestination {
   /// The data that a restore may replace.
   enum Scope {
     /// None: the cluster must have no keys and no other keyspace than `default`.

@@ -2,7 +2,7 @@ package io.concordkv.node.copy;
 
 import io.concordkv.backup.journal.ClusterCatalog;
 import io.concordkv.backup.journal.JournalItem;
-import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
@@ -17,12 +17,12 @@ import io.concordkv.node.command.JournalCommand;
 import io.concordkv.node.command.TransactionCodec;
 import io.concordkv.node.journal.ClusterCopies;
 import io.concordkv.node.journal.CopyErrors;
+import io.concordkv.node.journal.DestinationShard;
+import io.concordkv.node.journal.DestinationState;
+import io.concordkv.node.journal.DestinationState.Phase;
 import io.concordkv.node.journal.JournalRecords;
 import io.concordkv.node.journal.PairRole;
 import io.concordkv.node.journal.RestorePreview;
-import io.concordkv.node.journal.SinkShard;
-import io.concordkv.node.journal.SinkState;
-import io.concordkv.node.journal.SinkState.Phase;
 import io.concordkv.node.journal.TrialItems;
 import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.txn.TransactionId;
@@ -35,8 +35,9 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Serves the calls of a [ClusterSink], each behind a linearizable read of the default shard.
-final class SinkCalls {
+/// Serves the calls of a [ClusterDestination], each behind a linearizable read of the default
+/// shard.
+final class DestinationCalls {
   /// Staged items and their rows exist at the same time.
   private static final int DISK_COPIES = 2;
 
@@ -46,14 +47,14 @@ final class SinkCalls {
   private final CopiedKeyspaces keyspaces;
   private final RestoreProtection protection;
   private final TrialCopy trial;
-  private final SinkDriver driver;
+  private final DestinationDriver driver;
 
-  SinkCalls(
+  DestinationCalls(
       CopyContext context,
       ShardCalls shards,
       CopiedKeyspaces keyspaces,
       RestoreProtection protection,
-      SinkDriver driver) {
+      DestinationDriver driver) {
     this.context = context;
     this.shards = shards;
     this.keyspaces = keyspaces;
@@ -79,7 +80,7 @@ final class SinkCalls {
   }
 
   private void require(long job) {
-    if (copies.sink().phase() != Phase.COPYING || copies.sink().job() != job) {
+    if (copies.destination().phase() != Phase.COPYING || copies.destination().job() != job) {
       throw new ConcordException(ErrorCode.COPY_OUTDATED);
     }
   }
@@ -91,7 +92,7 @@ final class SinkCalls {
   }
 
   private Runnable open(ByteReader in, Completion<Bytes> reply) {
-    var plan = SinkState.readPlan(in);
+    var plan = DestinationState.readPlan(in);
     var env = context.env();
     Runnable open =
         () ->
@@ -119,7 +120,8 @@ final class SinkCalls {
                         open));
   }
 
-  private void open(RestoreSink.@Nullable Plan plan, long freeBytes, Completion<Bytes> reply) {
+  private void open(
+      RestoreDestination.@Nullable Plan plan, long freeBytes, Completion<Bytes> reply) {
     var answer = new ByteWriter();
     context.update(
         () -> {
@@ -136,11 +138,11 @@ final class SinkCalls {
         reply.after(_ -> reply.done(answer.finish())));
   }
 
-  private SinkState continued(RestoreSink.@Nullable Plan plan, long freeBytes) {
-    var sink = copies.sink();
+  private DestinationState continued(RestoreDestination.@Nullable Plan plan, long freeBytes) {
+    var destination = copies.destination();
     var waiting = context.shards().cluster().clusterRefusal();
-    if (sink.phase() == Phase.COPYING && Objects.equals(plan, sink.plan())) {
-      return sink;
+    if (destination.phase() == Phase.COPYING && Objects.equals(plan, destination.plan())) {
+      return destination;
     } else if (plan == null) {
       throw new ConcordException(ErrorCode.COPY_OUTDATED);
     } else if (copies.pair().role() != PairRole.ALONE && copies.pair().role() != PairRole.PRIMARY) {
@@ -148,12 +150,12 @@ final class SinkCalls {
     } else if (copies.pair().role() == PairRole.ALONE && waiting != null) {
       // With data, a new cluster would no longer wait for its peer.
       throw refusal(String.valueOf(waiting.getMessage()));
-    } else if (sink.phase() == Phase.COPYING) {
+    } else if (destination.phase() == Phase.COPYING) {
       throw refusal("another restore is in progress: " + copies.describeRestore());
-    } else if (sink.phase() != Phase.IDLE) {
+    } else if (destination.phase() != Phase.IDLE) {
       throw refusal(
           "the cluster is still completing an earlier restore. Check `concord backup status`");
-    } else if (plan.scope() == RestoreSink.Scope.EMPTY_CLUSTER && !context.isEmpty()) {
+    } else if (plan.scope() == RestoreDestination.Scope.EMPTY_CLUSTER && !context.isEmpty()) {
       throw refusal(
           "the cluster is not empty. Use a new one, or restore one keyspace with --as or --replace");
     }
@@ -164,7 +166,7 @@ final class SinkCalls {
           "a member has %d bytes of free disk, and needs %d. Enlarge the disk"
               .formatted(freeBytes, DISK_COPIES * share));
     }
-    return sink.begin(plan);
+    return destination.begin(plan);
   }
 
   private Runnable adopt(ByteReader in, Completion<Bytes> reply) {
@@ -199,7 +201,7 @@ final class SinkCalls {
 
   /// Ends a restore that can never succeed, so that it does not block the next one.
   private void abandon(long job, ConcordException why, Completion<Bytes> reply) {
-    if (copies.sink().job() == job) {
+    if (copies.destination().job() == job) {
       cancel(Completion.of(_ -> reply.failed(why), _ -> reply.failed(why)));
     } else {
       reply.failed(why);
@@ -218,7 +220,7 @@ final class SinkCalls {
       if (shard == null || shard.isDropped() || first < 0) {
         throw CopyErrors.of(ErrorCode.BAD_JOURNAL_CALL, "no catalog has the shard " + source);
       }
-      var plan = copies.sink().plan();
+      var plan = copies.destination().plan();
       boolean standby = shard.local() != ShardMap.DEFAULT_SHARD || plan == null;
       var tried = trial.substitute(shard).local();
       boolean shortens = tried != shard.local() && plan != null && plan.hasShortTrial();
@@ -249,7 +251,7 @@ final class SinkCalls {
 
   private Runnable commit(ByteReader in, Completion<Bytes> reply) {
     long job = in.varint();
-    var moved = new ArrayList<>(in.list(SinkShard::read));
+    var moved = new ArrayList<>(in.list(DestinationShard::read));
     if (in.remaining() > 0) {
       moved.replaceAll(each -> each.withNewest(in.varint()));
     }
@@ -262,12 +264,12 @@ final class SinkCalls {
             }));
   }
 
-  private List<Row> committed(long job, List<SinkShard> moved) {
+  private List<Row> committed(long job, List<DestinationShard> moved) {
     require(job);
     var rows = new ArrayList<Row>();
     var next = new TreeMap<>(copies.shards());
     for (var each : moved) {
-      var known = next.getOrDefault(each.source(), SinkShard.of(each.source(), 0, 0));
+      var known = next.getOrDefault(each.source(), DestinationShard.of(each.source(), 0, 0));
       if (each.position() > known.position() && (known.local() != 0 || each.isDropped())) {
         var shard =
             known
@@ -291,14 +293,14 @@ final class SinkCalls {
     var committed = in.list(TransactionCodec::readId);
     Runnable answer =
         () -> {
-          if (copies.sink().job() != job) {
+          if (copies.destination().job() != job) {
             throw new ConcordException(ErrorCode.COPY_OUTDATED);
-          } else if (!copies.sink().failure().isEmpty()) {
-            throw refusal(copies.sink().failure());
+          } else if (!copies.destination().failure().isEmpty()) {
+            throw refusal(copies.destination().failure());
           }
           // An older command accepts no notes.
           reply.done(
-              copies.sink().request() == null
+              copies.destination().request() == null
                   ? Bytes.EMPTY
                   : new ByteWriter().list(copies.decision().notes(), ByteWriter::text).finish());
         };
@@ -309,30 +311,32 @@ final class SinkCalls {
   }
 
   private List<Row> promoted(long job, List<TransactionId> committed) {
-    var sink = copies.sink();
-    if (sink.job() != job || sink.plan() == null) {
+    var destination = copies.destination();
+    if (destination.job() != job || destination.plan() == null) {
       throw new ConcordException(ErrorCode.COPY_OUTDATED);
-    } else if (sink.phase() != Phase.COPYING) {
+    } else if (destination.phase() != Phase.COPYING) {
       return List.of();
     }
     var incomplete = keyspaces.incomplete();
     return List.of(
         ClusterCopies.row(
             incomplete.isEmpty()
-                ? sink.drain(committed)
-                : sink.cancel("the backup lacks shards of " + String.join(", ", incomplete))));
+                ? destination.drain(committed)
+                : destination.cancel(
+                    "the backup lacks shards of " + String.join(", ", incomplete))));
   }
 
   private void cancel(Completion<Bytes> reply) {
     context.update(
         () -> {
-          var sink = copies.sink();
-          if (!sink.isRestoring()) {
+          var destination = copies.destination();
+          if (!destination.isRestoring()) {
             return List.of();
-          } else if (sink.phase() == Phase.SETTLING || sink.phase() == Phase.OPENING) {
+          } else if (destination.phase() == Phase.SETTLING
+              || destination.phase() == Phase.OPENING) {
             throw refusal("it is too late to cancel: the cluster is completing the restore");
           }
-          return List.of(ClusterCopies.row(sink.cancel("it was cancelled")));
+          return List.of(ClusterCopies.row(destination.cancel("it was cancelled")));
         },
         reply.after(found ->
             whenEnded(
@@ -342,10 +346,10 @@ final class SinkCalls {
   }
 
   private void whenEnded(ClusterCall call, Completion<?> reply, Runnable then) {
-    long task = copies.sink().task();
+    long task = copies.destination().task();
     driver.sweep();
     context.when(
-        () -> copies.sink().task() != task || !copies.sink().isRestoring(),
+        () -> copies.destination().task() != task || !copies.destination().isRestoring(),
         call.timeout(),
         reply,
         then);

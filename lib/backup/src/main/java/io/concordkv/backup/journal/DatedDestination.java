@@ -4,7 +4,7 @@ import io.concordkv.base.wiring.Completion;
 
 /// A destination that records which times it can restore. Its job reads the positions of all shards
 /// linearizably, once for each commit. All times are those of the job's wall clock.
-public interface DatedSink extends JournalSink {
+public interface DatedDestination extends JournalDestination {
   /// The last announced catalog was still the present one at this time.
   void catalogSeen(long millis);
 

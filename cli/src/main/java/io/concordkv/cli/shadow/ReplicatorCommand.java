@@ -10,8 +10,8 @@ import io.concordkv.member.print.ShownText;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import io.concordkv.proto.v1.ShadowReport;
 import io.concordkv.shadow.EtcdAccess;
-import io.concordkv.shadow.ShadowFollower;
 import io.concordkv.shadow.ShadowOperator;
+import io.concordkv.shadow.ShadowReplicator;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CancellationException;
@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/// The commands that run a [ShadowFollower] until its shadow ends, or until a signal.
-abstract class FollowerCommand extends ShadowClientCommand {
+/// The commands that run a [ShadowReplicator] until its shadow ends, or until a signal.
+abstract class ReplicatorCommand extends ShadowClientCommand {
   @Mixin private final EtcdOptions etcdOptions = new EtcdOptions();
 
   @Option(
@@ -49,7 +49,7 @@ abstract class FollowerCommand extends ShadowClientCommand {
       end.exitWith(ExitCode.INTERRUPTED.number());
       var begun = begin(operator, keyspace, etcd, access);
       end.exitWith(ExitCode.OK.number());
-      new ShadowFollower(
+      new ShadowReplicator(
               operator.host(),
               keyspace,
               access,

@@ -15,7 +15,7 @@ import java.util.TreeMap;
 /// @param position [ShardPositions#ABSENT] before its first base
 /// @param newestMillis the latest time of its items; 0: unknown; negative: the fingerprint of its
 ///   last record. Only the row has it
-public record SinkShard(
+public record DestinationShard(
     long source,
     int keyspace,
     long local,
@@ -23,13 +23,13 @@ public record SinkShard(
     long position,
     long revision,
     long newestMillis) {
-  public SinkShard(
+  public DestinationShard(
       long source, int keyspace, long local, long items, long position, long revision) {
     this(source, keyspace, local, items, position, revision, 0);
   }
 
-  public SinkShard withNewest(long millis) {
-    return new SinkShard(source, keyspace, local, items, position, revision, millis);
+  public DestinationShard withNewest(long millis) {
+    return new DestinationShard(source, keyspace, local, items, position, revision, millis);
   }
 
   /// Whether the cut has data of this shard.
@@ -42,16 +42,16 @@ public record SinkShard(
   }
 
   /// A shard without any item.
-  public static SinkShard of(long source, int keyspace, long local) {
-    return new SinkShard(source, keyspace, local, 0, ShardPositions.ABSENT, 0);
+  public static DestinationShard of(long source, int keyspace, long local) {
+    return new DestinationShard(source, keyspace, local, 0, ShardPositions.ABSENT, 0);
   }
 
-  public SinkShard at(long nextItems, long nextPosition, long nextRevision) {
-    return new SinkShard(source, keyspace, local, nextItems, nextPosition, nextRevision);
+  public DestinationShard at(long nextItems, long nextPosition, long nextRevision) {
+    return new DestinationShard(source, keyspace, local, nextItems, nextPosition, nextRevision);
   }
 
   /// The positions of `shards`, by their ids in the source.
-  public static ShardPositions cut(Collection<SinkShard> shards) {
+  public static ShardPositions cut(Collection<DestinationShard> shards) {
     var positions = new TreeMap<Long, Long>();
     shards.stream()
         .filter(each -> each.position != ShardPositions.ABSENT)
@@ -60,7 +60,7 @@ public record SinkShard(
   }
 
   /// As [#cut], with the known fingerprints of the last records under the negated ids.
-  public static ShardPositions cutWithFingerprints(Collection<SinkShard> shards) {
+  public static ShardPositions cutWithFingerprints(Collection<DestinationShard> shards) {
     var entries = new TreeMap<>(cut(shards).byShard());
     shards.stream()
         .filter(each -> each.newestMillis < ShardPositions.ABSENT)
@@ -72,8 +72,9 @@ public record SinkShard(
     out.varint(source).u32(keyspace).varint(local).varint(items).varint(position).varint(revision);
   }
 
-  public static SinkShard read(ByteReader in) {
-    return new SinkShard(in.varint(), in.u32(), in.varint(), in.varint(), in.varint(), in.varint());
+  public static DestinationShard read(ByteReader in) {
+    return new DestinationShard(
+        in.varint(), in.u32(), in.varint(), in.varint(), in.varint(), in.varint());
   }
 
   void writeRow(ByteWriter out) {
@@ -83,7 +84,7 @@ public record SinkShard(
     }
   }
 
-  static SinkShard readRow(ByteReader in) {
+  static DestinationShard readRow(ByteReader in) {
     return read(in).withNewest(in.remaining() == 0 ? 0 : in.varint());
   }
 }

@@ -2,7 +2,7 @@ package io.concordkv.backup.job;
 
 import io.concordkv.backup.journal.ClusterCatalog;
 import io.concordkv.backup.journal.ContentHash;
-import io.concordkv.backup.journal.DatedSink;
+import io.concordkv.backup.journal.DatedDestination;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.backup.repository.BackupCoverage;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /// One backup as the destination of a copy job. Until the backup is complete, a failure begins it
 /// again.
-public final class RepositorySink implements DatedSink {
+public final class RepositoryDestination implements DatedDestination {
   /// The durable state of a complete backup.
   ///
   /// @param indexes their number
@@ -62,7 +62,7 @@ public final class RepositorySink implements DatedSink {
   private @Nullable ChainWriter writer;
   private boolean intact;
 
-  private RepositorySink(
+  private RepositoryDestination(
       RepositoryWorker worker,
       RepositoryClaim claim,
       int objectBytes,
@@ -92,15 +92,15 @@ public final class RepositorySink implements DatedSink {
   }
 
   /// A destination for a new backup.
-  public static RepositorySink create(
+  public static RepositoryDestination create(
       RepositoryWorker worker, int objectBytes, RepositoryClaim claim, List<String> skipped) {
-    return new RepositorySink(worker, claim, objectBytes, "", skipped);
+    return new RepositoryDestination(worker, claim, objectBytes, "", skipped);
   }
 
   /// A destination for further changes of a complete backup.
-  public static RepositorySink resume(
+  public static RepositoryDestination resume(
       RepositoryWorker worker, int objectBytes, RepositoryClaim claim, String id) {
-    return new RepositorySink(worker, claim, objectBytes, id, List.of());
+    return new RepositoryDestination(worker, claim, objectBytes, id, List.of());
   }
 
   /// Call it before the destination is opened.

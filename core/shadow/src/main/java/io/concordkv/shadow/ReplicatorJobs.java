@@ -8,13 +8,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /// A replicator's threads during one epoch. A job that fails names its problem in the report, and
 /// is repeated.
-public final class FollowerJobs implements AutoCloseable {
+public final class ReplicatorJobs implements AutoCloseable {
   public static final String COPY = "the copy";
 
   private static final Duration AFTER_FAILURE = Duration.ofSeconds(1);
   private static final Duration END_PATIENCE = Duration.ofSeconds(10);
 
-  private final FollowerTerm term;
+  private final ReplicatorEpoch term;
   private final ShadowHost host;
   private final List<ShadowHost.Task> threads = new ArrayList<>();
   private volatile boolean closed;
@@ -23,7 +23,7 @@ public final class FollowerJobs implements AutoCloseable {
     void run() throws InterruptedException;
   }
 
-  FollowerJobs(FollowerTerm term) {
+  ReplicatorJobs(ReplicatorEpoch term) {
     this.term = term;
     host = term.host;
   }
@@ -61,7 +61,7 @@ public final class FollowerJobs implements AutoCloseable {
         var busy = Duration.ofNanos(done ? (host.nanos() - startNanos) * slowdown : 0);
         host.sleep(Collections.max(List.of(pause, done ? busy : AFTER_FAILURE)));
       }
-    } catch (InterruptedException | FollowerTerm.Ended ended) {
+    } catch (InterruptedException | ReplicatorEpoch.Ended ended) {
       // The replicator's main thread notices the end of the epoch by itself.
     }
   }
@@ -72,7 +72,7 @@ public final class FollowerJobs implements AutoCloseable {
       job.run();
       term.problem(name, "");
       return true;
-    } catch (FollowerTerm.Ended ended) {
+    } catch (ReplicatorEpoch.Ended ended) {
       throw ended;
     } catch (RuntimeException failure) {
       if (closed || host.takeInterrupt()) {

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 /// The process that keeps one store a copy of the other one, compares them, and executes switches.
 ///
 /// Several replicators may run for one shadow. One owns it, and stores its report each second. If
-/// that stops for [FollowerTerm#TAKEOVER], another one continues from the stored state.
-public final class ShadowFollower {
+/// that stops for [ReplicatorEpoch#TAKEOVER], another one continues from the stored state.
+public final class ShadowReplicator {
   private static final Duration POLL = Duration.ofMillis(250);
 
   /// A switch that has waited this long for a replicator is aborted, because its operator no longer
@@ -28,7 +28,7 @@ public final class ShadowFollower {
   /// A replicator that starts after a completed switch checks the old etcd once more.
   private boolean rechecks;
 
-  public ShadowFollower(
+  public ShadowReplicator(
       ShadowHost host,
       ShadowStore keyspace,
       EtcdAccess etcd,
@@ -57,11 +57,11 @@ public final class ShadowFollower {
     }
   }
 
-  private void serve(FollowerTerm term) throws InterruptedException {
+  private void serve(ReplicatorEpoch term) throws InterruptedException {
     try {
-      new ActiveFollower(term, etcd, copies, leases).run();
+      new ActiveReplicator(term, etcd, copies, leases).run();
       release(term);
-    } catch (FollowerTerm.Ended ended) {
+    } catch (ReplicatorEpoch.Ended ended) {
       // The next attempt finds the reason.
     } catch (InterruptedException | CancellationException stopped) {
       var _ = host.takeInterrupt();
@@ -73,7 +73,7 @@ public final class ShadowFollower {
 
   /// Waits until this replicator owns the shadow. Returns null if the shadow no longer needs a
   /// replicator.
-  private @Nullable FollowerTerm take() throws InterruptedException {
+  private @Nullable ReplicatorEpoch take() throws InterruptedException {
     long version = 0;
     long sinceNanos = host.nanos();
     var told = "";
@@ -91,8 +91,9 @@ public final class ShadowFollower {
           sinceNanos = host.nanos();
         }
         leases.hear(status);
-        if (status.getOwner() == 0 || startNanos - sinceNanos >= FollowerTerm.TAKEOVER.toNanos()) {
-          long owner = FollowerTerm.newOwner(host);
+        if (status.getOwner() == 0
+            || startNanos - sinceNanos >= ReplicatorEpoch.TAKEOVER.toNanos()) {
+          long owner = ReplicatorEpoch.newOwner(host);
           var taken =
               keyspace.update(edit -> {
                 edit.report.clearEtcdEndpoints().addAllEtcdEndpoints(etcd.endpoints());
@@ -100,7 +101,7 @@ public final class ShadowFollower {
               });
           if (taken.getOwner() == owner) {
             host.log("this replicator is active");
-            return new FollowerTerm(host, keyspace, taken, startNanos);
+            return new ReplicatorEpoch(host, keyspace, taken, startNanos);
           }
         }
         state = "waiting as a spare of the replicator on " + status.getReport().getFollower();
@@ -151,7 +152,7 @@ public final class ShadowFollower {
   }
 
   /// Lets a spare or a restarted replicator take over at once.
-  static void release(FollowerTerm term) throws InterruptedException {
+  static void release(ReplicatorEpoch term) throws InterruptedException {
     try {
       var _ =
           term.update(edit -> {

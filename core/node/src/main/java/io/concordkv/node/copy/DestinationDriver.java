@@ -1,7 +1,7 @@
 package io.concordkv.node.copy;
 
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.journal.RestoreRequest;
-import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.wiring.Completion;
@@ -13,11 +13,11 @@ import io.concordkv.node.cluster.ShardMapUpdate.Row;
 import io.concordkv.node.command.JournalCommand;
 import io.concordkv.node.command.ShardRole;
 import io.concordkv.node.journal.ClusterCopies;
+import io.concordkv.node.journal.DestinationShard;
+import io.concordkv.node.journal.DestinationState;
+import io.concordkv.node.journal.DestinationState.Phase;
 import io.concordkv.node.journal.RestoreDecision;
 import io.concordkv.node.journal.ShardJournal;
-import io.concordkv.node.journal.SinkShard;
-import io.concordkv.node.journal.SinkState;
-import io.concordkv.node.journal.SinkState.Phase;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -29,8 +29,8 @@ import java.util.stream.Stream;
 
 /// Replays and promotes the copy that a cluster receives, on the leader of the default shard.
 ///
-/// The [SinkState] stores each phase, and the work of a phase may be repeated. So a new leader
-/// continues where its predecessor has stopped.
+/// The [DestinationState] stores each phase, and the work of a phase may be repeated. So a new
+/// leader continues where its predecessor has stopped.
 ///
 /// Invariants:
 /// - No shard replays beyond the committed cut, except for the pieces of its first base.
@@ -38,7 +38,7 @@ import java.util.stream.Stream;
 ///   record is deleted before the last intent has ended.
 /// - The copy of a shadow is closed before clients can reach it.
 /// - A restore turns authentication on only if no member can miss that.
-public final class SinkDriver {
+public final class DestinationDriver {
   private static final int MAX_REPLAYS = 16;
 
   private final CopyContext context;
@@ -59,7 +59,7 @@ public final class SinkDriver {
   private String problem = "";
   private boolean busy;
 
-  SinkDriver(
+  DestinationDriver(
       CopyContext context,
       ShardCalls shards,
       CopiedKeyspaces keyspaces,
@@ -84,7 +84,7 @@ public final class SinkDriver {
   }
 
   /// Whether this leader knows that the shard has replayed its `items`.
-  public boolean hasReplayed(SinkShard shard) {
+  public boolean hasReplayed(DestinationShard shard) {
     var status = replayed.get(shard.local());
     return context.map().wasDropped(shard.local())
         || (status == null ? 0 : status.replayed()) >= shard.items();
@@ -92,30 +92,30 @@ public final class SinkDriver {
 
   /// Does the next work, unless some is under way.
   public void sweep() {
-    var sink = copies.sink();
-    if (sink.task() != task || sink.phase() == Phase.IDLE) {
-      task = sink.task();
+    var destination = copies.destination();
+    if (destination.task() != task || destination.phase() == Phase.IDLE) {
+      task = destination.task();
       copyingNanos = context.env().clock().nanos();
       replayed.clear();
       failures.clear();
       publishedShape = -1;
       problem = "";
     }
-    if (sink.phase() == Phase.IDLE || !context.shards().leadsCluster()) {
+    if (destination.phase() == Phase.IDLE || !context.shards().leadsCluster()) {
       return;
     }
-    if (sink.phase() == Phase.COPYING) {
+    if (destination.phase() == Phase.COPYING) {
       copyingNanos = context.env().clock().nanos();
-      replay(sink);
+      replay(destination);
     }
     if (!busy) {
       busy = true;
-      new Step(sink).run();
+      new Step(destination).run();
     }
   }
 
   /// Serves the shards round-robin, so a stuck one delays no other.
-  private void replay(SinkState sink) {
+  private void replay(DestinationState destination) {
     var all = copies.shards();
     var due =
         Stream.concat(
@@ -124,7 +124,7 @@ public final class SinkDriver {
             .map(trial::substitute)
             .filter(
                 each -> each.isLive() && !hasReplayed(each) && !replaying.contains(each.local()))
-            .filter(each -> sink.plan() == null || each.local() != ShardMap.DEFAULT_SHARD)
+            .filter(each -> destination.plan() == null || each.local() != ShardMap.DEFAULT_SHARD)
             .limit(context.env().limit("copy/replays", MAX_REPLAYS, 2) - replaying.size())
             .toList();
     for (var shard : due) {
@@ -136,7 +136,7 @@ public final class SinkDriver {
           Completion.of(
               status -> {
                 replaying.remove(shard.local());
-                if (task == sink.task()) {
+                if (task == destination.task()) {
                   replayed.put(shard.local(), status);
                   failures.compute(shard.local(), (id, _) -> status.corrupt() ? differs(id) : null);
                   if (hasReplayed(shard)) {
@@ -159,13 +159,13 @@ public final class SinkDriver {
 
   /// One attempt at the work of a phase. It ends with true if the next one should follow at once.
   private final class Step implements Completion<Boolean> {
-    private final SinkState sink;
+    private final DestinationState destination;
     private final long stamp = context.stamp();
-    private final List<SinkShard> live =
+    private final List<DestinationShard> live =
         copies.liveShards().stream()
             .filter(each -> context.map().shard(each.local()) != null)
             .toList();
-    private final List<Long> ids = live.stream().map(SinkShard::local).toList();
+    private final List<Long> ids = live.stream().map(DestinationShard::local).toList();
 
     /// The users of the default shard also protect all other keyspaces.
     private final boolean hasUsers =
@@ -173,12 +173,12 @@ public final class SinkDriver {
             || live.stream()
                 .anyMatch(each -> each.local() == ShardMap.DEFAULT_SHARD && hasReplayed(each));
 
-    Step(SinkState sink) {
-      this.sink = sink;
+    Step(DestinationState destination) {
+      this.destination = destination;
     }
 
     void run() {
-      switch (sink.phase()) {
+      switch (destination.phase()) {
         case IDLE -> done(false);
         case COPYING -> follow();
         case DRAINING -> examine();
@@ -194,7 +194,7 @@ public final class SinkDriver {
 
     private void follow() {
       long shape = copies.shape();
-      if (sink.plan() != null || shape == publishedShape) {
+      if (destination.plan() != null || shape == publishedShape) {
         done(false);
       } else {
         boolean complete = live.stream().allMatch(this::isLoaded);
@@ -211,15 +211,16 @@ public final class SinkDriver {
           () -> changeMap(draft -> keyspaces.publish(draft, this::isLoaded), then));
     }
 
-    private boolean isLoaded(SinkShard shard) {
+    private boolean isLoaded(DestinationShard shard) {
       var status = replayed.get(shard.local());
-      return sink.phase() == Phase.OPENING
+      return destination.phase() == Phase.OPENING
           || (hasUsers && (hasReplayed(shard) || (status != null && status.position() > 0)));
     }
 
     /// Continues if all `parts` are at the cut.
-    private void reach(List<SinkShard> parts, Consumer<Map<SinkShard, JournalStatus>> then) {
-      FanOut.<SinkShard, JournalStatus>all(
+    private void reach(
+        List<DestinationShard> parts, Consumer<Map<DestinationShard, JournalStatus>> then) {
+      FanOut.<DestinationShard, JournalStatus>all(
           parts,
           (shard, each) -> shards.replay(shard, stamp, each),
           after(found -> {
@@ -237,19 +238,19 @@ public final class SinkDriver {
       var hidden =
           live.stream().map(trial::substitute).filter(each -> !TrialCopy.isDefault(each)).toList();
       shards.submit(
-          hidden.stream().map(SinkShard::local).toList(),
+          hidden.stream().map(DestinationShard::local).toList(),
           role(ShardRole.STANDBY),
           after(_ -> reach(hidden, this::drain)));
     }
 
-    private void drain(Map<SinkShard, JournalStatus> hidden) {
+    private void drain(Map<DestinationShard, JournalStatus> hidden) {
       var corrupt =
           hidden.entrySet().stream().filter(each -> each.getValue().corrupt()).findFirst();
       if (corrupt.isPresent()) {
         var name =
             context.map().nameOfShard(corrupt.get().getKey().local()).replaceFirst("~[\\w.-]*", "");
         store(
-            sink.cancel(
+            destination.cancel(
                 "the copy of "
                     + name
                     + " differs from its source. Nothing was replaced. Restore an earlier --time or another --backup"));
@@ -279,18 +280,18 @@ public final class SinkDriver {
 
     /// The commit point of a restore. Clients may have written since its start.
     private void decide(long floor) {
-      var scope = Objects.requireNonNull(sink.plan()).scope();
+      var scope = Objects.requireNonNull(destination.plan()).scope();
       context.latest(
           this,
           () -> {
             boolean loses =
-                scope == RestoreSink.Scope.EMPTY_CLUSTER
+                scope == RestoreDestination.Scope.EMPTY_CLUSTER
                     ? !context.isEmpty()
-                    : scope == RestoreSink.Scope.NEW_KEYSPACES
+                    : scope == RestoreDestination.Scope.NEW_KEYSPACES
                         && !keyspaces.replaced(context.map()).isEmpty();
             if (loses) {
               store(
-                  sink.cancel(
+                  destination.cancel(
                       "clients have written to its target meanwhile. Nothing was replaced"));
             } else {
               requireCurrent();
@@ -324,7 +325,9 @@ public final class SinkDriver {
 
     /// Members admit clients without a login for a moment after `default` has its new users.
     private void awaitUsers(Runnable then) {
-      if (sink.plan() != null && ids.contains(ShardMap.DEFAULT_SHARD) && hasAuthentication()) {
+      if (destination.plan() != null
+          && ids.contains(ShardMap.DEFAULT_SHARD)
+          && hasAuthentication()) {
         context.users().afterLeases(then);
       } else {
         then.run();
@@ -332,16 +335,16 @@ public final class SinkDriver {
     }
 
     private void commit(long floor, List<String> notes) {
-      var decision = new RestoreDecision(sink.task(), trial.exists(), notes);
+      var decision = new RestoreDecision(destination.task(), trial.exists(), notes);
       store(
-          sink.settle(floor),
+          destination.settle(floor),
           context.ids().isKnown() ? List.of(ClusterCopies.row(decision)) : List.of());
     }
 
     private void cancelIfRefused(ConcordException error) {
       if (error.code() == ErrorCode.AUTH_UNCONFIRMED) {
         store(
-            sink.cancel(
+            destination.cancel(
                 String.valueOf(error.getMessage())
                     .replace(
                         error.code().message(),
@@ -349,7 +352,7 @@ public final class SinkDriver {
       } else if (error.code() == ErrorCode.RESTORE_REFUSED
           || error.code() == ErrorCode.REQUEST_TOO_LARGE) {
         store(
-            sink.cancel(
+            destination.cancel(
                 String.valueOf(error.getMessage()).replace(error.code().message() + ": ", "")));
       } else {
         failed(error);
@@ -371,12 +374,12 @@ public final class SinkDriver {
                   after(_ -> changeMap(trial::drop, () -> done(true))))));
     }
 
-    private void settle(Map<SinkShard, JournalStatus> found) {
+    private void settle(Map<DestinationShard, JournalStatus> found) {
       if (IntentEnding.isDue(found)) {
-        endIntents(found, sink.floor());
+        endIntents(found, destination.floor());
       } else {
         store(
-            sink.open(
+            destination.open(
                 found.entrySet().stream()
                     .filter(each -> each.getValue().corrupt())
                     .map(each ->
@@ -389,18 +392,18 @@ public final class SinkDriver {
 
     /// An earlier restore may have bumped the revisions beyond the current time.
     private long restoreFloor() {
-      var plan = sink.plan();
+      var plan = destination.plan();
       var request = plan == null ? null : RestoreRequest.ofPlanId(plan.id());
       return ShardJournal.restoreFloor(request == null ? 0 : request.floor(), context.floor());
     }
 
     private boolean bumpsRevisions() {
-      var plan = sink.plan();
+      var plan = destination.plan();
       return plan == null || plan.bump();
     }
 
-    private void endIntents(Map<SinkShard, JournalStatus> found, long floor) {
-      new IntentEnding(context, shards, stamp, sink.committed(), found)
+    private void endIntents(Map<DestinationShard, JournalStatus> found, long floor) {
+      new IntentEnding(context, shards, stamp, destination.committed(), found)
           .run(bumpsRevisions() ? floor : 0, this);
     }
 
@@ -419,9 +422,9 @@ public final class SinkDriver {
           after(found -> {
             long floor =
                 found.values().stream()
-                    .mapToLong(each -> above(each, sink.floor()))
+                    .mapToLong(each -> above(each, destination.floor()))
                     .max()
-                    .orElse(sink.floor());
+                    .orElse(destination.floor());
             protection.refresh(stamp, found.keySet(), after(_ -> open(floor)));
           }));
     }
@@ -454,11 +457,12 @@ public final class SinkDriver {
                       draft.touch();
                     }
                   },
-                  () -> store(sink.in(Phase.IDLE)))));
+                  () -> store(destination.in(Phase.IDLE)))));
     }
 
     private void requireCurrent() {
-      if (copies.sink().task() != sink.task() || copies.sink().phase() != sink.phase()) {
+      if (copies.destination().task() != destination.task()
+          || copies.destination().phase() != destination.phase()) {
         throw new ConcordException(ErrorCode.COPY_OUTDATED);
       }
     }
@@ -472,11 +476,11 @@ public final class SinkDriver {
           after(_ -> then.run()));
     }
 
-    private void store(SinkState next) {
+    private void store(DestinationState next) {
       store(next, List.of());
     }
 
-    private void store(SinkState next, List<Row> more) {
+    private void store(DestinationState next, List<Row> more) {
       context.env().reached("backup/promotion");
       context.update(
           () -> {

@@ -2,7 +2,7 @@ package io.concordkv.node.copy;
 
 import io.concordkv.backup.journal.ClusterCatalog;
 import io.concordkv.backup.journal.JournalItem;
-import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
@@ -10,9 +10,9 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.wiring.Completion;
+import io.concordkv.node.journal.DestinationShard;
+import io.concordkv.node.journal.DestinationState;
 import io.concordkv.node.journal.RestorePreview;
-import io.concordkv.node.journal.SinkShard;
-import io.concordkv.node.journal.SinkState;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A cluster as the destination of a restore or of a standby's job. It numbers the items of each
 /// shard, so it can repeat a call whose outcome is unknown.
-public final class ClusterSink implements RestoreSink {
+public final class ClusterDestination implements RestoreDestination {
   private static final int CALL_BYTES = 448 << 10;
   private static final int CALL_KEYSPACES = 64;
   private static final Duration PAUSE = Duration.ofMillis(250);
@@ -55,18 +55,18 @@ public final class ClusterSink implements RestoreSink {
     }
 
     Progress of(long shard) {
-      return shards.computeIfAbsent(shard, _ -> new Progress(SinkShard.of(shard, 0, 0)));
+      return shards.computeIfAbsent(shard, _ -> new Progress(DestinationShard.of(shard, 0, 0)));
     }
   }
 
   private static final class Progress {
-    SinkShard committed;
+    DestinationShard committed;
     long items;
 
     /// The ends of the uncommitted bases and runs of records, by position.
-    final TreeMap<Long, SinkShard> ends = new TreeMap<>();
+    final TreeMap<Long, DestinationShard> ends = new TreeMap<>();
 
-    Progress(SinkShard committed) {
+    Progress(DestinationShard committed) {
       this.committed = committed;
       items = committed.items();
     }
@@ -88,7 +88,7 @@ public final class ClusterSink implements RestoreSink {
     }
 
     /// Within a run, the revision is that before the run.
-    SinkShard commit(long position) {
+    DestinationShard commit(long position) {
       if (position == ShardPositions.DROPPED) {
         committed = committed.at(0, position, 0);
       } else {
@@ -105,7 +105,7 @@ public final class ClusterSink implements RestoreSink {
   }
 
   /// @param plan null if the destination is a standby, or if the caller only previews or cancels
-  public ClusterSink(Env env, ClusterLink link, @Nullable Plan plan) {
+  public ClusterDestination(Env env, ClusterLink link, @Nullable Plan plan) {
     this.env = env;
     this.link = plan == null ? link : DividedStage.dividing(link);
     this.plan = plan;
@@ -113,12 +113,12 @@ public final class ClusterSink implements RestoreSink {
 
   @Override
   public void open(Completion<ShardPositions> reply) {
-    call(ClusterCall.OPEN, out -> SinkState.writePlan(out, plan), this::opened, reply);
+    call(ClusterCall.OPEN, out -> DestinationState.writePlan(out, plan), this::opened, reply);
   }
 
   private ShardPositions opened(ByteReader in) {
     session = new Session(in.varint());
-    var shards = in.list(SinkShard::read);
+    var shards = in.list(DestinationShard::read);
     for (var shard : shards) {
       session.shards.put(shard.source(), new Progress(shard));
       if (plan == null) {
@@ -128,7 +128,7 @@ public final class ClusterSink implements RestoreSink {
         session.unfinished.add(shard.source());
       }
     }
-    return SinkShard.cut(shards);
+    return DestinationShard.cut(shards);
   }
 
   @Override
@@ -217,7 +217,7 @@ public final class ClusterSink implements RestoreSink {
 
   @Override
   public void commit(ShardPositions cut, ShardPositions newestMillis, Completion<Boolean> reply) {
-    var moved = new ArrayList<SinkShard>();
+    var moved = new ArrayList<DestinationShard>();
     cut.byShard()
         .forEach((shard, position) -> {
           if (position > session.of(shard).committed.position()) {

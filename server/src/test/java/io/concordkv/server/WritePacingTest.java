@@ -17,8 +17,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /// The server's side of an HTTP/2 connection, with a client that accepts any amount at once.
-class WriteTurnsTest {
-  private static final int LARGE_BYTES = 5 * WriteTurns.TURN_BYTES;
+class WritePacingTest {
+  private static final int LARGE_BYTES = 5 * WritePacing.ITERATION_BYTES;
   private static final int WINDOW_BYTES = 1 << 30;
 
   private final Http2ConnectionHandler http2 =
@@ -26,7 +26,7 @@ class WriteTurnsTest {
           .server(true)
           .frameListener(new Http2FrameAdapter())
           .build();
-  private final EmbeddedChannel channel = new EmbeddedChannel(new WriteTurns(), http2);
+  private final EmbeddedChannel channel = new EmbeddedChannel(new WritePacing(), http2);
 
   @BeforeEach
   void openWindows() throws Http2Exception {
@@ -49,7 +49,7 @@ class WriteTurnsTest {
 
     int total = 0;
     for (int sent = sentBytes(); sent > 0; sent = nextTurn()) {
-      assertThat(sent).isLessThan(2 * WriteTurns.TURN_BYTES);
+      assertThat(sent).isLessThan(2 * WritePacing.ITERATION_BYTES);
       total += sent;
     }
     assertThat(total).isGreaterThan(LARGE_BYTES);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.backup.journal.ClusterCatalog;
 import io.concordkv.backup.journal.JournalItem;
-import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
@@ -19,7 +19,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// A destination that checks the order of the items, and keeps only their positions.
-final class ModelSink implements RestoreSink {
+final class ModelDestination implements RestoreDestination {
   private final BooleanSupplier fails;
   private final TreeMap<Long, Long> positions = new TreeMap<>();
   private final TreeMap<Long, Long> pieces = new TreeMap<>();
@@ -34,7 +34,7 @@ final class ModelSink implements RestoreSink {
   ShardPositions cut = ShardPositions.NONE;
   @Nullable List<Bytes> promoted;
 
-  ModelSink(BooleanSupplier fails) {
+  ModelDestination(BooleanSupplier fails) {
     this.fails = fails;
   }
 

@@ -12,10 +12,10 @@ import java.util.concurrent.TimeUnit;
 /// megabytes. All other calls and watches would wait meanwhile. So the connection reports itself as
 /// not writable for the rest of the loop iteration, and HTTP/2 keeps the data in the queues of its
 /// streams.
-final class WriteTurns extends ChannelOutboundHandlerAdapter {
+final class WritePacing extends ChannelOutboundHandlerAdapter {
   /// Bytes written in one loop iteration. A lower limit hardly reduces the delay of other calls,
   /// but slows large responses with TLS.
-  static final int TURN_BYTES = 1 << 20;
+  static final int ITERATION_BYTES = 1 << 20;
 
   /// One of the 31 flags with which handlers can make a channel not writable.
   private static final int FLAG = 1;
@@ -24,9 +24,9 @@ final class WriteTurns extends ChannelOutboundHandlerAdapter {
 
   @Override
   public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
-    if (writtenBytes < TURN_BYTES && message instanceof ByteBuf bytes) {
+    if (writtenBytes < ITERATION_BYTES && message instanceof ByteBuf bytes) {
       writtenBytes += bytes.readableBytes();
-      if (writtenBytes >= TURN_BYTES) {
+      if (writtenBytes >= ITERATION_BYTES) {
         setWritable(context, false);
         // A timer runs after the next poll of the sockets; a plain task could run before it.
         var _ = context.executor().schedule(() -> resume(context), 1, TimeUnit.NANOSECONDS);

@@ -19,7 +19,7 @@ import java.util.function.Predicate;
 ///
 /// The replicator keeps its figures here, and each update stores them. The phase and the fields of
 /// a switch always come from the stored report, since operators change them, too.
-public final class FollowerTerm {
+public final class ReplicatorEpoch {
   /// Another replicator takes the shadow after this time without an update.
   static final Duration TAKEOVER = Duration.ofSeconds(5);
 
@@ -50,7 +50,7 @@ public final class FollowerTerm {
 
   /// @param taken the state after the update that has made this replicator the owner
   /// @param sentNanos a time before that update
-  FollowerTerm(ShadowHost host, ShadowStore keyspace, ShadowStatus taken, long sentNanos) {
+  ReplicatorEpoch(ShadowHost host, ShadowStore keyspace, ShadowStatus taken, long sentNanos) {
     this.keyspace = keyspace;
     this.host = host;
     updating = host.newMutex();

@@ -1,7 +1,7 @@
 package io.concordkv.node.journal;
 
+import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.journal.RestoreRequest;
-import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.node.command.StoredNames;
@@ -18,15 +18,16 @@ import org.jspecify.annotations.Nullable;
 /// @param floor the least position after the promotion; 0: positions continue
 /// @param committed the transactions with a record in shards that a restore leaves out
 /// @param failure the reason why the copy was cancelled, or is unusable
-public record SinkState(
+public record DestinationState(
     Phase phase,
     long task,
     long job,
-    RestoreSink.@Nullable Plan plan,
+    RestoreDestination.@Nullable Plan plan,
     long floor,
     List<TransactionId> committed,
     String failure) {
-  public static final SinkState NONE = new SinkState(Phase.IDLE, 0, 0, null, 0, List.of(), "");
+  public static final DestinationState NONE =
+      new DestinationState(Phase.IDLE, 0, 0, null, 0, List.of(), "");
 
   /// The names are stored.
   public enum Phase {
@@ -43,34 +44,34 @@ public record SinkState(
   }
 
   /// The next copy.
-  public SinkState begin(RestoreSink.@Nullable Plan next) {
-    return new SinkState(Phase.COPYING, task + 1, 0, next, 0, List.of(), "");
+  public DestinationState begin(RestoreDestination.@Nullable Plan next) {
+    return new DestinationState(Phase.COPYING, task + 1, 0, next, 0, List.of(), "");
   }
 
-  public SinkState withJob(long stamp) {
-    return new SinkState(phase, task, stamp, plan, floor, committed, failure);
+  public DestinationState withJob(long stamp) {
+    return new DestinationState(phase, task, stamp, plan, floor, committed, failure);
   }
 
-  public SinkState in(Phase next) {
-    return new SinkState(
+  public DestinationState in(Phase next) {
+    return new DestinationState(
         next, task, job, plan, floor, next == Phase.IDLE ? List.of() : committed, failure);
   }
 
-  public SinkState drain(List<TransactionId> decided) {
-    return new SinkState(Phase.DRAINING, task, job, plan, floor, decided, failure);
+  public DestinationState drain(List<TransactionId> decided) {
+    return new DestinationState(Phase.DRAINING, task, job, plan, floor, decided, failure);
   }
 
-  public SinkState settle(long leastPosition) {
-    return new SinkState(Phase.SETTLING, task, job, plan, leastPosition, committed, failure);
+  public DestinationState settle(long leastPosition) {
+    return new DestinationState(Phase.SETTLING, task, job, plan, leastPosition, committed, failure);
   }
 
   /// @param flaw empty: none
-  public SinkState open(String flaw) {
-    return new SinkState(Phase.OPENING, task, job, plan, floor, committed, flaw);
+  public DestinationState open(String flaw) {
+    return new DestinationState(Phase.OPENING, task, job, plan, floor, committed, flaw);
   }
 
-  public SinkState cancel(String reason) {
-    return new SinkState(Phase.CANCELLING, task, job, plan, floor, committed, reason);
+  public DestinationState cancel(String reason) {
+    return new DestinationState(Phase.CANCELLING, task, job, plan, floor, committed, reason);
   }
 
   /// Null: the copy is no restore, or an older release has asked for it.
@@ -87,8 +88,8 @@ public record SinkState(
     out.varint(floor).list(committed, TransactionCodec::writeId).text(failure);
   }
 
-  static SinkState read(ByteReader in) {
-    return new SinkState(
+  static DestinationState read(ByteReader in) {
+    return new DestinationState(
         StoredNames.read(Phase.values(), in),
         in.varint(),
         in.varint(),
@@ -98,17 +99,20 @@ public record SinkState(
         in.text());
   }
 
-  public static void writePlan(ByteWriter out, RestoreSink.@Nullable Plan plan) {
+  public static void writePlan(ByteWriter out, RestoreDestination.@Nullable Plan plan) {
     out.flag(plan != null);
     if (plan != null) {
       out.text(plan.id()).text(plan.scope().name()).flag(plan.bump()).varint(plan.sizeBytes());
     }
   }
 
-  public static RestoreSink.@Nullable Plan readPlan(ByteReader in) {
+  public static RestoreDestination.@Nullable Plan readPlan(ByteReader in) {
     return in.flag()
-        ? new RestoreSink.Plan(
-            in.text(), StoredNames.read(RestoreSink.Scope.values(), in), in.flag(), in.varint())
+        ? new RestoreDestination.Plan(
+            in.text(),
+            StoredNames.read(RestoreDestination.Scope.values(), in),
+            in.flag(),
+            in.varint())
         : null;
   }
 }

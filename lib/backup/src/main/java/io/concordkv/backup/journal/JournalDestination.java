@@ -6,7 +6,7 @@ import java.util.List;
 /// Stores copies of shards for one job. After a failed call, the job begins again with [#open].
 ///
 /// Appends to different shards may overlap with each other, and with one other call.
-public interface JournalSink {
+public interface JournalDestination {
   /// Ends earlier jobs, and returns the last committed cut. The job continues after it: the
   /// destination may have discarded later items.
   void open(Completion<ShardPositions> reply);

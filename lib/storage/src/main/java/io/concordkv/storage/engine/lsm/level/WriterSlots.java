@@ -4,12 +4,12 @@ import java.util.ArrayDeque;
 
 /// Limits the engines that write tables at a time, first in, first out. Each of them has open files
 /// and buffers, and a node can have thousands of engines. Belongs to the loop.
-public final class WriterTurns {
+public final class WriterSlots {
   /// More than the workers, so that a long job does not hold up the short ones.
-  static final int TURNS = 8;
+  static final int SLOTS = 8;
 
   private final ArrayDeque<Runnable> waiting = new ArrayDeque<>(1);
-  private int free = TURNS;
+  private int free = SLOTS;
   private boolean granting;
 
   /// Runs `granted` now or later. Its engine must then call [#release()] once.
