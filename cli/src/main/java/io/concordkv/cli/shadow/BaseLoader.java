@@ -24,20 +24,20 @@ final class BaseLoader {
   private static final Duration PAUSE = Duration.ofSeconds(1);
 
   private final ShadowParts parts;
-  private final ReplicatorEpoch term;
+  private final ReplicatorEpoch epoch;
   private final UserCopy users;
 
   BaseLoader(ShadowParts parts, UserCopy users) {
     this.parts = parts;
     this.users = users;
-    term = parts.term();
+    epoch = parts.epoch();
   }
 
   /// Does nothing if the phase is not `LOADING`.
   ///
   /// @param cluster etcd's cluster ID, read before this call
   void load(long cluster) throws InterruptedException {
-    var begun = term.update(ShadowEdit::beginBase);
+    var begun = epoch.update(ShadowEdit::beginBase);
     if (begun.getReport().getPhase() != Phase.LOADING) {
       return;
     }
@@ -56,18 +56,18 @@ final class BaseLoader {
     } catch (CorruptionError damaged) {
       throw new ShadowObstacle("the snapshot of etcd is damaged: " + damaged.getMessage());
     }
-    term.edit(report -> {
+    epoch.edit(report -> {
       ReplicatorEpoch.closeDifferences(report);
       report.setEtcdCluster(cluster).setBases(report.getBases() + 1);
       report.setFollowingSinceMillis(System.currentTimeMillis());
       report.clearReceivedBytes().clearSnapshotBytes();
     });
-    term.event("loaded a snapshot of etcd at revision " + revision);
-    var _ = term.update(ShadowEdit::follow);
+    epoch.event("loaded a snapshot of etcd at revision " + revision);
+    var _ = epoch.update(ShadowEdit::follow);
   }
 
   private void received(long bytes, long totalBytes) {
-    term.edit(report -> report.setReceivedBytes(bytes).setSnapshotBytes(totalBytes));
+    epoch.edit(report -> report.setReceivedBytes(bytes).setSnapshotBytes(totalBytes));
   }
 
   /// Returns the revision of the snapshot.
@@ -104,16 +104,16 @@ final class BaseLoader {
     for (int attempt = 1; ; attempt++) {
       try {
         var _ = parts.keyspace().apply(command);
-        term.problem("the load", "");
+        epoch.problem("the load", "");
         return;
       } catch (ClientException failure) {
         if (attempt == MAX_ATTEMPTS
             || (failure instanceof ClientException.Rejected rejected
                 && ServerErrors.is(rejected, ErrorCode.SHADOW_CHANGED))) {
-          term.problem("the load", "");
+          epoch.problem("the load", "");
           throw failure;
         }
-        term.problem("the load", ProcessHost.explain(failure));
+        epoch.problem("the load", ProcessHost.explain(failure));
         Thread.sleep(PAUSE);
       }
     }

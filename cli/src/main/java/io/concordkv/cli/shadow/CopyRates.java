@@ -23,15 +23,15 @@ final class CopyRates {
   /// Adds the rates to the replicator's report, after the source was just seen at the revision
   /// `source`.
   void report(ShadowParts parts, long source) {
-    var term = parts.term();
-    boolean loading = term.phase() == ShadowReport.Phase.LOADING;
+    var epoch = parts.epoch();
+    boolean loading = epoch.phase() == ShadowReport.Phase.LOADING;
     observe(System.nanoTime(), source, loading ? 0 : parts.progress().position());
     long rate = writeRate();
-    term.edit(report ->
+    epoch.edit(report ->
         report.setWriteRate(rate).setPeakWriteRate(Math.max(rate, report.getPeakWriteRate())));
-    boolean differs = term.figures().getOpenDifferences() > 0;
-    term.problem("the replication", differs ? "" : problem(parts.progress().lagMillis()));
-    term.warning("write rate", warning(term.figures()));
+    boolean differs = epoch.figures().getOpenDifferences() > 0;
+    epoch.problem("the replication", differs ? "" : problem(parts.progress().lagMillis()));
+    epoch.warning("write rate", warning(epoch.figures()));
   }
 
   /// @param position the revision of the copy, or 0 while it is loading

@@ -71,7 +71,7 @@ final class EtcdLeases {
   }
 
   private void grant(long id, long ttlSeconds) {
-    parts.term().requireCurrent();
+    parts.epoch().requireCurrent();
     try {
       var _ = etcd.client().lease().grant(ttlSeconds, id);
     } catch (ClientException.Rejected rejected) {
@@ -85,7 +85,7 @@ final class EtcdLeases {
 
   /// Revokes a lease with its keys, and returns the revision. The caller holds the guard.
   long revoke(long id) {
-    parts.term().requireCurrent();
+    parts.epoch().requireCurrent();
     granted.remove(id);
     return etcd.client().lease().revoke(id).getHeader().getRevision();
   }
@@ -108,7 +108,7 @@ final class EtcdLeases {
     }
     boolean usual = care == ShadowDirection.Care.USUAL;
     if (!usual) {
-      guard.run(parts.term()::requireCurrent);
+      guard.run(parts.epoch()::requireCurrent);
     }
     var times = usual ? Map.<Long, Long>of() : renewal.renewAll(leader);
     var there = usual ? etcd.leases() : times.keySet();

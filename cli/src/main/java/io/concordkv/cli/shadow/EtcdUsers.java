@@ -32,12 +32,12 @@ final class EtcdUsers {
     if (care == Care.USUAL && System.nanoTime() - comparedNanos < PERIOD.toNanos()) {
       return;
     }
-    var term = parts.term();
+    var epoch = parts.epoch();
     var status = parts.keyspace().status();
     long revision = status.getAuthRevision();
     var there = UserListing.of(parts.etcd().client());
     boolean login = !there.users().isEmpty() && UserListing.requiresLogin(parts.etcd().options());
-    term.edit(report -> report.setEtcdRequiresLogin(login));
+    epoch.edit(report -> report.setEtcdRequiresLogin(login));
     var different = differences(parts.keyspace(), there);
     if (!different.isEmpty()) {
       throw new ShadowObstacle(
@@ -47,11 +47,11 @@ final class EtcdUsers {
       compareCertificates(status.getBoundUsersMap(), there);
     }
     if (care == Care.FULL) {
-      if (!there.users().isEmpty() && !term.known().getReport().getPasswordsAreSet()) {
+      if (!there.users().isEmpty() && !epoch.known().getReport().getPasswordsAreSet()) {
         comparePasswords();
       }
-      term.edit(report -> report.setCopiedAuthRevision(revision));
-    } else if (care == Care.FINAL && revision != term.figures().getCopiedAuthRevision()) {
+      epoch.edit(report -> report.setCopiedAuthRevision(revision));
+    } else if (care == Care.FINAL && revision != epoch.figures().getCopiedAuthRevision()) {
       throw new ShadowObstacle("another client is changing the users of the keyspace");
     }
     comparedNanos = System.nanoTime();

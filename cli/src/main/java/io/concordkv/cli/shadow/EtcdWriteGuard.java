@@ -38,7 +38,7 @@ final class EtcdWriteGuard {
   /// The check of [#run]. No transaction may be in flight.
   void check() {
     var header = parts.etcd().header();
-    var report = parts.term().figures();
+    var report = parts.epoch().figures();
     if (report.getOpenDifferences() > 0
         || header.getClusterId() != report.getEtcdCluster()
         || header.getRevision() != parts.progress().position()) {

@@ -40,7 +40,7 @@ final class FromEtcd implements ShadowDirection {
   private static final Duration MAX_PATIENCE = Duration.ofMinutes(2);
 
   private final ShadowParts parts;
-  private final ReplicatorEpoch term;
+  private final ReplicatorEpoch epoch;
   private final CopyProgress progress;
   private final UserCopy users;
   private final LeaseCopy leases;
@@ -58,7 +58,7 @@ final class FromEtcd implements ShadowDirection {
 
   FromEtcd(ShadowParts parts) {
     this.parts = parts;
-    term = parts.term();
+    epoch = parts.epoch();
     progress = parts.progress();
     users = new UserCopy(parts);
     leases = new LeaseCopy(parts);
@@ -67,7 +67,7 @@ final class FromEtcd implements ShadowDirection {
   @Override
   public void copy() throws InterruptedException {
     try {
-      if (term.phase() == Phase.LOADING) {
+      if (epoch.phase() == Phase.LOADING) {
         loadAndFollow();
       } else {
         resume(null);
@@ -111,7 +111,7 @@ final class FromEtcd implements ShadowDirection {
 
   /// @param buffered the revisions since the start of a load, or null to open a new watch
   private void resume(@Nullable RevisionQueue buffered) throws InterruptedException {
-    long owner = term.owner();
+    long owner = epoch.owner();
     var status = parts.keyspace().status();
     if (!status.getMode().equals(ShadowMode.FOLLOWING.name())) {
       return;
@@ -131,7 +131,7 @@ final class FromEtcd implements ShadowDirection {
   }
 
   private boolean follows() {
-    return term.phase() != Phase.LOADING && term.phase() != Phase.SWITCHED;
+    return epoch.phase() != Phase.LOADING && epoch.phase() != Phase.SWITCHED;
   }
 
   private void follow(long owner, RevisionQueue queue, ShadowStatus start)
@@ -177,10 +177,10 @@ final class FromEtcd implements ShadowDirection {
               && next == null
               && progress.lagMillis() < FIRST_PATIENCE.toMillis())) {
         backoff.reset();
-        term.problem(RELOADS, "");
+        epoch.problem(RELOADS, "");
       }
       if (!batch.isEmpty() || progress.source() <= status.getRevision()) {
-        term.problem(ReplicatorJobs.COPY, "");
+        epoch.problem(ReplicatorJobs.COPY, "");
       }
       if (fragments && batch.isEmpty() && progress.source() <= status.getRevision()) {
         fragments = false;
@@ -229,7 +229,7 @@ final class FromEtcd implements ShadowDirection {
     if (after.getDiffersAt() == 0) {
       // The response may already have later revisions, if another replicator has taken over.
       long revision = status.getRevision() + batch.size();
-      term.edit(report -> report.setCheckedRevisions(report.getCheckedRevisions() + batch.size()));
+      epoch.edit(report -> report.setCheckedRevisions(report.getCheckedRevisions() + batch.size()));
       progress.reach(revision);
       return after.toBuilder().setRevision(revision).build();
     }
@@ -242,7 +242,7 @@ final class FromEtcd implements ShadowDirection {
   }
 
   private void noteStop(ShadowStatus status, RevisionQueue.Change change) {
-    term.difference(
+    epoch.difference(
         "revision %d has different results than in etcd, where it changes %d keys, first %s"
             .formatted(
                 status.getDiffersAt(),
@@ -252,8 +252,8 @@ final class FromEtcd implements ShadowDirection {
 
   /// An earlier replicator may have ended before it could report the difference.
   private void noteStop(ShadowStatus status) {
-    if (term.figures().getOpenDifferences() == 0) {
-      term.difference(
+    if (epoch.figures().getOpenDifferences() == 0) {
+      epoch.difference(
           "revision %d has different results than in etcd".formatted(status.getDiffersAt()));
     }
     throw new ShadowObstacle(
@@ -262,7 +262,7 @@ final class FromEtcd implements ShadowDirection {
 
   private void reloadAfterGap(String reason) throws InterruptedException {
     if (backoff.isActive()) {
-      term.problem(
+      epoch.problem(
           RELOADS,
           "another one is needed before the copy has caught up: "
               + reason
@@ -274,23 +274,23 @@ final class FromEtcd implements ShadowDirection {
   private void reload(String reason) throws InterruptedException {
     var begun = new AtomicBoolean();
     var _ =
-        term.update(edit -> {
+        epoch.update(edit -> {
           begun.set(edit.reload(reason));
           return begun.get();
         });
     if (begun.get()) {
-      term.event(reason + ": loading a new snapshot");
+      epoch.event(reason + ": loading a new snapshot");
     }
   }
 
   @Override
   public long sourceRevision() throws InterruptedException {
     long position = progress.position();
-    long cluster = term.figures().getEtcdCluster();
+    long cluster = epoch.figures().getEtcdCluster();
     long startNanos = System.nanoTime();
     var header = parts.etcd().header();
     progress.observe(header.getRevision(), startNanos);
-    term.edit(report -> report.setEtcdRevision(header.getRevision()));
+    epoch.edit(report -> report.setEtcdRevision(header.getRevision()));
     if (position != 0 && header.getClusterId() != cluster) {
       reload("etcd has the new cluster id " + GoText.hexId(header.getClusterId()));
     } else if (header.getRevision() < position) {
@@ -306,14 +306,14 @@ final class FromEtcd implements ShadowDirection {
 
   @Override
   public void align(Care care) throws InterruptedException {
-    if (progress.position() == 0 || (care == Care.USUAL && term.phase() != Phase.FOLLOWING)) {
+    if (progress.position() == 0 || (care == Care.USUAL && epoch.phase() != Phase.FOLLOWING)) {
       return;
     }
-    long owner = term.owner();
+    long owner = epoch.owner();
     leases.align(care);
     if (care != Care.FINAL) {
-      long found = parts.etcd().compactRevision(term.known().getCompactRevision());
-      etcdCompactRevision = owner == term.owner() ? found : 0;
+      long found = parts.etcd().compactRevision(epoch.known().getCompactRevision());
+      etcdCompactRevision = owner == epoch.owner() ? found : 0;
     }
     users.align(care);
   }

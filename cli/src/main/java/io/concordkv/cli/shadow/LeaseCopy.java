@@ -52,7 +52,7 @@ final class LeaseCopy {
 
   /// A lease that has ended in etcd stays until the deletion of its keys has arrived.
   void align(ShadowDirection.Care care) throws InterruptedException {
-    long owner = parts.term().owner();
+    long owner = parts.epoch().owner();
     var here = parts.keyspace().leases();
     var there = parts.etcd().leases();
     // A client may grant an id again with another time.

@@ -11,6 +11,6 @@ import java.nio.file.Path;
 record ShadowParts(
     EtcdCluster etcd,
     ShadowKeyspace keyspace,
-    ReplicatorEpoch term,
+    ReplicatorEpoch epoch,
     CopyProgress progress,
     Path workDirectory) {}

@@ -16,15 +16,15 @@ record StoreCopy(ShadowParts parts, ShadowDirection direction, ResponseCompariso
     var renewal = new EtcdKeepAlive(etcd);
     return new Source() {
       @Override
-      public ShadowCopy open(ReplicatorEpoch term) {
+      public ShadowCopy open(ReplicatorEpoch epoch) {
         renewal.rescheduleAll();
-        var parts = new ShadowParts(etcd, keyspace, term, new CopyProgress(), workDirectory);
+        var parts = new ShadowParts(etcd, keyspace, epoch, new CopyProgress(), workDirectory);
         return new StoreCopy(
             parts,
-            term.known().getReport().getReversed()
+            epoch.known().getReport().getReversed()
                 ? new ToEtcd(parts, renewal)
                 : new FromEtcd(parts),
-            new ResponseComparison(etcd, keyspace, term::difference));
+            new ResponseComparison(etcd, keyspace, epoch::difference));
       }
 
       @Override
@@ -41,10 +41,10 @@ record StoreCopy(ShadowParts parts, ShadowDirection direction, ResponseCompariso
 
   @Override
   public void sample() throws InterruptedException {
-    var known = parts.term().known();
+    var known = parts.epoch().known();
     long revision = parts.progress().position();
     if (known.getReport().getPhase() == Phase.FOLLOWING && revision != 0) {
-      if (parts.term().figures().getOpenDifferences() == 0) {
+      if (parts.epoch().figures().getOpenDifferences() == 0) {
         comparison.forgetDifferences();
       }
       comparison.sample(revision, known.getCompactRevision());
@@ -64,7 +64,7 @@ record StoreCopy(ShadowParts parts, ShadowDirection direction, ResponseCompariso
   @Override
   public void report() {
     parts
-        .term()
+        .epoch()
         .edit(report -> comparison.addTo(report.setLagMillis(parts.progress().lagMillis())));
   }
 
@@ -72,7 +72,7 @@ record StoreCopy(ShadowParts parts, ShadowDirection direction, ResponseCompariso
   public void measure() {
     var status = parts.etcd().currentMember().status();
     parts
-        .term()
+        .epoch()
         .edit(report ->
             report.setEtcdSizeBytes(status.getDbSize()).setEtcdVersion(status.getVersion()));
   }

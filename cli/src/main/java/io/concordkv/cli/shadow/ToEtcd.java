@@ -38,7 +38,7 @@ final class ToEtcd implements ShadowDirection {
 
   private final ShadowParts parts;
   private final EtcdCluster etcd;
-  private final ReplicatorEpoch term;
+  private final ReplicatorEpoch epoch;
   private final CopyProgress progress;
   private final EtcdWriteGuard guard;
   private final EtcdKeepAlive renewal;
@@ -51,12 +51,12 @@ final class ToEtcd implements ShadowDirection {
     this.parts = parts;
     this.renewal = renewal;
     etcd = parts.etcd();
-    term = parts.term();
+    epoch = parts.epoch();
     progress = parts.progress();
     users = new EtcdUsers(parts);
     guard = new EtcdWriteGuard(parts);
     leases = new EtcdLeases(parts, renewal, guard);
-    progress.reach(term.figures().getEtcdRevision());
+    progress.reach(epoch.figures().getEtcdRevision());
   }
 
   @Override
@@ -64,7 +64,7 @@ final class ToEtcd implements ShadowDirection {
     if (!synchronize()) {
       throw new ShadowObstacle(
           "replication has stopped, because etcd differs from the keyspace: restore a new snapshot into etcd, and run `concord shadow reverse` again");
-    } else if (term.phase() == ShadowReport.Phase.SWITCHED) {
+    } else if (epoch.phase() == ShadowReport.Phase.SWITCHED) {
       return;
     }
     renewal.suspend(false);
@@ -76,7 +76,7 @@ final class ToEtcd implements ShadowDirection {
                 new RevisionQueue(
                     client, progress.position() + 1, true, RevisionQueue.BACKLOG_BYTES))) {
       guard.run(leases::refresh);
-      while (term.phase() != ShadowReport.Phase.SWITCHED) {
+      while (epoch.phase() != ShadowReport.Phase.SWITCHED) {
         fill(waiting, queue);
         boolean idle = waiting.isEmpty();
         if (idle) {
@@ -85,16 +85,16 @@ final class ToEtcd implements ShadowDirection {
           guard.run(() -> write(waiting));
         }
         if (!idle || progress.source() <= progress.position()) {
-          term.problem(ReplicatorJobs.COPY, "");
+          epoch.problem(ReplicatorJobs.COPY, "");
         }
       }
     } catch (EtcdWriteGuard.Unconfirmed changed) {
       // The check needs the keyspace, which may be down while clients already use etcd.
-      term.requireCurrent();
+      epoch.requireCurrent();
       renewal.suspend(true);
       var _ = synchronize();
     } catch (ClientException.Compacted missed) {
-      term.difference("the keyspace no longer has the revision " + (progress.position() + 1));
+      epoch.difference("the keyspace no longer has the revision " + (progress.position() + 1));
     }
   }
 
@@ -118,16 +118,16 @@ final class ToEtcd implements ShadowDirection {
     var header = etcd.header();
     long confirmed = progress.position();
     // Clients may write to etcd after a rollback, so the phase must be newer than the header.
-    if (term.update(_ -> false).getReport().getPhase() == ShadowReport.Phase.SWITCHED) {
+    if (epoch.update(_ -> false).getReport().getPhase() == ShadowReport.Phase.SWITCHED) {
       return true;
-    } else if (term.figures().getOpenDifferences() > 0) {
+    } else if (epoch.figures().getOpenDifferences() > 0) {
       return false;
-    } else if (header.getClusterId() != term.figures().getEtcdCluster()) {
+    } else if (header.getClusterId() != epoch.figures().getEtcdCluster()) {
       throw new ShadowObstacle("a different etcd cluster responds at the recorded addresses");
     } else if (header.getRevision() > parts.keyspace().status().getRevision()) {
       return foreignWrite(confirmed + 1);
     } else if (header.getRevision() < confirmed) {
-      term.difference(
+      epoch.difference(
           "etcd went back from revision %d to %d".formatted(confirmed, header.getRevision()));
       return false;
     }
@@ -149,11 +149,11 @@ final class ToEtcd implements ShadowDirection {
   /// Checks revisions whose events are compacted. Returns false after a difference.
   private boolean confirmByKeys(long revision) throws InterruptedException {
     try {
-      new ResponseComparison(etcd, parts.keyspace(), term::difference).compareAll(() -> revision);
+      new ResponseComparison(etcd, parts.keyspace(), epoch::difference).compareAll(() -> revision);
     } catch (RevisionReads.Compacted unchecked) {
       // A rollback reports success only after it has compared all keys.
     }
-    if (term.figures().getOpenDifferences() > 0) {
+    if (epoch.figures().getOpenDifferences() > 0) {
       return false;
     }
     confirm(revision);
@@ -169,14 +169,14 @@ final class ToEtcd implements ShadowDirection {
   }
 
   private boolean foreignWrite(long revision) {
-    term.difference(
+    epoch.difference(
         "etcd has a change of its own at or after revision %d: a client has written to it, or a lease has expired there"
             .formatted(revision));
     return false;
   }
 
   private void confirm(long revision) {
-    term.edit(report ->
+    epoch.edit(report ->
         report.setEtcdRevision(revision).setCheckedRevisions(report.getCheckedRevisions() + 1));
     progress.reach(revision);
   }
@@ -185,7 +185,7 @@ final class ToEtcd implements ShadowDirection {
   private void write(ArrayDeque<RevisionQueue.Change> waiting) throws InterruptedException {
     var first = waiting.getFirst();
     if (first.revision() != progress.position() + 1) {
-      term.difference("the revision of the keyspace has jumped to " + first.revision());
+      epoch.difference("the revision of the keyspace has jumped to " + first.revision());
       return;
     }
     var batches = RevisionBatch.plan(waiting);
@@ -221,7 +221,7 @@ final class ToEtcd implements ShadowDirection {
     var calls = new ArrayList<CompletableFuture<?>>();
     for (var batch : batches) {
       for (int i = 0; i < batch.changes().size(); i++) {
-        term.requireCurrent();
+        epoch.requireCurrent();
         calls.add(
             etcd.client()
                 .kv()
@@ -244,7 +244,7 @@ final class ToEtcd implements ShadowDirection {
     if (applied.isEmpty()) {
       guard.check();
       var key = waiting.getFirst().events().getFirst().getKv().getKey();
-      term.difference(
+      epoch.difference(
           "the key %s, or one that is changed soon after it, has another version in etcd"
               .formatted(GoText.quoted(key)));
     }
@@ -290,7 +290,7 @@ final class ToEtcd implements ShadowDirection {
 
   @Override
   public void align(Care care) throws InterruptedException {
-    if (care == Care.USUAL && term.phase() != ShadowReport.Phase.FOLLOWING) {
+    if (care == Care.USUAL && epoch.phase() != ShadowReport.Phase.FOLLOWING) {
       return;
     }
     try {
@@ -311,11 +311,11 @@ final class ToEtcd implements ShadowDirection {
   /// Compacts etcd, but never past the revision in the stored report: the next replicator checks
   /// the later ones.
   private void compact() {
-    var stored = term.known();
+    var stored = epoch.known();
     long revision = stored.getCompactRevision();
     if (revision > compacted && revision <= stored.getReport().getEtcdRevision()) {
       try {
-        term.requireCurrent();
+        epoch.requireCurrent();
         var _ =
             etcd.client()
                 .kv()

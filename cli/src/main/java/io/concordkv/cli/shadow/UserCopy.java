@@ -28,7 +28,7 @@ final class UserCopy {
   private static final Duration SNAPSHOT_PERIOD = Duration.ofHours(1);
 
   private final ShadowParts parts;
-  private final ReplicatorEpoch term;
+  private final ReplicatorEpoch epoch;
   private final ReentrantLock aligning = new ReentrantLock();
   private final SnapshotBackoff backoff = new SnapshotBackoff();
 
@@ -47,7 +47,7 @@ final class UserCopy {
 
   UserCopy(ShadowParts parts) {
     this.parts = parts;
-    term = parts.term();
+    epoch = parts.epoch();
   }
 
   Stamp stamp() {
@@ -79,16 +79,16 @@ final class UserCopy {
       boolean usual = care == ShadowDirection.Care.USUAL;
       if (usual
           && failure == null
-          && term.figures().getEtcdUsers().startsWith(LISTED)
+          && epoch.figures().getEtcdUsers().startsWith(LISTED)
           && !hasPassed(listedNanos, LISTING_PERIOD)) {
         return;
       }
-      long owner = term.owner();
+      long owner = epoch.owner();
       var stamp = stamp();
       boolean blind =
           stamp.hidesPasswords
               && (care == ShadowDirection.Care.FINAL || hasPassed(snapshotNanos, SNAPSHOT_PERIOD));
-      if (!term.known().getCopiesUsers()) {
+      if (!epoch.known().getCopiesUsers()) {
         note(stamp, 0);
       } else if (blind || !isStored(stamp)) {
         copy(owner, stamp, usual);
@@ -130,7 +130,7 @@ final class UserCopy {
   }
 
   private boolean isStored(Stamp stamp) {
-    var report = term.figures();
+    var report = epoch.figures();
     return stamp.text.equals(report.getEtcdUsers())
         && parts.keyspace().status().getAuthRevision() == report.getCopiedAuthRevision();
   }
@@ -142,11 +142,11 @@ final class UserCopy {
     snapshotNanos = System.nanoTime();
     var status = parts.keyspace().status();
     boolean unchanged =
-        users.equals(stored) && status.getAuthRevision() == term.figures().getCopiedAuthRevision();
+        users.equals(stored) && status.getAuthRevision() == epoch.figures().getCopiedAuthRevision();
     boolean none = users.users().isEmpty() && users.roles().isEmpty() && !status.getHasUsers();
     if (status.getCopiesUsers() && !unchanged && !none) {
       status = parts.keyspace().apply(new ShadowCommand.SetUsers(owner, protecting(users, status)));
-      term.event(
+      epoch.event(
           "copied %d users and %d roles".formatted(users.users().size(), users.roles().size()));
     }
     stored = users;
@@ -166,7 +166,7 @@ final class UserCopy {
   }
 
   private void note(Stamp stamp, long authRevision) {
-    term.edit(report ->
+    epoch.edit(report ->
         report
             .setEtcdUsers(stamp.text)
             .setEtcdRequiresLogin(stamp.requiresLogin)

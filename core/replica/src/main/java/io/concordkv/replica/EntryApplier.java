@@ -18,12 +18,26 @@ final class EntryApplier {
 
   private final StateMachine machine;
   private final Listener listener;
+
+  /// The committed entries that wait for the running batch, in order.
   private List<Entry> waiting = List.of();
+
+  /// The position and the configuration after the last applied entry.
   private SnapshotMark now;
+
+  /// The index of the last entry that the listener has been told of.
   private long reported;
+
+  /// Whether the state machine is applying a batch. At most one batch runs.
   private boolean busy;
+
+  /// Whether a snapshot is being installed. No batch starts meanwhile.
   private boolean paused;
+
+  /// Whether batches wait until a damaged state has been replaced.
   private boolean held;
+
+  /// The task that starts an installation once the running batch has ended, or null.
   private @Nullable Runnable whenIdle;
 
   /// @param reported the applied index according to the log; it is ahead of a state that lost data

@@ -15,8 +15,14 @@ import java.util.List;
 final class EntryRun {
   private final ArrayList<Entry> entries = new ArrayList<>();
   private final ArrayList<Written> written = new ArrayList<>();
+
+  /// The position directly before the first entry.
   private LogPosition before;
+
+  /// False after damage in the log, which may have hidden a record that replaced some entries.
   private boolean exact = true;
+
+  /// The commit index at the first damage. No later record can have replaced entries up to it.
   private long sure = Long.MAX_VALUE;
 
   EntryRun(LogPosition before) {

@@ -21,12 +21,26 @@ import org.jspecify.annotations.Nullable;
 /// state contains all entries before it. It is dropped when a record continues the log itself.
 final class GroupLog {
   private final long group;
+
+  /// The mark of the last trim or snapshot, or null before the first such record.
   private @Nullable SnapshotMark start;
+
+  /// The entries that follow `start`, or null while that is null.
   private @Nullable EntryRun log;
+
+  /// The entries that do not connect to `log`, because damage hides those between, or null.
   private @Nullable EntryRun loose;
+
+  /// The term, vote and commit index of the last readable record.
   private HardState hardState = HardState.START;
+
+  /// The value of the last record that set or cleared the suspicion.
   private boolean suspect;
+
+  /// The damage that may have hidden records of this group, or null.
   private @Nullable WalDamage damage;
+
+  /// False after damage, until a later record has the term and the vote.
   private boolean voteKnown = true;
 
   /// Entries up to this index may lack their commands.

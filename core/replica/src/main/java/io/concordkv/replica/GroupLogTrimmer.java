@@ -26,8 +26,14 @@ final class GroupLogTrimmer {
   private final LogMemory.Group memory;
   private final RaftNode raft;
   private final Runnable freed;
+
+  /// Whether a trim is in progress. At most one is.
   private boolean trimming;
+
+  /// The applied index at which the last flush was requested.
   private long flushedAt;
+
+  /// The position in the shared log before which the records must go, even if followers need them.
   private long trimTo;
 
   GroupLogTrimmer(

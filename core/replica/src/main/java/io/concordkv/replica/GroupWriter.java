@@ -30,10 +30,20 @@ final class GroupWriter {
   private final IntFunction<ByteWriter> writers;
   private final long group;
   private final ArrayDeque<Written> written = new ArrayDeque<>(1);
+
+  /// The last written term, vote and commit index. They may not be durable yet.
   private HardState hardState;
+
+  /// The last written suspicion.
   private boolean suspect;
+
+  /// The number of times that this member has become suspect while it ran.
   private int reverts;
+
+  /// The position in the shared log before which this group needs no record. It never decreases.
   private long released;
+
+  /// The index of the last entry that the group's log no longer has.
   private long trimmedTo;
 
   GroupWriter(Env env, Wal wal, long group, ReplicaRecovery recovery) {

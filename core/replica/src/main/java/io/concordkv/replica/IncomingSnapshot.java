@@ -29,15 +29,25 @@ final class IncomingSnapshot {
   /// Parts behind a missing one, by sequence number.
   private final TreeMap<Long, StreamFrame> ahead = new TreeMap<>();
 
+  /// The stream's last frame, from its arrival until the worker has handled it; otherwise null.
   private StreamFrame.@Nullable End end;
+
+  /// The number of parts that the worker has added. It is the sequence number of the next one.
   private long takenIn;
 
   /// The part whose offer was refused, so that only its content helps; -1: none.
   private long wanted = -1;
 
+  /// Whether a worker is adding a part or completing the state.
   private boolean working;
+
+  /// Whether the completion of the state has started. No further part is accepted.
   private boolean sealed;
+
+  /// Whether the stream is abandoned, or its state has been handed over.
   private boolean over;
+
+  /// The ticks since the last frame of the sender.
   private long silentTicks;
 
   /// @param from the sending member

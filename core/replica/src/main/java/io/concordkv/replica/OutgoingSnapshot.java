@@ -64,14 +64,23 @@ final class OutgoingSnapshot {
   private final Consumer<StreamFrame> send;
   private final Consumer<Boolean> ended;
   private final ArrayDeque<Item> underWay = new ArrayDeque<>();
+
+  /// The sequence number of the oldest part that the follower has not confirmed.
   private long firstUnderWay;
 
   /// Whether the [SendBudget] has let this stream begin.
   private boolean begun;
 
+  /// Whether a worker is reading the next part. The source stays open until it has finished.
   private boolean reading;
+
+  /// Whether the source has no further part.
   private boolean readAll;
+
+  /// Whether the stream has ended or is abandoned.
   private boolean over;
+
+  /// Whether the follower has been silent, so that its next report decides what is sent again.
   private boolean probing;
 
   /// The last part that was repeated because the follower lacked it; -1: none.
@@ -84,8 +93,14 @@ final class OutgoingSnapshot {
   /// The last part that the follower has requested; -1: none.
   private long lastWanted = -1;
 
+  /// The number of parts to send without an offer after the follower has wanted one. It doubles
+  /// with each wanted part.
   private int wholeRun = 1;
+
+  /// The parts of that run that are not read yet. At 0, the next part is only offered.
   private int wholeLeft;
+
+  /// The ticks since the follower last confirmed a part.
   private long silentTicks;
 
   /// @param patienceTicks ticks without a reply after which a part is sent again

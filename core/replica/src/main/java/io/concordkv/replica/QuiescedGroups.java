@@ -18,9 +18,17 @@ final class QuiescedGroups {
   private final TreeMap<Long, Replica> active = new TreeMap<>();
   private final TreeMap<Long, Replica> quiesced = new TreeMap<>();
   private final TreeSet<Long> peerNodes = new TreeSet<>();
+
+  /// The id of the last group that the running scan has visited.
   private long lastScanned;
+
+  /// Whether a scan of the quiesced groups is in progress. It spans several ticks.
   private boolean scanning;
+
+  /// The start of the log's current segment when the last scan began.
   private long trimmedAt;
+
+  /// Whether a group of the last scan still waits for a flush, so that another scan must follow.
   private boolean flushing;
 
   void add(Replica replica) {

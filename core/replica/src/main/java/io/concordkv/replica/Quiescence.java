@@ -18,7 +18,11 @@ final class Quiescence {
   private final RaftNode raft;
   private final LongPredicate lives;
   private final Transport transport;
+
+  /// Whether this member neither ticks nor sends heartbeats.
   private boolean quiesced;
+
+  /// The consecutive ticks in which the group had nothing to do.
   private int quietTicks;
 
   Quiescence(

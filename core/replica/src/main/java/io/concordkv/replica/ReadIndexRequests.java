@@ -33,11 +33,23 @@ final class ReadIndexRequests {
   private final long retryTicks;
   private final ArrayDeque<Batch> arriving = new ArrayDeque<>(1);
   private final ArrayDeque<Confirmed> confirmed = new ArrayDeque<>(1);
+
+  /// The reads of the running round. It is empty if no round runs.
   private List<Batch> asked = List.of();
+
+  /// The number of the running round. A response with another number is ignored.
   private long token;
+
+  /// The number of ticks so far, which is the clock of all deadlines here.
   private long tick;
+
+  /// The tick at which the running round is repeated.
   private long askAgainTick;
+
+  /// Whether Raft has refused a round in this tick. The next attempt waits for the next tick.
   private boolean refused;
+
+  /// The number of reads in all stages; at most [#MAX_WAITING].
   private int waiting;
 
   /// @param token start value, different from all tokens of earlier processes of this member

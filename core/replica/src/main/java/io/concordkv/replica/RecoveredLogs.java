@@ -20,6 +20,8 @@ final class RecoveredLogs {
   private final ReplayLimit replayLimit;
   private final TreeMap<Long, GroupLog> logs = new TreeMap<>();
   private final List<WalDamage> damages = new ArrayList<>();
+
+  /// The position in the shared log after the last record that was read.
   private long replayed;
 
   /// The first group that has certainly lost no records; 0: not known yet.

@@ -58,14 +58,29 @@ public final class Replica {
   private final UnsyncedOutputs unsynced;
   private final ReplicaProgress progress;
 
+  /// Whether a stored suspicion stays in the log although Raft has resolved it.
   private boolean keepsSuspicion;
+
+  /// Whether the host has this replica in its queue for the next iteration.
   private boolean scheduled;
+
+  /// Whether the start is complete. Before that, the replica refuses proposals.
   private boolean started;
+
   private boolean closed;
+
+  /// The role in the last [Ready].
   private Role role = Role.FOLLOWER;
+
+  /// The leader in the last [Ready], or 0 if none is known.
   private long leader;
+
+  /// The term in the last [Ready].
   private long term;
+
+  /// The commit index in the last [Ready].
   private long committed;
+
   private final EntryTimes times = new EntryTimes();
 
   Replica(

@@ -20,11 +20,24 @@ public final class ReplicaProgress {
   private final UnsyncedOutputs unsynced;
   private final Duration tick;
   private final int electionTicks;
+
+  /// The number of completed syncs at the previous tick.
   private long seenSyncs;
+
+  /// The applied index at the previous tick.
   private long seenIndex;
+
+  /// The ticks in which a write has waited and no sync has completed.
   private int logTicks;
+
+  /// The ticks in which the state machine has been busy without progress.
   private int applyTicks;
+
+  /// The ticks in which the log has had unapplied entries and the applied index has not moved.
   private int entryTicks;
+
+  /// The ticks in which such entries have waited neither for the disk nor for the state machine,
+  /// and so for a quorum.
   private int commitTicks;
 
   ReplicaProgress(

@@ -19,6 +19,8 @@ final class SendBudget {
 
   private final int maxStreams;
   private final long bytesPerTick;
+
+  /// The bytes that may still be sent in this tick. A large part makes it negative.
   private long left;
 
   /// @param bytesPerTick 0: no limit

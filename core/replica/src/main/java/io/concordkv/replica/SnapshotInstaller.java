@@ -25,7 +25,11 @@ final class SnapshotInstaller implements SnapshotStreams.Owner {
   private final ReadIndexRequests reads;
   private final SnapshotStreams streams;
   private final StateRenewal renewal;
+
+  /// Whether the state machine is being replaced.
   private boolean underWay;
+
+  /// A complete state that waits until Raft asks for its installation, or null.
   private @Nullable Arrived arrived;
 
   SnapshotInstaller(

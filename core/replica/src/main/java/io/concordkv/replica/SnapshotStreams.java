@@ -47,14 +47,23 @@ final class SnapshotStreams {
   private final long patienceTicks;
   private final Owner owner;
   private final TreeMap<Long, Outgoing> outgoing = new TreeMap<>();
+
+  /// The stream that this member is receiving, or null.
   private @Nullable IncomingSnapshot incoming;
+
+  /// The time at which that stream started.
   private long incomingNanos;
 
   /// The chunk at which a test abandons the stream.
   private long givenUpAt = Long.MAX_VALUE;
 
+  /// The id of the newest incoming stream. Frames of older ones are outdated.
   private StreamId newest = new StreamId(0, 0);
+
+  /// The stream that this member has requested for a renewal, or null.
   private @Nullable Asked asked;
+
+  /// The number of outgoing streams so far, for their ids.
   private long numbers;
 
   SnapshotStreams(

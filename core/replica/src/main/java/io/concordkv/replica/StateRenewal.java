@@ -21,11 +21,23 @@ final class StateRenewal {
   private final EntryApplier applying;
   private final SnapshotStreams streams;
   private final long patienceTicks;
+
+  /// Whether this member wants the state of a peer.
   private boolean active;
+
+  /// Whether the application of entries is suspended for the renewal.
   private boolean holding;
+
+  /// Whether this member started without a usable state, and so serves no reads.
   private boolean lacksState;
+
+  /// A complete state that waits for its installation, or null.
   private @Nullable Arrived arrived;
+
+  /// The ticks since a peer was last asked.
   private long waitTicks;
+
+  /// Counts the requests, so that each goes to the next peer.
   private int nextPeer;
 
   StateRenewal(

@@ -12,7 +12,10 @@ final class UnsyncedOutputs {
   private final Wal wal;
   private final Consumer<Ready> complete;
   private final Runnable synced;
+
+  /// The number of completed syncs, which shows whether the disk makes progress.
   private long syncs;
+
   private boolean closed;
 
   /// @param synced runs after a sync has completed its outputs

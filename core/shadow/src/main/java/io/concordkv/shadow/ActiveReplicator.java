@@ -15,50 +15,52 @@ final class ActiveReplicator {
   /// Periodic reads take at most a twentieth of the time, however large the stores are.
   private static final int SLOWDOWN = 20;
 
-  private final ReplicatorEpoch term;
+  private final ReplicatorEpoch epoch;
   private final EtcdAccess etcd;
   private final ShadowCopy.Source copies;
   private final LeaseKeeper leases;
   private final OldMembers members;
   private final FenceGuard guard;
   private final boolean reversed;
+
+  /// The last attempt to switch, which a repetition of its request continues, or null.
   private @Nullable ShadowSwitch lastSwitch;
 
   ActiveReplicator(
-      ReplicatorEpoch term, EtcdAccess etcd, ShadowCopy.Source copies, LeaseKeeper leases) {
-    this.term = term;
+      ReplicatorEpoch epoch, EtcdAccess etcd, ShadowCopy.Source copies, LeaseKeeper leases) {
+    this.epoch = epoch;
     this.etcd = etcd;
     this.copies = copies;
     this.leases = leases;
-    members = new OldMembers(term, etcd);
-    guard = new FenceGuard(term, etcd, members);
-    reversed = term.known().getReport().getReversed();
+    members = new OldMembers(epoch, etcd);
+    guard = new FenceGuard(epoch, etcd, members);
+    reversed = epoch.known().getReport().getReversed();
   }
 
   /// Returns when the shadow needs no replicator any more.
   void run() throws InterruptedException {
-    try (var jobs = new ReplicatorJobs(term)) {
+    try (var jobs = new ReplicatorJobs(epoch)) {
       // No report or rollback may rest on the probes of an earlier epoch.
       members.look();
       jobs.repeat("the check of the old etcd", OldMembers.ROUND, 0, members::look);
       jobs.repeat("the fence", OldMembers.ROUND, 0, guard::prove);
       jobs.repeat("the check of etcd's members and users", REPORT_PERIOD, 2, guard::inspect);
-      if (term.phase() != Phase.SWITCHED) {
-        follow(copies.open(term));
+      if (epoch.phase() != Phase.SWITCHED) {
+        follow(copies.open(epoch));
       }
-      term.edit(report -> report.setLagMillis(0));
-      term.forgetProblems();
-      while (!report(jobs) || !ShadowReports.isOver(term.known().getReport())) {
-        term.host.sleep(TICK);
+      epoch.edit(report -> report.setLagMillis(0));
+      epoch.forgetProblems();
+      while (!report(jobs) || !ShadowReports.isOver(epoch.known().getReport())) {
+        epoch.host.sleep(TICK);
       }
     }
-    term.forgetProblems();
+    epoch.forgetProblems();
   }
 
   /// Returns after a switch.
   private void follow(ShadowCopy copy) throws InterruptedException {
     var direction = copy.direction();
-    try (var jobs = new ReplicatorJobs(term)) {
+    try (var jobs = new ReplicatorJobs(epoch)) {
       if (reversed) {
         jobs.start("the removal of fences", ALIGN_PERIOD, guard::lift);
         jobs.start("the check for a forced rollback", TICK, this::checkMarker);
@@ -71,18 +73,18 @@ final class ActiveReplicator {
       jobs.repeat("the copy of leases and users", ALIGN_PERIOD, 2, () -> align(copy));
       jobs.repeat("the comparison", REPORT_PERIOD, SLOWDOWN, copy::sample);
       jobs.repeat("the switch", POLL, 0, () -> execute(copy));
-      while (term.phase() != Phase.SWITCHED) {
+      while (epoch.phase() != Phase.SWITCHED) {
         copy.report();
-        term.problem("the renewal of leases", leases.problem());
+        epoch.problem("the renewal of leases", leases.problem());
         var _ = report(jobs);
-        term.host.sleep(term.phase() == Phase.FENCING ? OldMembers.ROUND : REPORT_PERIOD);
+        epoch.host.sleep(epoch.phase() == Phase.FENCING ? OldMembers.ROUND : REPORT_PERIOD);
       }
     }
-    var report = term.known().getReport();
+    var report = epoch.known().getReport();
     if (report.getForced()) {
       throw new ReplicatorEpoch.Ended();
     }
-    term.event(
+    epoch.event(
         "switched to %s at revision %d, after a pause of %d ms"
             .formatted(
                 reversed ? "etcd" : "the keyspace",
@@ -95,9 +97,9 @@ final class ActiveReplicator {
         "the report",
         () -> {
           try {
-            leases.hear(term.report());
+            leases.hear(epoch.report());
           } catch (RuntimeException failure) {
-            throw term.keyspace.classify(failure) == ShadowStore.Failure.NO_KEYSPACE
+            throw epoch.keyspace.classify(failure) == ShadowStore.Failure.NO_KEYSPACE
                 ? new ReplicatorEpoch.Ended()
                 : failure;
           }
@@ -105,58 +107,58 @@ final class ActiveReplicator {
   }
 
   private void checkMarker() throws InterruptedException {
-    long startNanos = term.host.nanos();
-    var report = term.figures();
+    long startNanos = epoch.host.nanos();
+    var report = epoch.figures();
     if (RollbackMarker.isSet(etcd.any(), report)
         && etcd.any().header().getClusterId() == report.getEtcdCluster()) {
       long limit = RollbackMarker.revision(etcd.any(), report);
-      var _ = term.update(edit -> edit.force(report.getEtcdCluster(), limit, term.host.millis()));
+      var _ = epoch.update(edit -> edit.force(report.getEtcdCluster(), limit, epoch.host.millis()));
       throw new ReplicatorEpoch.Ended();
     }
-    term.foundNoMarker(startNanos);
+    epoch.foundNoMarker(startNanos);
   }
 
   private void survey() throws InterruptedException {
-    new EtcdSurvey(term.host, etcd, term.figures()).warn(term, etcd);
+    new EtcdSurvey(epoch.host, etcd, epoch.figures()).warn(epoch, etcd);
   }
 
   private void align(ShadowCopy copy) throws InterruptedException {
-    if (term.phase() != Phase.FENCING) {
+    if (epoch.phase() != Phase.FENCING) {
       copy.measure();
       copy.direction().align(ShadowDirection.Care.USUAL);
     }
   }
 
   private void execute(ShadowCopy copy) throws InterruptedException {
-    var request = term.known().getReport();
+    var request = epoch.known().getReport();
     if (ShadowReports.isSwitching(request)) {
       if (lastSwitch == null || !lastSwitch.isOf(request)) {
-        lastSwitch = new ShadowSwitch(term, request, etcd, copy, members);
+        lastSwitch = new ShadowSwitch(epoch, request, etcd, copy, members);
       }
       lastSwitch.run();
-      if (term.phase() != Phase.SWITCHED) {
-        term.event("aborted the switch: " + term.known().getReport().getAbortReason());
+      if (epoch.phase() != Phase.SWITCHED) {
+        epoch.event("aborted the switch: " + epoch.known().getReport().getAbortReason());
       }
     }
-    if (term.phase() == Phase.ABORTING) {
+    if (epoch.phase() == Phase.ABORTING) {
       liftFences();
-      var _ = term.update(ShadowEdit::endAbort);
+      var _ = epoch.update(ShadowEdit::endAbort);
     }
   }
 
   /// Lifts the fences of aborted switches. The call that raises one may arrive after the abort.
   private void liftFences() throws InterruptedException {
-    var report = term.known().getReport();
+    var report = epoch.known().getReport();
     if (report.getAttempt() == 0) {
       return;
     }
     // A later switch has another alarm, so the list must be older than the phase.
     var alarms = EtcdFence.active(etcd.any(), report.getId());
     if (!alarms.isEmpty()) {
-      var phase = term.report().getReport().getPhase();
+      var phase = epoch.report().getReport().getPhase();
       if (phase != Phase.FENCING && phase != Phase.SWITCHED) {
         alarms.forEach(etcd.any()::disarm);
-        term.event("lifted the fence of etcd");
+        epoch.event("lifted the fence of etcd");
       }
     }
   }

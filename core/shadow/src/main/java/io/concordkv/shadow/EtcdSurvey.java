@@ -61,16 +61,16 @@ final class EtcdSurvey {
   }
 
   /// Tells the operator what would weaken a switch.
-  void warn(ReplicatorEpoch term, EtcdAccess etcd) {
+  void warn(ReplicatorEpoch epoch, EtcdAccess etcd) {
     var unobserved = unobservedNames(old);
-    term.warning(
+    epoch.warning(
         "members",
         unobserved.isEmpty()
             ? ""
             : "the replicator cannot reach %s at an advertised client URL, or --etcd is a proxy. It would not see etcd stop, so a switch would exit with 7"
                 .formatted(String.join(", ", unobserved)));
     boolean fragile = !old.getIndependentAlarms();
-    term.warning(
+    epoch.warning(
         "space",
         fragile && EtcdFence.hasOtherAlarm(etcd.any(), AlarmType.NOSPACE, old.getFence())
             ? "etcd has the alarm NOSPACE. Disarm it before the switch: in this release of etcd, doing so afterwards can lift the fence"

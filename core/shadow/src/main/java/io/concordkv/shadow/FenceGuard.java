@@ -10,12 +10,12 @@ import java.util.TreeMap;
 /// It changes alarms only while the keyspace confirms this replicator. Without that confirmation,
 /// the clients may have returned to etcd.
 final class FenceGuard {
-  private final ReplicatorEpoch term;
+  private final ReplicatorEpoch epoch;
   private final EtcdAccess etcd;
   private final OldMembers members;
 
-  FenceGuard(ReplicatorEpoch term, EtcdAccess etcd, OldMembers members) {
-    this.term = term;
+  FenceGuard(ReplicatorEpoch epoch, EtcdAccess etcd, OldMembers members) {
+    this.epoch = epoch;
     this.etcd = etcd;
     this.members = members;
   }
@@ -46,9 +46,9 @@ final class FenceGuard {
 
   /// Proves the fence at every running member, and restores it.
   void prove() throws InterruptedException {
-    var old = term.figures().getOldEtcd();
-    long startNanos = term.host.nanos();
-    var proofs = EtcdFence.probe(term.host, etcd, running(old));
+    var old = epoch.figures().getOldEtcd();
+    long startNanos = epoch.host.nanos();
+    var proofs = EtcdFence.probe(epoch.host, etcd, running(old));
     var lifted = EtcdFence.first(proofs, false);
     var fenced = EtcdFence.first(proofs, true);
     if (lifted.isPresent()) {
@@ -69,18 +69,18 @@ final class FenceGuard {
     }
     members.doubt();
     var member = etcd.at(address);
-    if (!isMarked(member) && ShadowReports.hasClients(term.report().getReport())) {
+    if (!isMarked(member) && ShadowReports.hasClients(epoch.report().getReport())) {
       EtcdFence.of(member, old.getCluster(), old.getFence(), 0).restore(old);
-      term.event("the old etcd had no fence at %s: raised it again".formatted(address));
+      epoch.event("the old etcd had no fence at %s: raised it again".formatted(address));
     }
   }
 
   /// Clients can reach the old etcd, so its marker is only reported, and never closes the keyspace.
   private boolean isMarked(EtcdAccess.Calls member) {
-    var report = term.figures();
+    var report = epoch.figures();
     boolean marked = RollbackMarker.isSet(member, report);
     if (marked && !report.getOldEtcd().getReused()) {
-      term.loss(
+      epoch.loss(
           "a rollback to the old etcd was forced while the keyspace was open, so both could accept writes",
           "");
     }
@@ -90,22 +90,22 @@ final class FenceGuard {
   /// Unfences the target of reverse replication, which may be the old etcd or a restored snapshot
   /// of it.
   void lift() throws InterruptedException {
-    var report = term.figures();
+    var report = epoch.figures();
     var alarms = EtcdFence.active(etcd.any(), report.getOldEtcd().getFence());
     if (!alarms.isEmpty() && etcd.any().header().getClusterId() == report.getEtcdCluster()) {
       if (report.getEtcdCluster() == report.getOldEtcd().getCluster()) {
-        WayBack.requireMoved(term.host, etcd, report);
+        WayBack.requireMoved(epoch.host, etcd, report);
       }
-      var _ = term.report();
+      var _ = epoch.report();
       alarms.forEach(etcd.any()::disarm);
-      term.event("lifted the fence of etcd");
+      epoch.event("lifted the fence of etcd");
     }
   }
 
   /// The fence does not stop changes of members, users and markers.
   void inspect() throws InterruptedException {
-    var old = term.figures().getOldEtcd();
-    var address = EtcdFence.first(EtcdFence.probe(term.host, etcd, running(old)), true);
+    var old = epoch.figures().getOldEtcd();
+    var address = EtcdFence.first(EtcdFence.probe(epoch.host, etcd, running(old)), true);
     if (old.getReused() || address.isEmpty()) {
       return;
     }
@@ -115,7 +115,7 @@ final class FenceGuard {
     if (member.header().getClusterId() != old.getCluster() || isMarked(member)) {
       return;
     }
-    term.edit(report -> {
+    epoch.edit(report -> {
       for (var url : EtcdSurvey.merge(report.getOldEtcdBuilder(), list)) {
         if (!report.getMemberAddressesList().contains(url)) {
           report.addMemberAddresses(url);
@@ -123,7 +123,7 @@ final class FenceGuard {
       }
       if (changed) {
         report.getOldEtcdBuilder().clearUsers();
-        term.loss("the users of etcd have changed after the switch", "");
+        epoch.loss("the users of etcd have changed after the switch", "");
       }
     });
   }

@@ -16,7 +16,11 @@ public final class FenceSentry {
   private final ShadowStore keyspace;
   private final EtcdAccess etcd;
   private volatile boolean stopped;
+
+  /// The version of the shadow's state at the last check.
   private long version;
+
+  /// The time at which that version was first seen.
   private long versionNanos;
 
   /// A call that blocks until etcd responds.
@@ -92,17 +96,17 @@ public final class FenceSentry {
     return host.map(etcd.addresses(), etcd::probe).stream().anyMatch(each -> each.shows(cluster));
   }
 
-  private void restore(ReplicatorEpoch term) throws InterruptedException {
+  private void restore(ReplicatorEpoch epoch) throws InterruptedException {
     try {
-      var members = new OldMembers(term, etcd);
-      var guard = new FenceGuard(term, etcd, members);
+      var members = new OldMembers(epoch, etcd);
+      var guard = new FenceGuard(epoch, etcd, members);
       members.look();
       guard.prove();
       // The second proof records the writes up to the new fence.
       guard.prove();
     } finally {
       var _ = host.takeInterrupt();
-      ShadowReplicator.release(term);
+      ShadowReplicator.release(epoch);
     }
   }
 }

@@ -21,9 +21,17 @@ final class LeaseKeeper implements Runnable {
   private final ShadowHost host;
   private final EtcdAccess.Calls etcd;
   private final ShadowCopy.Source copies;
+
+  /// The last report that was read from the keyspace.
   private volatile ShadowReport report;
+
+  /// The time of that read.
   private volatile long heardNanos;
+
+  /// The error of the last renewal, or empty.
   private volatile String problem = "";
+
+  /// The keyspace's revision at that read. It is the highest value until the first one.
   private volatile long keyspaceRevision = Long.MAX_VALUE;
 
   /// The last revision of etcd that a replicator may have written, and whether it is final.

@@ -29,18 +29,28 @@ final class OldMembers {
 
   private final ShadowHost host;
   private final EtcdAccess etcd;
-  private final ReplicatorEpoch term;
+  private final ReplicatorEpoch epoch;
+
+  /// The result of the last probe of each member.
   private volatile List<EtcdAccess.Sighting> sightings = List.of();
+
+  /// Whether the observation of the old etcd has had no gap in which it could have changed.
   private boolean verified;
+
+  /// The time up to which that is known.
   private long verifiedNanos;
+
+  /// The last time at which a member responded.
   private long respondedNanos;
+
+  /// The last time at which a member may have been running.
   private long unstoppedNanos;
 
-  OldMembers(ReplicatorEpoch term, EtcdAccess etcd) {
-    this.term = term;
+  OldMembers(ReplicatorEpoch epoch, EtcdAccess etcd) {
+    this.epoch = epoch;
     this.etcd = etcd;
-    host = term.host;
-    var old = term.figures().getOldEtcd();
+    host = epoch.host;
+    var old = epoch.figures().getOldEtcd();
     verified = hasJustStopped(old, host);
     respondedNanos = host.nanos();
     unstoppedNanos = respondedNanos;
@@ -75,8 +85,8 @@ final class OldMembers {
 
   /// Probes all addresses once.
   void look() throws InterruptedException {
-    var report = term.figures();
-    if (!ShadowReports.hasClients(term.known().getReport())
+    var report = epoch.figures();
+    if (!ShadowReports.hasClients(epoch.known().getReport())
         || report.getMemberAddressesCount() == 0) {
       return;
     } else if (report.getRunningMembersCount() == 0 && !sightings.isEmpty()) {
@@ -89,7 +99,7 @@ final class OldMembers {
         noteRevision(each.header().getRevision());
       }
     }
-    term.edit(figures -> judge(figures, seen, startNanos));
+    epoch.edit(figures -> judge(figures, seen, startNanos));
     sightings = seen;
   }
 
@@ -142,17 +152,17 @@ final class OldMembers {
 
   /// Records a loss if a member has shown a revision after the switch.
   void noteRevision(long revision) {
-    var old = term.figures().getOldEtcd();
+    var old = epoch.figures().getOldEtcd();
     if (old.getReused() || revision <= Math.max(old.getRevision(), old.getLostRevision())) {
       return;
     }
     var subject =
         "the old etcd has accepted changes after the switch, from revision %d to "
             .formatted(old.getRevision() + 1);
-    term.edit(report -> {
+    epoch.edit(report -> {
       long highest = Math.max(revision, report.getOldEtcd().getLostRevision());
       report.getOldEtcdBuilder().setLostRevision(highest);
-      term.loss(subject, highest + ". Its fence was lifted, and the keyspace lacks them");
+      epoch.loss(subject, highest + ". Its fence was lifted, and the keyspace lacks them");
     });
   }
 }

@@ -14,8 +14,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/// An epoch of a replicator: the time in which it owns a shadow. Identifiers call it a `term`. This
-/// class holds the owner's ID and report. Any thread may call it.
+/// An epoch of a replicator: the time in which it owns a shadow. This class holds the owner's ID
+/// and report. Any thread may call it.
 ///
 /// The replicator keeps its figures here, and each update stores them. The phase and the fields of
 /// a switch always come from the stored report, since operators change them, too.
@@ -37,8 +37,14 @@ public final class ReplicatorEpoch {
   private final Map<String, String> problems = Collections.synchronizedSortedMap(new TreeMap<>());
   private final Map<String, String> warnings = new TreeMap<>();
   private final ShadowHost.Mutex updating;
+
+  /// The last state of the shadow that this replicator has read or written.
   private volatile ShadowStatus known;
+
+  /// The start of the last update that has confirmed the ownership.
   private volatile long confirmedNanos;
+
+  /// The last time at which etcd had no marker of a forced rollback.
   private volatile long unmarkedNanos;
 
   /// The shadow has ended, or belongs to another replicator.

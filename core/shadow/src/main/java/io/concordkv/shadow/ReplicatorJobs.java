@@ -14,7 +14,7 @@ public final class ReplicatorJobs implements AutoCloseable {
   private static final Duration AFTER_FAILURE = Duration.ofSeconds(1);
   private static final Duration END_PATIENCE = Duration.ofSeconds(10);
 
-  private final ReplicatorEpoch term;
+  private final ReplicatorEpoch epoch;
   private final ShadowHost host;
   private final List<ShadowHost.Task> threads = new ArrayList<>();
   private volatile boolean closed;
@@ -23,9 +23,9 @@ public final class ReplicatorJobs implements AutoCloseable {
     void run() throws InterruptedException;
   }
 
-  ReplicatorJobs(ReplicatorEpoch term) {
-    this.term = term;
-    host = term.host;
+  ReplicatorJobs(ReplicatorEpoch epoch) {
+    this.epoch = epoch;
+    host = epoch.host;
   }
 
   /// Runs `job` again and again. After a slow run it pauses for `slowdown` times as long.
@@ -70,7 +70,7 @@ public final class ReplicatorJobs implements AutoCloseable {
   boolean attempt(String name, Job job) throws InterruptedException {
     try {
       job.run();
-      term.problem(name, "");
+      epoch.problem(name, "");
       return true;
     } catch (ReplicatorEpoch.Ended ended) {
       throw ended;
@@ -78,7 +78,7 @@ public final class ReplicatorJobs implements AutoCloseable {
       if (closed || host.takeInterrupt()) {
         throw new InterruptedException();
       }
-      term.problem(name, host.describe(failure));
+      epoch.problem(name, host.describe(failure));
       return false;
     }
   }

@@ -6,7 +6,7 @@ import java.time.Duration;
 public interface ShadowCopy {
   /// The parts that outlast an epoch.
   interface Source {
-    ShadowCopy open(ReplicatorEpoch term);
+    ShadowCopy open(ReplicatorEpoch epoch);
 
     /// Renews the leases of etcd that are due, also new ones.
     void renewLeases() throws InterruptedException;

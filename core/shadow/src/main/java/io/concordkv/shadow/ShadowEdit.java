@@ -30,9 +30,17 @@ import java.time.Duration;
 public final class ShadowEdit {
   public final ShadowReport.Builder report;
   final ShadowStatus before;
+
+  /// The number of the replicator's epoch, or 0 if no replicator owns the shadow.
   long owner;
+
+  /// The access that clients get.
   private ShadowMode mode;
+
+  /// Whether the keyspace takes its users from etcd.
   private boolean copiesUsers;
+
+  /// The revision that the keyspace must have for this edit to apply, or 0 for any.
   private long ifRevision;
 
   /// Whether the keyspace has no shadow afterwards.

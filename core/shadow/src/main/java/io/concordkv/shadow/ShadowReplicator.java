@@ -47,8 +47,8 @@ public final class ShadowReplicator {
   public void run() throws InterruptedException {
     var renewal = begun.getReversed() ? host.start("leases", leases) : null;
     try {
-      for (var term = take(); term != null; term = take()) {
-        serve(term);
+      for (var epoch = take(); epoch != null; epoch = take()) {
+        serve(epoch);
       }
     } finally {
       if (renewal != null) {
@@ -57,15 +57,15 @@ public final class ShadowReplicator {
     }
   }
 
-  private void serve(ReplicatorEpoch term) throws InterruptedException {
+  private void serve(ReplicatorEpoch epoch) throws InterruptedException {
     try {
-      new ActiveReplicator(term, etcd, copies, leases).run();
-      release(term);
+      new ActiveReplicator(epoch, etcd, copies, leases).run();
+      release(epoch);
     } catch (ReplicatorEpoch.Ended ended) {
       // The next attempt finds the reason.
     } catch (InterruptedException | CancellationException stopped) {
       var _ = host.takeInterrupt();
-      release(term);
+      release(epoch);
       throw new InterruptedException();
     }
     rechecks = false;
@@ -152,10 +152,10 @@ public final class ShadowReplicator {
   }
 
   /// Lets a spare or a restarted replicator take over at once.
-  static void release(ReplicatorEpoch term) throws InterruptedException {
+  static void release(ReplicatorEpoch epoch) throws InterruptedException {
     try {
       var _ =
-          term.update(edit -> {
+          epoch.update(edit -> {
             edit.owner = 0;
             return true;
           });

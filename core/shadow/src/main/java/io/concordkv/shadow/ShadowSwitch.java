@@ -33,7 +33,7 @@ final class ShadowSwitch {
   private final ShadowHost host;
   private final EtcdAccess etcd;
   private final OldMembers members;
-  private final ReplicatorEpoch term;
+  private final ReplicatorEpoch epoch;
   private final ShadowDirection direction;
   private final ShadowCopy copy;
   private final ShadowReport request;
@@ -48,20 +48,21 @@ final class ShadowSwitch {
   /// Whether this attempt may have sent the update of step 3.
   private boolean committing;
 
+  /// The reason for the abort, which is repeated until it is stored, or null.
   private @Nullable String abortReason;
 
   ShadowSwitch(
-      ReplicatorEpoch term,
+      ReplicatorEpoch epoch,
       ShadowReport request,
       EtcdAccess etcd,
       ShadowCopy copy,
       OldMembers members) {
-    this.term = term;
+    this.epoch = epoch;
     this.request = request;
     this.etcd = etcd;
     this.copy = copy;
     this.members = members;
-    host = term.host;
+    host = epoch.host;
     direction = copy.direction();
     fence =
         EtcdFence.of(
@@ -137,7 +138,7 @@ final class ShadowSwitch {
 
   private Duration timeLeft(long startNanos, Duration limit) {
     var left = limit.minusNanos(host.nanos() - startNanos);
-    if (!isWanted(term.known().getReport())) {
+    if (!isWanted(epoch.known().getReport())) {
       throw new ShadowObstacle("another command has canceled or replaced the switch");
     } else if (!left.isPositive()) {
       throw new ShadowObstacle("the pause has exceeded --max-pause=" + limit.toMillis() + "ms");
@@ -160,7 +161,7 @@ final class ShadowSwitch {
     direction.align(Care.FULL);
     requireEqualLogins();
     if (!request.getReversed()) {
-      term.edit(new EtcdSurvey(host, etcd, request)::addTo);
+      epoch.edit(new EtcdSurvey(host, etcd, request)::addTo);
     }
     catchUp();
   }
@@ -171,19 +172,19 @@ final class ShadowSwitch {
       requireNoDifference();
       if (host.nanos() - startNanos > CATCH_UP.toNanos()) {
         throw new ShadowObstacle(
-            "the copy lags by more than 1 s. " + term.known().getReport().getProblem());
+            "the copy lags by more than 1 s. " + epoch.known().getReport().getProblem());
       }
     }
   }
 
   private void requireNoDifference() {
-    if (term.figures().getOpenDifferences() > 0) {
+    if (epoch.figures().getOpenDifferences() > 0) {
       throw new ShadowObstacle("the keyspace and etcd differ. See `concord shadow status`");
     }
   }
 
   private void requireWritableCopy() {
-    var alarms = request.getReversed() ? etcd.any().alarms() : term.keyspace.alarms();
+    var alarms = request.getReversed() ? etcd.any().alarms() : epoch.keyspace.alarms();
     if (!alarms.isEmpty()) {
       throw new ShadowObstacle(
           "%s has the alarm %s, and would reject writes. Remove its cause, and disarm it"
@@ -194,8 +195,8 @@ final class ShadowSwitch {
 
   /// The store that the clients move to must not admit everybody, or lock them out.
   private void requireEqualLogins() {
-    var keyspace = term.keyspace.status();
-    boolean there = term.figures().getEtcdRequiresLogin();
+    var keyspace = epoch.keyspace.status();
+    boolean there = epoch.figures().getEtcdRequiresLogin();
     boolean here = keyspace.getAuthEnabled();
     if (request.getReversed() && here && !there) {
       throw new ShadowObstacle(
@@ -212,7 +213,7 @@ final class ShadowSwitch {
   private void drain() throws InterruptedException {
     if (!request.getReversed()) {
       fenced = true;
-      fence.raise(term.figures().getOldEtcd());
+      fence.raise(epoch.figures().getOldEtcd());
     }
     revision = direction.sourceRevision();
     while (!copy.await(revision, POLL)) {
@@ -223,10 +224,10 @@ final class ShadowSwitch {
     requireWritableCopy();
     requireNoDifference();
     requireEqualLogins();
-    if (RollbackMarker.isSet(etcd.any(), term.figures())) {
+    if (RollbackMarker.isSet(etcd.any(), epoch.figures())) {
       throw new ShadowObstacle("a rollback to etcd was forced");
     } else if (!request.getReversed()) {
-      fence.prove(host, etcd, term.figures().getOldEtcd());
+      fence.prove(host, etcd, epoch.figures().getOldEtcd());
     }
     long readNanos = host.nanos();
     var last = etcd.any().header();
@@ -240,8 +241,8 @@ final class ShadowSwitch {
   private void commit(long startNanos) throws InterruptedException {
     committing = true;
     if (!request.getReversed()) {
-      term.edit(report -> {
-        ShadowReports.retire(report, revision, term.known().getCopiesUsers());
+      epoch.edit(report -> {
+        ShadowReports.retire(report, revision, epoch.known().getCopiesUsers());
         report.clearRunningMembers().addAllRunningMembers(report.getMemberAddressesList());
       });
     }
@@ -251,7 +252,7 @@ final class ShadowSwitch {
   }
 
   private void advance(Phase next, Predicate<ShadowEdit> transition) throws InterruptedException {
-    var after = term.update(edit -> isWanted(edit.report) && transition.test(edit));
+    var after = epoch.update(edit -> isWanted(edit.report) && transition.test(edit));
     if (after.getReport().getPhase() != next
         || after.getReport().getAttempt() != request.getAttempt()) {
       throw new ShadowObstacle("another command has canceled or replaced the switch");
@@ -262,7 +263,7 @@ final class ShadowSwitch {
   private void abort(String reason) throws InterruptedException {
     abortReason = reason;
     liftOwnFence();
-    var _ = term.update(edit -> isWanted(edit.report) && edit.abort(reason));
+    var _ = epoch.update(edit -> isWanted(edit.report) && edit.abort(reason));
   }
 
   /// Whether this is the attempt that `report` requests.

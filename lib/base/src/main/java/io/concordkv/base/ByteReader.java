@@ -18,6 +18,8 @@ public final class ByteReader {
   private final byte[] array;
   private final int start;
   private final int end;
+
+  /// The index in the array of the next byte to read.
   private int position;
 
   /// Starts at the first byte. The input is not copied.

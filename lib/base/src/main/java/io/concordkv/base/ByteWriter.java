@@ -16,7 +16,10 @@ public final class ByteWriter {
   private static final VarHandle LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
+  /// The buffer, which doubles when it is full.
   private byte[] array;
+
+  /// The number of written bytes.
   private int size;
 
   /// Starts with a 64-byte buffer, which grows as needed.

@@ -87,6 +87,8 @@ public final class ConcordDb implements AutoCloseable {
   private final CallMeters meters;
   private final CommitCalls commits;
   private final TransactionRunner transactions;
+
+  /// Whether [#close] has been called.
   private volatile boolean closing;
 
   /// The final value of [#replayBytes()].

@@ -27,6 +27,7 @@ final class PessimisticControl implements ConcurrencyControl {
   /// The view of a transaction with [Isolation#SNAPSHOT], from its first read or lock on.
   private @Nullable SharedView snapshot;
 
+  /// Whether the transaction may have locks that its end must release.
   private boolean locked;
 
   /// @param number the age of the transaction: a lower number is older

@@ -42,6 +42,8 @@ public final class Transaction implements AutoCloseable {
   private final ConcurrencyControl control;
   private final LoopCalls calls;
   private final TransactionWrites writes = new TransactionWrites();
+
+  /// Ends the transaction once: at its close, or when it has become unreachable.
   private Cleaner.Cleanable ending;
 
   /// A task for each open cursor, which closes it.
@@ -50,7 +52,10 @@ public final class Transaction implements AutoCloseable {
   /// The codecs of the named maps that this transaction has put entries into, by key prefix.
   final Map<Bytes, MapCodecs> codecs = new TreeMap<>();
 
+  /// The committed batch, whose mark is the commit's number, or null.
   private @Nullable WriteBatch committed;
+
+  /// Whether the transaction has ended.
   private boolean over;
 
   Transaction(ConcordDb store, ConcurrencyControl control, LoopCalls calls) {

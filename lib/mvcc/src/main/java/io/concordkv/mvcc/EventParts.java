@@ -12,6 +12,7 @@ public final class EventParts extends AbstractList<Event> {
   /// The position of the first event of each part.
   private final List<Integer> starts = new ArrayList<>();
 
+  /// The number of events in all parts.
   private int size;
 
   /// Returns `events` if it has parts, otherwise a copy with parts.

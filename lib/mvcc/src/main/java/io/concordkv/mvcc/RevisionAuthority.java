@@ -5,6 +5,7 @@ import io.concordkv.base.Check;
 /// Allocates revisions. The mutation being applied takes the next one, so revisions are dense, as
 /// in etcd.
 public final class RevisionAuthority {
+  /// The newest revision; at least 1.
   private long last;
 
   public RevisionAuthority(long last) {

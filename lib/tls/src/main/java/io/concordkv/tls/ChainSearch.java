@@ -26,6 +26,7 @@ final class ChainSearch {
   /// Begins with the certificate of the other side. Each next one has signed its predecessor.
   private final List<X509Certificate> path = new ArrayList<>();
 
+  /// The number of issuers tried so far; at most [#MAX_ATTEMPTS] are.
   private int attempts;
 
   /// The first reason against a certificate that has signed a part of the path.

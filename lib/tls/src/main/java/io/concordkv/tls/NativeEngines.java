@@ -52,6 +52,7 @@ final class NativeEngines {
   /// Whether new files no longer select BoringSSL.
   private boolean closed;
 
+  /// The last logged line, so that a reload does not repeat it.
   private String logged = "";
 
   NativeEngines(Side side, LongConsumer signatures, Consumer<String> log) {

@@ -12,6 +12,8 @@ public final class RefusalLog {
 
   // The fields below are guarded by this.
   private long freeAtNanos = System.nanoTime() - BURST * PAUSE_NANOS;
+
+  /// The refusals since the last reported one.
   private long omitted;
 
   public RefusalLog(Consumer<String> log) {

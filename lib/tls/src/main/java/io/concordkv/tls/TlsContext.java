@@ -72,9 +72,16 @@ public final class TlsContext extends SslContext {
   /// Presented in place of the certificate in the files; null: none.
   private final @Nullable IssuedCertificate substitute;
 
+  /// Accepts further certificates, beside those of the authorities; see [#alsoTrust].
   private volatile Predicate<X509Certificate> known = ignored -> false;
+
+  /// The last usable content of the files.
   private volatile Loaded current;
+
+  /// The reason why the files are unusable, or empty. Each reason is logged once.
   private volatile String lastProblem = "";
+
+  /// The source of BoringSSL engines, or null if the JDK provides all.
   private volatile @Nullable NativeEngines nativeEngines;
 
   /// The content of the files, and the objects that were made of it.

@@ -16,7 +16,10 @@ public final class Inbox {
   private final Scheduler loop;
   private final List<ConcurrentLinkedQueue<Batch>> lanes;
   private final Runnable nextTask = this::handleNext;
+
+  /// The receiver of all frames. It is null until it is set, which happens once.
   private volatile @Nullable Receiver receiver;
+
   private volatile boolean closed;
 
   private record Batch(long from, List<Frame> frames, Runnable then) {}

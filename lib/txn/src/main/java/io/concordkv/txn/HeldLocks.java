@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
 final class HeldLocks {
   private final SpanTree<Lock> index = new SpanTree<>();
   private final TreeMap<TransactionRank, Owner> owners = new TreeMap<>();
+
+  /// The number of locks of all transactions.
   private int size;
 
   /// A transaction with locks.

@@ -60,11 +60,13 @@ final class TransactionCoordinator {
   /// Transactions whose participants have all resolved, until `forget` is applied.
   private final ArrayDeque<TransactionId> resolved = new ArrayDeque<>();
 
+  /// Whether a step that deletes finished transactions is in the log. At most one is.
   private boolean forgetting;
 
   /// When the next `forget` entry is due; 0: the time has not begun.
   private long forgetNanos;
 
+  /// The number in the last transaction id of this term.
   private long number;
 
   /// See [ShardTransactions#allowRoundTrip].

@@ -12,8 +12,14 @@ public final class CatchUpWindow {
   private final long maxEntries;
   private final long maxBytes;
   private final ArrayDeque<Batch> batches = new ArrayDeque<>(1);
+
+  /// The index of the last entry that has left the window.
   private long start;
+
+  /// The number of entries in the window.
   private long entries;
+
+  /// The size of the entries in the window.
   private long bytes;
 
   public CatchUpWindow(long maxEntries, long maxBytes, long start) {

@@ -26,9 +26,16 @@ public final class LogMemory {
   /// The groups with applied entries, the one that applied last at the end.
   private final LinkedHashSet<Group> byActivity = new LinkedHashSet<>();
 
+  /// The size of the applied entries that all groups keep for slow followers.
   private long appliedBytes;
+
+  /// The size of the entries that are committed and not yet applied.
   private long committedBytes;
+
+  /// The size of the entries that are not yet committed.
   private long uncommittedBytes;
+
+  /// The number of groups that share the limits.
   private int groups;
 
   public LogMemory(MemoryBudget budget) {

@@ -11,6 +11,8 @@ import java.util.function.LongUnaryOperator;
 public final class ReplayLimit {
   private final LongUnaryOperator durableIndex;
   private final TreeMap<Long, Long> known = new TreeMap<>();
+
+  /// The memory that is left for records. Once it is negative, applied commands are skipped.
   private long leftBytes;
 
   public ReplayLimit(Env env, LongUnaryOperator durableIndex) {

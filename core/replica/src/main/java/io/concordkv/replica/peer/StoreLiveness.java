@@ -21,6 +21,8 @@ public final class StoreLiveness {
 
   private final int silentTicks;
   private final TreeMap<Long, PeerState> known = new TreeMap<>();
+
+  /// The number of ticks so far.
   private long now;
 
   /// @param silentTicks ticks without a frame after which a node counts as dead

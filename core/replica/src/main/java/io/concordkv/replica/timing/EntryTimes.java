@@ -14,13 +14,23 @@ public final class EntryTimes {
 
   // The columns grow with the first rows, since a node may have thousands of idle groups.
   private long[] lastIndex = new long[1];
+
+  /// A ring with the time at which each recent entry was appended.
   private long[] appended = new long[1];
+
+  /// A ring with the time at which each entry was synced. It is valid before `nextDurable`.
   private long[] durable = new long[1];
+
+  /// A ring with the time at which each entry was committed. It is valid before `nextCommitted`.
   private long[] committed = new long[1];
 
   // The next rows for each step. Rows are numbered from 0 and reused modulo `ROWS`.
   private long next;
+
+  /// The first row whose entries are not yet synced.
   private long nextDurable;
+
+  /// The first row whose entries are not yet committed.
   private long nextCommitted;
 
   /// This member has appended `entries` to its log.

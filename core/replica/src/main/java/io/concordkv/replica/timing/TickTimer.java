@@ -22,9 +22,16 @@ public final class TickTimer {
   private final int calmTicks;
   private final BooleanSupplier calm;
   private final IntConsumer ticked;
+
+  /// The timer of the next tick, or null before the start.
   private @Nullable Timer timer;
+
+  /// The time at which that timer was set.
   private long startNanos;
+
+  /// Whether the timer covers several ticks, because all groups are idle.
   private boolean waits;
+
   private boolean closed;
 
   /// @param electionTicks the shortest time after which the silence of a node has consequences

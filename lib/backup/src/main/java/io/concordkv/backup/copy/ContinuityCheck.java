@@ -19,6 +19,8 @@ final class ContinuityCheck {
   private final ArrayDeque<ShardProgress> queue;
   private final List<ShardProgress> passed = new ArrayList<>();
   private final Runnable then;
+
+  /// The number of shards that are being checked.
   private int running;
 
   /// @param then runs when each shard has passed or has failed to answer

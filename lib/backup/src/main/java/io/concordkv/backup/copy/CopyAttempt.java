@@ -33,27 +33,44 @@ final class CopyAttempt {
   private final ShardReaders readers;
   private final TreeMap<Long, ShardProgress> shards = new TreeMap<>();
   private final ArrayDeque<Report> reports = new ArrayDeque<>();
+
+  /// The cut of the last commit at the destination.
   private ShardPositions committed;
+
+  /// The positions from which the source was last asked to keep its journals, or null.
   private @Nullable ShardPositions retained;
+
+  /// The last catalog that was announced to the destination, or null.
   private @Nullable ClusterCatalog catalog;
 
   // The numbers of the catalogs that the destination has, and of those before its last commit.
   private long catalogs;
+
+  /// The number of announced catalogs that the last commit includes.
   private long committedCatalogs;
 
+  /// The time at which `retained` was sent.
   private long retainedNanos;
+
+  /// The time of the source's last response to a poll.
   private long polledNanos;
+
+  /// The time of the last commit.
   private long committedNanos;
 
   /// Whether the destination is storing a catalog or a commit. It handles only one at a time.
   private boolean destinationBusy;
 
+  /// The announcement of a catalog that waits for the running commit, or null.
   private @Nullable Runnable afterCommit;
 
   /// Whether a [DatedDestination] gets the next report without the usual pause.
   private boolean reportDue = true;
 
+  /// The start of the last poll that was reported to the listener.
   private long reportedNanos;
+
+  /// Whether the destination is confirming a report. At most one confirmation runs.
   private boolean confirming;
 
   /// The start of a poll.

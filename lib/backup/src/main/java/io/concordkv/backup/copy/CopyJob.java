@@ -63,9 +63,16 @@ public final class CopyJob {
   final JournalDestination destination;
   final Options options;
   final Listener listener;
+
+  /// The running attempt, or null while the destination opens and after the stop.
   private @Nullable CopyAttempt attempt;
+
+  /// The number of restarts since the job last caught up, which sets the pause.
   private int restarts;
+
+  /// The time since which polls may become rarer, or null.
   private @Nullable Long relaxedNanos;
+
   private boolean stopped;
 
   /// Starts a job.

@@ -17,6 +17,8 @@ public final class CutFinder {
   private final int maxSteps;
   private final TreeMap<Long, Long> cut;
   private final TreeMap<Long, ArrayDeque<Step>> waiting = new TreeMap<>();
+
+  /// The number of queued steps in all shards.
   private int steps;
 
   /// Items that enter a cut together.

@@ -30,6 +30,7 @@ final class ShardProgress {
   /// The highest position that the source has reported.
   long wanted;
 
+  /// Whether the destination lacks a complete base of this shard.
   boolean needsBase;
 
   /// The latest time of its items in the destination; not positive: unknown.

@@ -22,7 +22,11 @@ final class ShardReaders {
   private final CopyAttempt attempt;
   private final int maxWaitingBytes;
   private final ArrayDeque<Runnable> queue = new ArrayDeque<>();
+
+  /// The number of shards that are being read or written.
   private int running;
+
+  /// The size of the items that wait for a survey.
   private long waitingBytes;
 
   ShardReaders(CopyJob job, CopyAttempt attempt) {

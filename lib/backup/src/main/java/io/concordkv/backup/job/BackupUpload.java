@@ -32,18 +32,34 @@ public final class BackupUpload {
   private final HashRecorder hashes;
   private final TreeSet<Long> based = new TreeSet<>();
   private final TreeMap<Long, Failures> failures = new TreeMap<>();
+
+  /// The last error of the repository, or null after a success.
   private @Nullable ConcordException destinationError;
+
+  /// The number of shards in the last catalog.
   private int shards;
+
+  /// The size of the items that this backup has got.
   private long copiedBytes;
+
   private int confirmations;
+
+  /// Whether the backup can be restored.
   private boolean complete;
+
+  /// Whether the backup has the hashes of its shards.
   private boolean hashed;
 
   /// Whether readers would miss uploads, and since when.
   private boolean doubted;
 
+  /// The time at which the current doubt about the repository arose.
   private long doubtNanos;
+
+  /// The time up to which the backup is confirmed to have all writes.
   private long savedNanos;
+
+  /// The time at which the last items were copied.
   private long copiedNanos;
 
   private record Failures(long firstNanos, long lastNanos, ConcordException last) {}

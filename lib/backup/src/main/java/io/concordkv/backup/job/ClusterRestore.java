@@ -41,16 +41,27 @@ public final class ClusterRestore {
   /// The transaction records of each shard that is left out.
   private final TreeMap<Long, TreeSet<Bytes>> decided = new TreeMap<>();
 
+  /// The positions that the cluster already has.
   private ShardPositions start = ShardPositions.NONE;
+
   private final TreeMap<Long, ArrayDeque<JournalItem>> unsent = new TreeMap<>();
+
+  /// The items of the next objects, or null while they are not read yet.
   private @Nullable List<ShardItems> readAhead;
+
+  /// The number of objects whose items are queued or sent.
   private int taken;
 
   /// The number of parts that are taken, or are being read.
   private int requested;
 
+  /// The number of running calls to the cluster.
   private int calls;
+
+  /// The size of the items sent since the last commit.
   private long uncommittedBytes;
+
+  /// Whether the restore has reported its failure. Later results are ignored.
   private boolean failed;
 
   private ClusterRestore(

@@ -34,11 +34,21 @@ final class HashRecorder {
   /// The hashes that the destination has, and may not have stored yet; values as in `due`.
   private final TreeMap<Long, Long> unsaved = new TreeMap<>();
 
+  /// The start of the last round of hashes.
   private long roundNanos;
+
+  /// The time that the hashes of that round have taken, which sets the pause.
   private long workNanos;
+
+  /// The time at which the last hash was given to the backup.
   private long addedNanos;
+
+  /// Whether the source can hash its shards.
   private boolean supported;
+
+  /// Whether a shard is being hashed.
   private boolean busy;
+
   private boolean stopped;
 
   /// @param failed gets the failures of the source, with their shards

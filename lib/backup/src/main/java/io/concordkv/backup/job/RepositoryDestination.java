@@ -43,16 +43,32 @@ public final class RepositoryDestination implements DatedDestination {
 
   private final List<String> skipped;
   private final int objectBytes;
+
+  /// Whether uploads continue after the backup is complete.
   private boolean continuous;
+
+  /// Gets the cause of each new period that cannot be restored.
   private Consumer<GapCause> onGap = _ -> {};
+
+  /// The last time at which the source still had the current catalog, or 0.
   private long catalogSeenMillis;
+
+  /// The time of each shard's newest item.
   private ShardPositions newestMillis = ShardPositions.NONE;
+
+  /// The result of the last write on the worker, or null before the first one.
   private @Nullable State state;
+
+  /// The last confirmed time that the backup covers, or 0.
   private long savedMillis;
+
+  /// The reason why the repository may lack objects, or empty.
   private String doubt = "";
 
   // The last reading of the two clocks.
   private long readMillis;
+
+  /// The monotonic time at the last reading of the wall clock.
   private long readNanos;
 
   /// The wall clock after its last step, if that went forward; otherwise 0.
@@ -60,6 +76,9 @@ public final class RepositoryDestination implements DatedDestination {
 
   // Only the worker uses these.
   private @Nullable ChainWriter writer;
+
+  /// False during a write and after a failed one, when the writer's state may differ from the
+  /// repository.
   private boolean intact;
 
   private RepositoryDestination(

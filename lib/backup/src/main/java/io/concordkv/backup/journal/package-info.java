@@ -5,7 +5,7 @@
 /// | journal | the commands that changed the data of a shard, as records |
 /// | position | the number of a record, from 1. It is equal in all copies of the shard |
 /// | base | the data of a shard at one position |
-/// | destination | the repository or cluster that receives a copy. Identifiers call it `destination` |
+/// | destination | the repository or cluster that receives a copy |
 /// | needs | the positions of other shards on which an item depends |
 /// | cut | a position for each shard, such that it contains the needs of all its items |
 /// | survey | the catalog and then the positions, both read after an item. They cover its needs |

@@ -44,6 +44,7 @@ public final class BackupHistory {
   /// The last index at or before the requested time, and the last one of all.
   BackupIndex reached;
 
+  /// The last intact index.
   BackupIndex newest;
 
   /// The reason why later indexes are missing; null: none is.
@@ -75,6 +76,8 @@ public final class BackupHistory {
   private final TreeMap<Integer, TreeMap<Long, ClusterCatalog.Shard>> shards = new TreeMap<>();
 
   private final List<IndexChain.Receipt> receipts = new ArrayList<>();
+
+  /// The last catalog up to that index.
   private ClusterCatalog catalog;
 
   BackupHistory(Repository repository, String branch, long millis) {

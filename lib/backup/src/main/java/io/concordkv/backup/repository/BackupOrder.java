@@ -42,6 +42,7 @@ public final class BackupOrder {
   /// The time of its last lease renewal.
   private final long renewedMillis;
 
+  /// The highest position in the first indexes that were read so far.
   private long highestStart;
 
   /// @param follows as in [StoredIndex]

@@ -32,7 +32,10 @@ public final class BackupPruner {
   /// Checks the backup that takes the place of the expired ones, before any deletion.
   private @Nullable ChainVerifier successor;
 
+  /// Whether the expired backups have been determined.
   private boolean chosen;
+
+  /// The number of those that are deleted.
   private int deleted;
 
   /// Chooses the backups; it deletes nothing yet.

@@ -19,6 +19,8 @@ final class ChainDiscovery {
   private final String id;
   private final List<String> listed;
   private final TreeSet<String> names;
+
+  /// The indexes that are known so far.
   private IndexChain chain;
 
   /// The last index that only a read has found; empty: none.

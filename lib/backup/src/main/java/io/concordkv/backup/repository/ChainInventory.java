@@ -31,12 +31,23 @@ public final class ChainInventory {
 
   // The last index and the last receipt that the backup is known to have.
   private IndexChain.Link last = IndexChain.Link.FIRST;
+
+  /// The last receipt that was written, or null.
   private IndexChain.@Nullable Receipt receipt;
 
+  /// The reason why the target may lack objects, or empty.
   private String doubt = "";
+
+  /// Whether the last listing lacked the newest objects.
   private boolean lagging;
+
+  /// The number of looks so far. Only some of them list the backups.
   private int looks;
+
+  /// The number of looks to skip, which grows with the size of the listing.
   private int pausedLooks;
+
+  /// The index of the data object that the next look reads.
   private int nextProbe;
 
   /// @param chain null for a new backup

@@ -16,6 +16,7 @@ public final class ChainVerifier {
   /// The number of pieces of each incomplete base.
   private final TreeMap<Long, Long> pieces = new TreeMap<>();
 
+  /// The number of checked objects.
   private int checked;
 
   public ChainVerifier(Repository repository, String id) {

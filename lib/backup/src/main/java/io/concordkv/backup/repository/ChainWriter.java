@@ -44,14 +44,30 @@ public final class ChainWriter {
   /// Null before the first index; [#previous] is then an empty one.
   private IndexChain.@Nullable Link link;
 
+  /// The last stored index.
   private BackupIndex previous;
+
+  /// Its digest, which the next index names.
   private Bytes previousDigest = Bytes.EMPTY;
+
+  /// The time of the backup's first index.
   private long fromMillis;
+
   private final List<String> follows;
+
+  /// Whether an index may be stored, so that the backup must not be discarded.
   private boolean mayBeComplete;
+
+  /// The stored size of all data objects.
   private long totalBytes;
+
+  /// The number of data objects of this run, for their names.
   private int objects;
+
+  /// The last catalog, or null before the first one.
   private @Nullable ClusterCatalog known;
+
+  /// The version of that catalog.
   private long version;
 
   // The next index.
@@ -59,14 +75,24 @@ public final class ChainWriter {
   private final List<BackupIndex.Data> data = new ArrayList<>();
   private final TreeMap<Long, Long> bases = new TreeMap<>();
   private final List<ContentHash> hashes = new ArrayList<>();
+
+  /// The identity of the cluster in that catalog.
   private SourceIdentity source;
+
+  /// The ids of its keyspaces.
   private List<Integer> keyspaces;
+
+  /// Whether a step of the clock has caused a gap that no index records yet.
   private boolean hasClockGap;
+
+  /// Whether an item since the last commit is dated after the current time.
   private boolean hasFutureRecord;
 
   // The next object.
   private ByteWriter content = new ByteWriter();
   private final TreeMap<Long, Long> last = new TreeMap<>();
+
+  /// The earliest time of an item in the current object.
   private long firstMillis = Long.MAX_VALUE;
 
   /// @param chain null for a new backup

@@ -30,11 +30,13 @@ final class ExpiredBackups {
   /// The backups that started before the period, oldest first; null until the order is known.
   private @Nullable ArrayDeque<String> candidates;
 
+  /// The search for forks, or null before its start.
   private @Nullable ForkScan forks;
 
   /// The time of the newest state before the period, in a backup with all keyspaces.
   private long coveredMillis = -1;
 
+  /// Whether a continuous backup has been among the judged ones.
   private boolean coveredContinuously;
 
   ExpiredBackups(Repository repository, Duration keep, long nowMillis) {

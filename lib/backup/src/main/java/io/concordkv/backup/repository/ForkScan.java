@@ -33,8 +33,14 @@ public final class ForkScan {
   private final List<String> ids;
 
   private final List<BackupBranch> byTime = new ArrayList<>();
+
+  /// The index of the backup that is read again although an earlier scan knows it.
   private int round;
+
+  /// The number of backups that are read so far.
   private int listed;
+
+  /// The number of backups that are compared so far.
   private int compared;
 
   public ForkScan(Repository repository) {

@@ -58,6 +58,7 @@ final class GapRecorder {
   /// Since when each shard of a replaced keyspace takes no writes.
   private final TreeMap<Long, Long> replacedMillis = new TreeMap<>();
 
+  /// The latest time that the backup is confirmed to cover.
   private long savedMillis;
 
   GapRecorder(List<BackupIndex.Gap> earlier, ShardPositions cut, long savedMillis) {

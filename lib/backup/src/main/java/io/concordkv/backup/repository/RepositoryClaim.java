@@ -18,16 +18,28 @@ import org.jspecify.annotations.Nullable;
 /// no backups of another one, because its schedule would prune them.
 public final class RepositoryClaim {
   private final Repository repository;
+
+  /// The repository's id, or 0 until it is known.
   private long id;
+
+  /// Whether this claim has taken the repository.
   private boolean used;
+
+  /// Whether the next take may replace another cluster as the owner.
   private boolean adopts;
+
+  /// Whether the cluster has no data, so that it must not adopt a repository with backups.
   private boolean sourceIsEmpty;
 
   /// Whether the backup of an adoption is still to come.
   private boolean adopting;
 
+  /// The check of a single backup, or null for a schedule and for an adoption.
   private @Nullable SingleSaveCheck saveCheck;
+
+  /// The lease of a schedule, or null.
   private @Nullable WriterLease lease;
+
   private @Nullable Clock clock;
 
   /// @param founding 0: an older release has created the repository

@@ -28,7 +28,11 @@ public final class SingleSaveCheck {
   private final Supplier<List<Schedule>> schedules;
   private final Consumer<Duration> pause;
   private Supplier<Optional<List<String>>> recorded = Optional::empty;
+
+  /// The id of the repository's newest backup, or empty.
   private String newestId = "";
+
+  /// The positions at which that backup ends.
   private ShardPositions newestCut = ShardPositions.NONE;
 
   /// The replicated state of a schedule of the saved cluster.

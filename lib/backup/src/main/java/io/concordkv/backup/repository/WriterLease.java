@@ -48,10 +48,20 @@ public final class WriterLease {
       long token, long writer, long founding, long millis, long periodMillis, String backup) {}
 
   private final Repository repository;
+
+  /// This process's random id, or 0 before its first renewal.
   private long writer;
+
+  /// The highest token that does not show another writer.
   private long acceptedToken;
+
+  /// The founding id of this cluster, or 0 if it is unknown.
   private long ownFounding;
+
+  /// The condition under which another holder may be replaced. It applies only once.
   private Takeover takeover;
+
+  /// The lease that this process has last stored, or null.
   private @Nullable Holder held;
 
   /// The stored bytes at the last read, which each write expects; null: there was no object.

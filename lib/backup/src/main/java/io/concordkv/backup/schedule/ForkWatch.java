@@ -16,9 +16,17 @@ final class ForkWatch {
   private static final int PAUSE_FACTOR = 25;
 
   private final RepositoryWorker worker;
+
+  /// The description of a fork, or empty.
   private String error;
+
+  /// The newest backup at the last check. A newer one starts a check at once.
   private String checkedBackup = "";
+
+  /// The time of the next regular check.
   private long dueNanos;
+
+  /// Whether a check is running.
   private boolean busy;
 
   private boolean stopped;

@@ -9,7 +9,11 @@ final class LastingFault {
   private static final long LASTING_NANOS = Duration.ofMinutes(2).toNanos();
 
   private final Clock clock;
+
+  /// Whether the last look has seen the fault.
   private boolean present;
+
+  /// The time since which each look has seen it.
   private long startNanos;
 
   LastingFault(Clock clock) {

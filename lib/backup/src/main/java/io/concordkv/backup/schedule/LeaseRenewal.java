@@ -30,11 +30,21 @@ final class LeaseRenewal {
   /// The token that waits for its replication; 0: none.
   private long proposed;
 
+  /// The time of the next look at the lease.
   private long dueNanos;
+
+  /// Whether a look or a renewal is running.
   private boolean busy;
+
+  /// Whether the wait for the previous holder has started. It happens at most once.
   private boolean waited;
+
+  /// Whether an attempt has stored the lease or has failed.
   private boolean settled;
+
   private boolean stopped;
+
+  /// The error of the last attempt, or empty after a success.
   private String error = "";
 
   /// @param samePlace whether `count` comes from the same target

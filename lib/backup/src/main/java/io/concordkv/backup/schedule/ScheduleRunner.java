@@ -62,40 +62,78 @@ public final class ScheduleRunner {
   /// Only the worker uses it.
   private @Nullable ChainInventory inventory;
 
+  /// The right to write to the repository. An adoption replaces it.
   private RepositoryClaim claim;
+
+  /// Keeps the lease of that claim.
   private LeaseRenewal renewal;
+
+  /// Whether the continuation of the last backup has been tried.
   private boolean resumed;
+
+  /// The identity of this cluster at the last sweep.
   private SourceIdentity source = SourceIdentity.UNKNOWN;
+
+  /// The time of the request that has adopted the repository, or 0.
   private long adoptedMillis;
 
   /// An error that holds until this runner has seen a backup in the target.
   private String standingError;
 
+  /// Gets the cause of each new period that cannot be restored.
   private Consumer<GapCause> onGap = _ -> {};
+
+  /// The memory reserved for the uploads, or 0.
   private long reservedBytes;
+
+  /// The schedule at the last sweep.
   private BackupSchedule schedule;
 
+  /// The upload of the backup before `current`, until it has caught up; otherwise null.
   private @Nullable BackupUpload previous;
+
+  /// The upload of the newest complete backup, or null.
   private @Nullable BackupUpload current;
+
+  /// The backup that is not complete yet, or null.
   private @Nullable Running next;
+
+  /// Whether an upload is releasing its journals. No backup starts meanwhile.
   private boolean releasing;
 
   /// The number of new backups in a row that were damaged, and the earliest start of the next.
   private int damagedBackups;
 
+  /// The earliest start of the next backup, after a damaged one.
   private long restartNanos;
 
+  /// Whether a check of the target is running.
   private boolean probing;
+
+  /// The time of the next check of the target while no upload runs.
   private long probeNanos;
+
+  /// The time at which the newest backup became complete.
   private long completedNanos;
+
   private long renewedNanos;
 
   // See TargetState.
   private String currentId;
+
+  /// The start of the newest complete backup.
   private long startedMillis;
+
+  /// The time of the last request that this backup has fulfilled.
   private long requestedMillis;
+
+  /// The time up to which that backup has all writes, or 0.
   private long savedMillis;
+
+  /// The id of the repository, or 0 until it is known.
   private long repositoryId;
+
+  /// The history of the default keyspace in the newest backup. Another one makes a backup due.
   private long history;
 
   private record Running(

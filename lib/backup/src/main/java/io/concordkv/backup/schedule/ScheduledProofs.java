@@ -21,14 +21,22 @@ final class ScheduledProofs {
   /// Attempts end before their restore.
   private final LastingFault unread;
 
+  /// The last successful proof, or `NONE`.
   private RestoreProof last;
+
+  /// The error of the last attempt, or null.
   private @Nullable ConcordException failure;
+
+  /// The backup of the last attempt, or empty.
   private String tried = "";
+
+  /// The end of that attempt.
   private long triedMillis;
 
   /// Whether the last attempt has reached its restore.
   private boolean restored;
 
+  /// Whether a proof is running.
   private boolean busy;
 
   ScheduledProofs(RepositoryWorker worker, RestoreProof last) {

@@ -38,23 +38,36 @@ final class TargetUpkeep {
   /// The entries that uploads have reported since the start of the last pruning.
   private final LinkedHashMap<String, Entry> uploaded = new LinkedHashMap<>();
 
+  /// The clock for pruning.
   private LongSupplier retentionMillis;
+
+  /// Its last reading.
   private long prunableMillis;
+
+  /// Gets the id of each deleted backup.
   private Consumer<String> onPruned = _ -> {};
 
   /// Until the first listing those of the previous leader; null: to be computed.
   private @Nullable List<BackupIndex.Gap> gaps;
 
+  /// Whether the backups of the target have been listed.
   private boolean hasListed;
 
+  /// The id of the backup that still has to be read back, or empty.
   private String unverified = "";
+
+  /// The error of the last attempt, or empty.
   private String error = "";
 
   /// Whether the newest backup is damaged. Nothing is pruned until the next one.
   private boolean damaged;
 
+  /// The time of the next attempt.
   private long dueNanos;
+
+  /// Whether an attempt is running.
   private boolean busy;
+
   private boolean stopped;
 
   TargetUpkeep(RepositoryWorker worker, TargetState known) {

@@ -30,6 +30,7 @@ public final class CircuitBreaker {
   /// The sum of all reservations at which the real memory is full.
   private volatile long ceilingBytes = NO_CEILING;
 
+  /// Measures the real memory at once. It does nothing until a monitor is set.
   private volatile Runnable monitor = () -> {};
 
   CircuitBreaker(MemoryBudget budget) {

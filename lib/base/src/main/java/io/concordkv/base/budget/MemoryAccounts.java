@@ -20,6 +20,7 @@ final class MemoryAccounts {
   /// Only owners with bytes.
   private final Map<String, Long> held = new HashMap<>();
 
+  /// The bytes of all owners.
   private long totalBytes;
 
   /// Each owner has a queue, so that it delays no other one.

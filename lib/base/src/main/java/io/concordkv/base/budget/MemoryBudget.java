@@ -34,6 +34,8 @@ public final class MemoryBudget {
   private final EnumMap<MemoryUse, Account> accounts = new EnumMap<>(MemoryUse.class);
   private final Map<MemoryUse, MemoryAccounts> owners = new EnumMap<>(MemoryUse.class);
   private final CircuitBreaker breaker = new CircuitBreaker(this);
+
+  /// The bytes that all uses hold beyond their guaranteed shares.
   private long borrowed;
 
   private static final class Account {

@@ -7,6 +7,8 @@ public final class MemoryCharge {
 
   private final MemoryBudget budget;
   private final MemoryUse use;
+
+  /// The size that the budget knows, which is rounded to a step.
   private long chargedBytes;
 
   public MemoryCharge(MemoryBudget budget, MemoryUse use) {

@@ -23,9 +23,16 @@ public final class MemoryReservation implements AutoCloseable {
   private final MemoryAccounts all;
   private final String owner;
   private final boolean exempt;
+
+  /// The bytes that this reservation holds.
   private long bytes;
+
+  /// The request for which it waits, or null. Only an empty reservation waits.
   private @Nullable Wait wait;
+
+  /// Whether the account has a way to cancel the holder, which the close removes.
   private boolean cancellable;
+
   private boolean closed;
 
   MemoryReservation(MemoryAccount account) {

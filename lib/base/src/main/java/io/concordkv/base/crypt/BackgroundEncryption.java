@@ -35,7 +35,10 @@ public final class BackgroundEncryption {
   /// The rewrite of the first path; null between files.
   private @Nullable PlainFileRewrite rewrite;
 
+  /// The plain files that the running pass has found.
   private int plainFiles;
+
+  /// The last error of the running pass, or null.
   private @Nullable FileException failure;
 
   /// The result of a pass.

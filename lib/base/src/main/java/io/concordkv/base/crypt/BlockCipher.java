@@ -64,6 +64,7 @@ final class BlockCipher {
   /// Memory for one block of content.
   final byte[] plain = new byte[BLOCK_BYTES];
 
+  /// Scratch space, which grows to the largest block.
   private byte[] buffer = new byte[0];
 
   /// The key that the ciphers are prepared for. Owned by [CipherPool].

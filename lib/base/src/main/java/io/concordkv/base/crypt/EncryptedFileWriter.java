@@ -33,9 +33,14 @@ final class EncryptedFileWriter {
   private final EncryptedFileSystem files;
   private final LinkedHashMap<Long, PartialBlock> partial = new LinkedHashMap<>();
   private final ByteBuffer nonces = ByteBuffer.allocate(BlockCipher.NONCE_BYTES);
+
+  /// Whether the random part of the nonces has been drawn.
   private boolean drawn;
+
+  /// The counter of the next nonce. Before it wraps, a new random part is drawn.
   private int used;
 
+  /// The file's header with its data key, or null before the first write.
   private FileHeader.@Nullable Opened header;
 
   /// The block in the rescue area whose overwrite is not synced yet; -1 for none.

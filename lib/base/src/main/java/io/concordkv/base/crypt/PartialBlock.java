@@ -19,6 +19,7 @@ final class PartialBlock {
   /// The block as it is in the file, and room for a tag.
   final byte[] stored = new byte[STORED_BYTES + BlockCipher.NONCE_BYTES + 4];
 
+  /// The number of written bytes in the block.
   int length;
 
   /// The newest seal.

@@ -17,7 +17,9 @@ final class PlainFile implements StoredFile {
   /// Reads share it. The switch and the close hold it alone.
   private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
 
+  /// The plain file, or its encrypted copy after the switch.
   private StoredFile current;
+
   private boolean closed;
 
   PlainFile(StoredFile plain, @Nullable String identity, Consumer<PlainFile> onClose) {

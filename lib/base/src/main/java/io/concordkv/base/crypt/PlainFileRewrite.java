@@ -27,7 +27,11 @@ final class PlainFileRewrite implements AutoCloseable {
   private final StoredFile source;
   private final StoredFile copy;
   private final ByteBuffer buffer = ByteBuffer.allocate(STEP_BYTES);
+
+  /// The number of bytes in the copy so far.
   private long copiedBytes;
+
+  /// Whether the copy is complete.
   private boolean isCopied;
 
   PlainFileRewrite(EncryptedFileSystem files, String path) {

@@ -46,7 +46,9 @@ final class EventLoop implements Scheduler {
   /// The deadline of the next timer when the lock was last released.
   private volatile long deadline = NONE;
 
+  /// Whether the loop's thread sleeps or is about to, so that a post must wake it.
   private volatile boolean parked;
+
   private volatile boolean stopped;
 
   /// The throwable that a task has thrown. Its thread runs no other task.

@@ -16,6 +16,8 @@ public final class Lifetime implements Scheduler {
   private final Scheduler loop;
   private final Set<OwnedTimer> timers = new LinkedHashSet<>();
   private final ArrayDeque<Runnable> cleanups = new ArrayDeque<>(2);
+
+  /// Whether [#end] has run.
   private boolean ended;
 
   public Lifetime(Scheduler loop) {

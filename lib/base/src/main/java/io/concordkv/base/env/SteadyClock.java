@@ -22,6 +22,7 @@ public final class SteadyClock {
   /// The part of the step that all readings since [#pendingSinceMillis] have shown.
   private long pendingMillis;
 
+  /// The elapsed time at which the pending step of the wall clock was first seen.
   private long pendingSinceMillis;
 
   /// The state that a later process continues with.

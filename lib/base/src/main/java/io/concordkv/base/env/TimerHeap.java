@@ -9,8 +9,13 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Owned by the loop's thread.
 final class TimerHeap {
+  /// The timers. The earliest is at index 0.
   private LoopTimer[] heap = new LoopTimer[16];
+
+  /// The number of timers.
   private int size;
+
+  /// The number of the next timer, which orders equal deadlines.
   private long sequence;
 
   /// A scheduled task.

@@ -7,6 +7,8 @@ import org.jspecify.annotations.Nullable;
 /// part fails at its first use, where a default could disable a check.
 public final class LateBound<T> {
   private final String name;
+
+  /// The part, or null until it is set.
   private @Nullable T part;
 
   /// @param name of the part, for the error

@@ -20,12 +20,16 @@ public final class OverlayCursor implements Cursor {
   /// The first change at or after the current position.
   private @Nullable Change pending;
 
+  /// Whether the cursor has left its position before the first key.
   private boolean started;
+
+  /// Whether the cursor over the stored keys has a current key.
   private boolean belowPositioned;
 
   /// The change at the current position; null if that is a stored pair.
   private @Nullable Change current;
 
+  /// Whether this cursor has a current key.
   private boolean positioned;
 
   OverlayCursor(Cursor below, TransactionWrites.Reader changes, Order order) {

@@ -11,9 +11,16 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Owned by the loop, except for [#follow].
 public final class ProgressRelay<T> {
+  /// The newest progress that the waiting thread has not got, or null.
   private @Nullable T latest;
+
+  /// Whether the work has ended.
   private boolean ended;
+
+  /// The reason why it has failed, or null.
   private @Nullable Throwable failure;
+
+  /// The request of the waiting thread, or null if it is not waiting.
   private @Nullable CompletableFuture<Optional<T>> reader;
 
   public void report(T progress) {

@@ -20,13 +20,18 @@ import org.jspecify.annotations.Nullable;
 /// A transaction that empties a queue would pass all its own deletions at each poll. So cursors
 /// record the *gaps* that they pass, in which no key is visible, and later cursors skip them.
 public final class TransactionWrites {
+  /// The newest write of each key. A range deletion copies the map while a reader needs it.
   private TreeMap<Bytes, Write> writes = new TreeMap<>();
 
   /// Deleted ranges; `writes` has the keys written there since.
   private KeyRangeSet deleted = new KeyRangeSet();
 
   private final KeyRangeSet gaps = new KeyRangeSet();
+
+  /// The number of writes so far, which orders them against the readers.
   private long count;
+
+  /// The number of open cursors. Old writes are kept only while there is one.
   private int openReaders;
 
   /// The value of `count` for the newest reader.

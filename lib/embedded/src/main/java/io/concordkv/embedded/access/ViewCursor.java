@@ -31,7 +31,10 @@ public final class ViewCursor implements Cursor {
   /// The current key, once it was asked for.
   private @Nullable Bytes key;
 
+  /// Whether the cursor has a current key.
   private boolean positioned;
+
+  /// Whether the cursor has passed its last key.
   private boolean ended;
 
   /// Whether the last move was a seek that has found a pair.

@@ -22,7 +22,11 @@ final class LogReplay {
   private final RestoreTarget target;
   private final long store;
   private final SegmentOverlap overlap;
+
+  /// Whether the target is reached.
   private boolean ended;
+
+  /// The time of the last replayed commit, or that of the backup, in milliseconds.
   private long time;
 
   /// Null unless the target is a time.

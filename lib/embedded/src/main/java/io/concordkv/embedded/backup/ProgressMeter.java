@@ -11,7 +11,11 @@ public final class ProgressMeter {
   }
 
   private final Listener listener;
+
+  /// The bytes so far.
   private long done;
+
+  /// The expected bytes.
   private long total;
 
   ProgressMeter(Listener listener) {

@@ -13,6 +13,8 @@ public final class ReadThrottle implements LongConsumer {
   private final LoopCalls calls;
   private final double nanosPerByte;
   private final long start;
+
+  /// The bytes read since the start.
   private double bytes;
 
   public ReadThrottle(Env env, LoopCalls calls, long bytesPerSecond) {

@@ -54,6 +54,8 @@ public final class RestoreJob {
   private final RestoreTarget target;
   private final ProgressMeter meter;
   private final FileCopier copier;
+
+  /// Returns the time at which a segment was archived, or 0 if it is unknown.
   private ToLongFunction<String> archivedMillis = _ -> 0;
 
   /// @param parent the directory of the backup and its bases

@@ -19,7 +19,11 @@ final class RestoreTimeCheck {
   private final long targetMillis;
   private final long nowMillis;
   private final long backupCommit;
+
+  /// The last commit that was examined.
   private long lastCommit;
+
+  /// Its time, or 0 before the first one.
   private long lastMillis;
 
   /// The sum of all steps so far.
@@ -46,8 +50,11 @@ final class RestoreTimeCheck {
   private long steppedMillis;
 
   private long steadyCommit;
+
+  /// Whether the log records a step of the clock.
   private boolean hasSteps;
 
+  /// The first reason why the time may select several states, or empty.
   private String doubt = "";
 
   RestoreTimeCheck(long targetMillis, long nowMillis, long backupCommit, long backupMillis) {

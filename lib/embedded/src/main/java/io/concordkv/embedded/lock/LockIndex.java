@@ -28,6 +28,8 @@ final class LockIndex {
   private final List<LockOwner> rangeHolders = new ArrayList<>();
 
   private final List<Wait> rangeWaiters = new ArrayList<>();
+
+  /// The number of held locks.
   private long locks;
 
   /// The number of held locks.

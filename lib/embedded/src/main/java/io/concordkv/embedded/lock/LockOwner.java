@@ -16,7 +16,10 @@ final class LockOwner {
   final TreeMap<Bytes, LockMode> keys = new TreeMap<>();
   final KeyRangeSet shared = new KeyRangeSet();
   final KeyRangeSet exclusive = new KeyRangeSet();
+
+  /// The request that this owner waits for, or null.
   @Nullable Wait wait;
+
   @Nullable Abort abort;
 
   /// Whether the transaction is about to end and requests no more locks.
@@ -26,6 +29,7 @@ final class LockOwner {
   /// path.
   long searchId;
 
+  /// The next owner on the path of the running search for a deadlock, or null.
   @Nullable LockOwner nextInPath;
 
   /// The request that an owner waits for, one at a time.

@@ -62,6 +62,8 @@ final class LockTable {
 
   private final ArrayDeque<Event> events = new ArrayDeque<>();
   private final WaitGraph graph = new WaitGraph(waiting.values(), this::blockers);
+
+  /// The number of requests so far, which orders the waiting ones.
   private long tickets;
 
   /// @param maxPerTransaction the number of locks that one transaction can hold

@@ -37,11 +37,20 @@ public final class RecentWrites {
   /// Batches that are not indexed by key yet. Most are forgotten before a check needs them.
   private final ArrayList<Written> unindexed = new ArrayList<>();
 
+  /// The last write of each remembered key.
   private HashMap<Bytes, Write> last = new HashMap<>();
+
   private final ArrayDeque<Write> order = new ArrayDeque<>();
   private final ArrayDeque<RangeWrite> ranges = new ArrayDeque<>();
+
+  /// The highest commit whose writes may be forgotten. A read at or before it cannot be checked by
+  /// key.
   private long floor;
+
+  /// The memory of the remembered keys.
   private long bytes;
+
+  /// The limit of that memory.
   private long maxBytes = Long.MAX_VALUE;
 
   public RecentWrites(int maxKeys, long floor) {

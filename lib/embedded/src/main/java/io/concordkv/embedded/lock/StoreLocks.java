@@ -72,6 +72,7 @@ public final class StoreLocks {
   /// Participants with a granted lock whose keys have newer commits that are not visible yet.
   private final List<Participant> awaitingPublish = new ArrayList<>();
 
+  /// The number of single writes that have waited. Their owners get its negative as their id.
   private long writes;
 
   /// The last visible commit.

@@ -15,6 +15,8 @@ final class WaitGraph {
   private final Collection<Wait> waiting;
   private final Function<LockOwner, List<LockOwner>> blockers;
   private final ArrayDeque<LockOwner> open = new ArrayDeque<>();
+
+  /// The number of the running search, which marks the visited owners.
   private long searches;
 
   /// @param waiting all waiting requests

@@ -16,6 +16,8 @@ final class ArchiveFence implements AutoCloseable {
 
   private final LogArchive archive;
   private final CommitHistory history;
+
+  /// The lock file of the archive, or null while it is not held.
   private @Nullable AutoCloseable lock;
 
   /// The highest commit that the store may have written to the archive.

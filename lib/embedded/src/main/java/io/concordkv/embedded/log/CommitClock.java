@@ -9,7 +9,11 @@ public final class CommitClock {
   public static final long SKEW_MILLIS = 5000;
 
   private final Clock clock;
+
+  /// The wall time at the last commit with a new time.
   private long lastMillis;
+
+  /// The monotonic time at that commit.
   private long lastNanos;
 
   public CommitClock(Clock clock) {

@@ -9,7 +9,11 @@ public final class CommitPositions {
 
   private final long everyBytes;
   private final ArrayDeque<CommitPosition> pending = new ArrayDeque<>();
+
+  /// The log position of the newest entry.
   private long lastPosition;
+
+  /// The position before which the log has only durable commits.
   private long trimPosition;
 
   public CommitPositions(long everyBytes) {

@@ -48,8 +48,13 @@ public final class CommitRecord {
   /// The start of the current group, at its length.
   private int start;
 
+  /// The number of the last added commit.
   private long lastCommit;
+
+  /// The time of the open group.
   private long time;
+
+  /// The number of commits in the open group.
   private int count;
 
   /// @param bytes the expected size

@@ -37,12 +37,24 @@ public final class LogArchiver {
   /// The archive has the log before this position.
   private long archivedPosition;
 
+  /// The last commit in the archive.
   private long lastCommit;
+
+  /// The right to write to the archive, or null before the start and after the release.
   private @Nullable ArchiveFence fence;
+
+  /// The copy of the current segment, or null.
   private @Nullable SegmentCopy copy;
+
+  /// Whether a step is running or waits for its retry.
   private boolean isCopying;
+
   private boolean stopped;
+
+  /// The error of the last step, or null after a success.
   private @Nullable String failure;
+
+  /// The number of consecutive failures, which sets the pause.
   private int retries;
 
   /// The progress of the archive.

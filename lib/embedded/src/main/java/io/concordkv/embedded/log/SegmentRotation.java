@@ -15,9 +15,16 @@ public final class SegmentRotation {
   private final Wal wal;
   private final Duration age;
   private final Runnable onRotated;
+
+  /// The start of the segment whose age is measured, or -1 before the first record.
   private long segment = -1;
+
+  /// The time of that segment's first record.
   private long since;
+
+  /// Whether the timer is set.
   private boolean scheduled;
+
   private boolean stopped;
 
   /// @param onRotated runs after a segment was closed

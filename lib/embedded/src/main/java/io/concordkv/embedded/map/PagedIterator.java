@@ -28,7 +28,10 @@ final class PagedIterator<T> implements Iterator<T> {
   /// The keys after the page; null after the last page.
   private @Nullable MapBounds unread;
 
+  /// The size of the next page. It doubles with each page.
   private int pagePairs = FIRST_PAGE_PAIRS;
+
+  /// The key that [#remove] deletes, or null.
   private @Nullable Bytes removable;
 
   /// @param readsValues if not, `decoder` receives empty values

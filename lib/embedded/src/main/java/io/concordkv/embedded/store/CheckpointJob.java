@@ -29,6 +29,8 @@ public final class CheckpointJob {
   private final BooleanSupplier closing;
   private final Runnable done;
   private final Consumer<Throwable> onFailure;
+
+  /// Whether the engine is writing its copy.
   private boolean copying;
 
   /// @param done runs when the copy is complete

@@ -52,7 +52,10 @@ public final class CodecCatalog {
   /// deletion. Otherwise, each write to a raw view or to a map without a record would need a seek.
   private final TreeSet<Bytes> inspected = new TreeSet<>();
 
+  /// The size of the records in the file.
   private long recordsBytes;
+
+  /// The number of new maps after which the records of empty maps are removed.
   private int mapsUntilPrune;
 
   CodecCatalog(FileSystem files, long store, DiskSpace space) {

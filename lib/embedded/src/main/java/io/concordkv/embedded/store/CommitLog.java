@@ -36,6 +36,7 @@ final class CommitLog {
   /// The size of the sealed records.
   private long pendingBytes;
 
+  /// The record that takes the next commits.
   private CommitRecord current = new CommitRecord(0);
 
   /// @param syncs run when the record is on disk

@@ -14,8 +14,13 @@ final class DelayedSync {
   private final Wal wal;
   private final CommitLog log;
   private final Runnable synced;
+
+  /// Whether the timer of the next sync is set.
   private boolean scheduled;
+
+  /// Whether an early sync is running, because much data is not synced.
   private boolean hurrying;
+
   private boolean stopped;
 
   DelayedSync(Env env, Wal wal, CommitLog log, Runnable synced) {

@@ -46,16 +46,24 @@ public final class DiskSpace {
   /// The space needed to flush the commits that only the log has.
   private LongSupplier flushBytes = () -> 0;
 
+  /// Frees space of the store when the disk is full.
   private Reclaimer reclaimer = _ -> true;
 
+  /// Whether the file with the reserve of disk space exists.
   private boolean reserved;
+
+  /// Whether writes are refused for lack of space.
   private boolean full;
+
   private boolean tight;
 
   /// Whether a worker uses the reserve file: one at a time.
   private boolean checking;
 
+  /// Whether the timer of the next check is set.
   private boolean waiting;
+
+  /// Whether the store is closing, so that no further check is scheduled.
   private boolean closing;
 
   /// How often to ask the engine again to reclaim space. It is reset by each write, since a

@@ -56,8 +56,14 @@ public final class EngineCopy {
   private final Cursor cursor;
   private final Replacement replacement;
   private final ArrayDeque<WriteBatch> backlog = new ArrayDeque<>();
+
+  /// The size of the commits that the target has not got yet.
   private long backlogBytes;
+
+  /// The number of key-value pairs copied so far.
   private long copied;
+
+  /// The reason why the copy stops, or null.
   private @Nullable Throwable failure;
 
   /// Whether the only work in progress is the import by the target.

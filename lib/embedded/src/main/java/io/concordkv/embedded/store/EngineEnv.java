@@ -34,8 +34,13 @@ final class EngineEnv implements ForwardingEnv, Workers {
   /// The number of jobs whose result has not reached the engine. Any thread may start one.
   private final AtomicInteger running = new AtomicInteger();
 
+  /// The task that waits for the end of all jobs, or null.
   private @Nullable Runnable onIdle;
+
+  /// Whether a full disk abandons the work instead of suspending it.
   private boolean expendable;
+
+  /// The last error for a full disk, or null.
   private @Nullable FileException lastDiskFull;
 
   EngineEnv(Env env) {

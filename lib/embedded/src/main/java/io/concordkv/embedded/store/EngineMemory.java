@@ -16,7 +16,11 @@ final class EngineMemory {
   private final Engine measured;
   private final boolean fixedBuffers;
   private final boolean fixedCache;
+
+  /// The limit of the engine's write buffers, in bytes.
   private long bufferLimit;
+
+  /// The limit of its cache, in bytes.
   private long cacheLimit;
 
   private EngineMemory(Engine engine, Map<String, String> settings) {

@@ -64,12 +64,26 @@ public final class EngineMigration implements EngineCopy.Listener {
   private final EngineDirectory directory;
   private final Request request;
   private final Host host;
+
+  /// The new engine, or null until it is open.
   private @Nullable OpenEngine next;
+
+  /// The running copy, or null.
   private @Nullable EngineCopy copying;
+
+  /// The reason for the cancellation, or null.
   private @Nullable ConcordException canceled;
+
+  /// Whether the copy has caught up, and writes wait for the switch.
   private boolean switching;
+
+  /// Whether the store uses the new engine.
   private boolean moved;
+
+  /// Whether the old engine waits for its last reader.
   private boolean awaitingReaders;
+
+  /// Whether the old engine is discarded.
   private boolean ended;
 
   EngineMigration(Env env, OpenEngine source, Request request, Host host) {

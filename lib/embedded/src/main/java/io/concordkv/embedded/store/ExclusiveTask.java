@@ -12,7 +12,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Owned by the store's loop.
 final class ExclusiveTask {
+  /// The running migration, or null.
   private @Nullable EngineMigration migration;
+
+  /// The running ingestion, or null.
   private @Nullable IngestionJob ingestion;
 
   /// The reason why no task can begin; null if one can.

@@ -72,7 +72,11 @@ public final class IngestionJob {
   private final Host host;
   private final Intake intake;
   private final ArrayDeque<KeyRange> unlocked = new ArrayDeque<>();
+
+  /// Whether commits wait, because the tables are about to become visible.
   private boolean pausing;
+
+  /// Whether the job must end after its current step.
   private boolean canceled;
 
   private record Step(boolean finished, @Nullable Throwable refused) {}

@@ -34,8 +34,13 @@ public final class LogRetention {
   /// copies only closed segments, and can catch up while the next one fills.
   private final long maxSegmentBytes;
 
+  /// Whether a full segment is being closed.
   private boolean rotating;
+
+  /// The end of the log at the last append.
   private long endPosition;
+
+  /// The position up to which the log was last trimmed.
   private long trimmedPosition;
 
   /// The bytes of commits that are not appended yet.

@@ -18,6 +18,8 @@ final class LogTrimmer {
   private final long logBytes;
   private final WriteAhead log;
   private final Runnable onFlushed;
+
+  /// The engine whose durable commit limits the trimming.
   private OpenEngine current;
 
   /// The last commit for which a flush was requested.

@@ -35,7 +35,11 @@ public final class ManualCompaction {
   private final BooleanSupplier isClosing;
   private final Request request;
   private final @Nullable FileException diskFullBefore;
+
+  /// The lowest remaining work so far. A lower one counts as progress.
   private long leastDebtBytes = Long.MAX_VALUE;
+
+  /// The time of the last progress.
   private long lastProgressNanos;
 
   /// @param commit everything up to this commit is flushed and compacted

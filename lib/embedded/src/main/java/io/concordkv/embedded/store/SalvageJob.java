@@ -27,10 +27,20 @@ public final class SalvageJob implements OfflineStore.LogVisitor {
   private final Findings findings;
   private final Consumer<Result> done;
   private final String directory;
+
+  /// The engine of the new store, or null before the start.
   private @Nullable Engine engine;
+
+  /// The last rescued key, or null.
   private @Nullable Bytes last;
+
+  /// The number of rescued key-value pairs.
   private long pairs;
+
+  /// The number of replayed commits.
   private long commits;
+
+  /// The number of commits that are left out, because earlier ones are lost.
   private long skipped;
 
   /// The last commit in the new store; -1 if damage hides it.

@@ -78,17 +78,29 @@ public final class Store {
 
   private final LogTrimmer trimmer;
   private final ViewRenewal views;
+
+  /// The engine. A migration or an ingestion replaces it.
   private OpenEngine current;
+
   private final ExclusiveTask exclusive = new ExclusiveTask();
   private final CommitFloor floor;
+
+  /// The number of the last applied commit.
   private long sequence;
 
   /// The position of the newest log segment when the [CommitFloor] was last raised.
   private long floorSegment;
 
+  /// Whether the task that writes the waiting commits is posted.
   private boolean scheduled;
+
+  /// Whether a group waits for its sync. The next group starts after it.
   private boolean syncing;
+
+  /// Whether the store refuses new commits.
   private boolean closing;
+
+  /// The step of the close that waits for the last commit, or null.
   private @Nullable Runnable onIdle;
 
   private Store(

@@ -32,13 +32,20 @@ final class StoreMemory {
   private final SharedMemory shared;
   private final SharedMemory.Share share;
   private final boolean readOnly;
+
+  /// The engine that gets the store's share.
   private OpenEngine current;
+
+  /// The size of write buffers that the store asks for. It follows the recent rate of writes.
   private long demand = SharedMemory.MAX_BUFFER_BYTES;
 
   /// The bytes that were written in the current second.
   private long written;
 
+  /// The engine's durable commit at the last look.
   private long durableCommit;
+
+  /// Whether the store has given its share back.
   private volatile boolean left;
 
   /// The memory of old readers that counts for this store, as of the last measurement.

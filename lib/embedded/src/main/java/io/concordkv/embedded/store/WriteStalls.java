@@ -13,7 +13,11 @@ public final class WriteStalls {
 
   private final Clock clock;
   private final Latencies latencies = new Latencies();
+
+  /// Whether writes are stopped.
   private boolean stalled;
+
+  /// The start of the current stall.
   private long since;
 
   public WriteStalls(Clock clock) {

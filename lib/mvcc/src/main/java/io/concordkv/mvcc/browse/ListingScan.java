@@ -22,18 +22,26 @@ public final class ListingScan {
   private final PageSpace space;
   private final long revision;
   private final List<BrowsePage.Row> page = new ArrayList<>();
+
+  /// The number of keys and folders that the listing has so far.
   private long rows;
+
+  /// The number of folders among the rows.
   private long folders;
+
+  /// The number of keys so far, also those inside folders.
   private long keys;
 
   /// The number of rows before the page, and how many of them the offset has skipped.
   private long position;
 
+  /// The rows after the start that the offset has left out.
   private long skipped;
 
   /// The folder whose keys [#add] is counting.
   private Bytes openFolder = Bytes.EMPTY;
 
+  /// The number of keys in the folder that is being counted, or 0 if none is.
   private long openKeys;
 
   /// @param revision the current one

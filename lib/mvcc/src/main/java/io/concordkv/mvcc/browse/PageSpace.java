@@ -9,6 +9,8 @@ public final class PageSpace {
   private static final int ROW_BYTES = 256;
 
   private final long mostBytes;
+
+  /// The memory that the rows so far need.
   private long usedBytes;
 
   public PageSpace(long mostBytes) {

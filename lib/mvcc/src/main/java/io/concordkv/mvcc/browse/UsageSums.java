@@ -19,6 +19,7 @@ public final class UsageSums {
   /// The total, then the folders of the latest key by depth.
   private final List<Sum> open = new ArrayList<>();
 
+  /// The memory that the sums of the folders need.
   private long usedBytes;
 
   private static final class Sum {

@@ -14,8 +14,13 @@ final class LiveBranch extends LivePage {
   /// Three numbers for each child: the keys, the length of the keys, the length of the values.
   private final long[] sizes;
 
+  /// The number of keys below this page.
   private long total;
+
+  /// The size of those keys.
   private long keyBytes;
+
+  /// The size of their values.
   private long valueBytes;
 
   private LiveBranch(long epoch, int capacity) {

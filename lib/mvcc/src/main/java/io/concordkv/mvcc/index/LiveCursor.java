@@ -11,9 +11,17 @@ public final class LiveCursor {
   private final LiveBranch[] path = new LiveBranch[MAX_DEPTH];
   private final int[] slots = new int[MAX_DEPTH];
   private final @Nullable Bytes upper;
+
+  /// The number of inner pages between the root and the leaf.
   private int depth;
+
+  /// The leaf with the current key.
   private LiveLeaf leaf;
+
+  /// The position of the current key in `leaf`.
   private int slot;
+
+  /// Whether the cursor has passed the end of its span.
   private boolean ended;
 
   LiveCursor(LivePage root, Span span) {

@@ -22,7 +22,11 @@ public final class LiveIndex {
   private static final int FEW = 16;
 
   private final int capacity;
+
+  /// The number of freezes. A page of an earlier epoch may be shared, so a change copies it first.
   private long epoch;
+
+  /// The root page of the current version.
   private LivePage root;
 
   /// The slots from the root to a leaf, as the last search has found them.

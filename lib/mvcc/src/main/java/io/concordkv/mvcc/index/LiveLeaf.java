@@ -8,7 +8,11 @@ final class LiveLeaf extends LivePage {
   private static final int NUMBERS = 5;
 
   private final long[] numbers;
+
+  /// The size of this page's keys.
   private long keyBytes;
+
+  /// The size of their values.
   private long valueBytes;
 
   /// @param capacity the maximum number of keys

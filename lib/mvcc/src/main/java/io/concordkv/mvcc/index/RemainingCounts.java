@@ -12,6 +12,8 @@ public final class RemainingCounts {
   private static final int ENTRY_BYTES = 160;
 
   private final ArrayDeque<Known> entries = new ArrayDeque<>(0);
+
+  /// The memory of all entries; at most [#MAX_BYTES].
   private long bytes;
 
   /// The number of keys that `span` had at `revision`.

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// It is an AVL tree ordered by (start, end), in which every node stores the highest end of its
 /// subtree (Cormen et al., "Introduction to Algorithms", 14.3: interval trees).
 public final class SpanTree<T> {
+  /// The root, or null if the tree is empty.
   private @Nullable Node<T> root;
 
   private static final class Node<T> {

@@ -34,7 +34,11 @@ public final class Lessor {
   // Each lease has one entry, at or before its deadline. A renewal does not move the entry;
   // [#expired] moves entries that it meets too early.
   private final TreeSet<Due> queue = new TreeSet<>(Due::compare);
+
+  /// Whether this member leads, and so tracks the remaining times.
   private boolean primary;
+
+  /// The number of times that this member has become the primary.
   private long promotions;
 
   /// The arrival times of the waiting renewals.
@@ -43,7 +47,10 @@ public final class Lessor {
   /// The time of leases was `markNanos` at `markClockNanos`, and runs for `runNanos` from there.
   private long markNanos;
 
+  /// The time of the monotonic clock at which the time of leases was last advanced.
   private long markClockNanos;
+
+  /// The time for which leases may age after that, without a further sign of progress.
   private long runNanos = Long.MAX_VALUE;
 
   private static final class Held {

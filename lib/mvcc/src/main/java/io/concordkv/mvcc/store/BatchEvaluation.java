@@ -44,6 +44,8 @@ final class BatchEvaluation {
 
   // State of the current mutation: its revision, 0 until its first change, and its changes.
   private long main;
+
+  /// The events of the mutation that is being applied.
   private List<Event> events = new ArrayList<>(1);
 
   /// As [MvccStore#offerPrevious].

@@ -40,7 +40,11 @@ public final class BatchPreparation {
 
   private final TreeMap<Bytes, LiveEntry> base = new TreeMap<>();
   private final EarlierWrites earlier = new EarlierWrites();
+
+  /// Whether an earlier mutation of the batch may delete keys that the plan does not know.
   private boolean clearedAnything;
+
+  /// The number of mutations that are planned so far.
   private int earlierMutations;
 
   /// The present values of the first mutation if it reads ranges, whose footprint may be a guess.
@@ -49,6 +53,7 @@ public final class BatchPreparation {
   /// The size of the needed values, counted for each operation that needs them.
   private long neededBytes;
 
+  /// Whether a planned read covers a range or a past revision.
   private boolean readsRanges;
 
   /// Whether a compared value was not in memory, which makes this plan invalid.

@@ -31,8 +31,12 @@ final class FrozenRange implements RangeRead {
   /// Gives the entries to a visitor, and returns the number of all; null after the selection.
   private @Nullable ToLongFunction<Predicate<LiveEntry>> source;
 
+  /// The selected keys, once the selection is complete.
   private List<LiveEntry> entries = List.of();
+
+  /// The number of keys in the range, regardless of the limit.
   private long count;
+
   private boolean closed;
 
   /// @param revision that of `live` and of the reader's view

@@ -27,6 +27,8 @@ public final class KeyspaceExport implements AutoCloseable {
   private final KeyspaceFormat format;
   private final long revision;
   private final List<StoredLease> leases;
+
+  /// The positions of the keys in the order of their revisions, or null until they are sorted.
   private int @Nullable [] sorted;
 
   KeyspaceExport(

@@ -22,7 +22,11 @@ public final class KeyspaceHasher implements AutoCloseable {
   private final KeyspaceFormat format;
   private final long compactRevision;
   private final long revision;
+
+  /// The rows that are not hashed yet.
   private KeyRange rest;
+
+  /// The last key whose version at the compact revision was visited, or null.
   private @Nullable Bytes baseOf;
 
   KeyspaceHasher(View view, KeyspaceFormat format, long compactRevision, long revision) {

@@ -28,6 +28,8 @@ public final class KeyspaceImport {
   private final KeyspaceFormat format;
   private final long purgedRevision;
   private final TreeSet<Long> leases = new TreeSet<>();
+
+  /// The highest revision so far.
   private long newest = 1;
 
   /// @param purgedRevision the compact revision up to which the copy has no superseded versions;

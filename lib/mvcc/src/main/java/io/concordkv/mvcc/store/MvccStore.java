@@ -59,6 +59,8 @@ public final class MvccStore {
   final Engine engine;
   final MvccOptions options;
   final KeyspaceFormat format;
+
+  /// The state in memory. A reload after a snapshot replaces it.
   ResidentKeyspace keyspace;
 
   // Incremented when the content is replaced. Results from the old content are then invalid.
@@ -68,6 +70,8 @@ public final class MvccStore {
   private boolean reloading;
 
   final PurgeProgress purge = new PurgeProgress();
+
+  /// Whether a watch wants previous key-value pairs, so that events carry those in memory.
   private boolean offersPrevious;
 
   /// @param withKeys false: the rows are unchecked, and the caller will [#suspend] the store

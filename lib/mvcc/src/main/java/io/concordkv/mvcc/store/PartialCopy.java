@@ -81,8 +81,14 @@ public final class PartialCopy {
   private final Plan plan;
   private final int maxBytes;
   private final List<Row> rows = new ArrayList<>();
+
+  /// The size of the rows in this piece.
   private long bytes;
+
+  /// The size of the keys that were scanned, which also limits a piece.
   private long readBytes;
+
+  /// Whether this piece has reached one of its limits.
   private boolean full;
 
   /// The key before the row that a scan visits.

@@ -8,9 +8,16 @@ import org.jspecify.annotations.Nullable;
 /// The progress of the purge that follows a compaction, and its next step. It is not stored: after
 /// a restart, an incomplete purge begins again. On the loop.
 final class PurgeProgress {
+  /// The compact revision that the last step has purged towards.
   private long purging;
+
+  /// The last history row that this purge has deleted, or null before its first step.
   private @Nullable HistoryKey purgedTo;
+
+  /// Whether a compaction has happened whose rows are all still stored.
   private boolean unpurged;
+
+  /// Whether purge steps are suspended.
   private boolean keepsRows;
 
   /// Whether all rows that the latest compaction made unreadable are certainly still stored.

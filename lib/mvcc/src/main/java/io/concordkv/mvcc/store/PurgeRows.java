@@ -43,8 +43,13 @@ public final class PurgeRows {
   /// Whether the scan reached its end.
   boolean complete;
 
+  /// The step. A search replaces it by one that has the number of found rows.
   private PurgeStep step;
+
+  /// The number of history rows that were examined.
   private int historyRows;
+
+  /// The number of versions that the step deletes.
   private int versions;
 
   private PurgeRows(PurgeStep step) {

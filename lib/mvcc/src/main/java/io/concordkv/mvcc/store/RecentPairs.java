@@ -36,10 +36,21 @@ public final class RecentPairs {
   private static final long ENTRY_BYTES = 136;
 
   private final int capacity;
+
+  /// The table of the cache. Readers on other threads may see an earlier one, which causes only a
+  /// miss.
   private Slots slots;
+
+  /// The weight of all cached key-value pairs; at most [#MAX_BYTES].
   private long bytes;
+
+  /// The slot at which the next eviction for memory starts.
   private int hand;
+
+  /// Counts the replacements in full sets, so that they rotate through the ways.
   private int evictions;
+
+  /// The limit that this cache shares with those of other shards, or null.
   private @Nullable Pool pool;
 
   private static final class Slots {

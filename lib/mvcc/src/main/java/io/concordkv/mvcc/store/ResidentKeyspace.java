@@ -36,9 +36,17 @@ final class ResidentKeyspace {
   final RecentPairs recent;
   final RemainingCounts counts = new RemainingCounts();
   final LeaseTable leases = new LeaseTable();
+
+  /// The source of new revisions.
   RevisionAuthority revisions;
+
+  /// The oldest readable revision.
   long compactRevision;
+
+  /// The compact revision before the last compaction.
   long previousCompactRevision;
+
+  /// The compact revision up to which superseded rows are deleted from the engine.
   long purgedRevision;
 
   /// See [MvccStore#deletedCreateRevision].

@@ -15,8 +15,14 @@ final class SupersededBytes {
   private static final int MAX_GROUPS = 256;
 
   private final TreeMap<Long, Group> groups = new TreeMap<>();
+
+  /// The number of revisions in one sum. It doubles when there are too many sums.
   private long revisionsPerGroup = 1;
+
+  /// The sum of all groups.
   private long total;
+
+  /// The highest revision that has superseded a version.
   private long newest;
 
   /// The group of the last addition, which most often takes the next one, too.

@@ -30,6 +30,8 @@ final class VersionReader {
   final KeyspaceFormat format;
   private final long maxAnswerBytes;
   private final @Nullable RecentPairs cache;
+
+  /// The size of the response so far.
   private long answerBytes;
 
   /// The first pairs that [#pairs] did not find in the cache.

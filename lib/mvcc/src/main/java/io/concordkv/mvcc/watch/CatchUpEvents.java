@@ -17,7 +17,11 @@ final class CatchUpEvents {
 
   private final WatchIndex index = new WatchIndex();
   private final LinkedHashMap<RegisteredWatch, Wanted> watches = new LinkedHashMap<>();
+
+  /// The last revision whose events were read completely.
   private long through;
+
+  /// The damage that ended the read, or null.
   private @Nullable CorruptionError damage;
 
   CatchUpEvents(List<RegisteredWatch> group) {

@@ -18,8 +18,15 @@ final class CompactionGrace {
 
   private final MvccStore store;
   private final Scheduler loop;
+
+  /// The store's compact revision when this object last looked.
   private long compactRevision;
+
+  /// The history from before the last compaction, while lagging watches may read it; otherwise
+  /// null.
   private HistoryPage.@Nullable Retained retained;
+
+  /// The timer that releases `retained`, or null.
   private @Nullable Timer expiry;
 
   /// The history that a worker is reading. It is closed only after that read.

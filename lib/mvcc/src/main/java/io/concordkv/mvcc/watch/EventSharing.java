@@ -12,7 +12,11 @@ final class EventSharing {
   private static final int MAX_EVENTS = 1000;
 
   private final boolean shares;
+
+  /// The last events for a watch without previous key-value pairs, or null.
   private @Nullable SharedEvents plain;
+
+  /// The last events for a watch with them, or null.
   private @Nullable SharedEvents withPrevious;
 
   /// @param watches the number of watches in the delivery

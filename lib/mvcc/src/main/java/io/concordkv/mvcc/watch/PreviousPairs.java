@@ -26,8 +26,14 @@ final class PreviousPairs {
   private final WatchIndex watches = new WatchIndex();
   private final List<RegisteredWatch> found = new ArrayList<>();
   private final ArrayDeque<Revision> waiting = new ArrayDeque<>(0);
+
+  /// The number of watches that want previous key-value pairs.
   private int watchCount;
+
+  /// The size of the revisions that wait for a read.
   private long waitingBytes;
+
+  /// Whether a worker is reading. At most one is.
   private boolean reading;
 
   /// Counts the calls of [#flush], after which a running read is of no use.

@@ -12,6 +12,8 @@ final class RecentRevisions {
 
   private final List<Revision> revisions = new ArrayList<>();
   private final long maxBytes;
+
+  /// The estimated size of the kept revisions.
   private long bytes;
 
   RecentRevisions(long maxBytes) {

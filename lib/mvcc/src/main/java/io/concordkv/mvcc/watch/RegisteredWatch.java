@@ -28,8 +28,10 @@ final class RegisteredWatch {
 
   final long startedMillis;
 
+  /// The number of events that this watch has got.
   long eventsSent;
 
+  /// Whether the watch is synced, lagging or closed.
   State state = State.CLOSED;
 
   /// The next revision to send. Earlier ones are never sent.

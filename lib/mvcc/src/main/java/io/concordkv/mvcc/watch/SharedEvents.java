@@ -11,6 +11,8 @@ import org.jspecify.annotations.Nullable;
 /// share that, too. Any thread may read the events.
 public final class SharedEvents extends AbstractList<Event> implements RandomAccess {
   private final List<Event> events;
+
+  /// The encoded events, or null until the first watch has needed them.
   private @Nullable Object encoding;
 
   public SharedEvents(List<Event> events) {

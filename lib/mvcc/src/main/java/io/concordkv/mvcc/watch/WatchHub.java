@@ -71,23 +71,31 @@ public final class WatchHub {
 
   private final LaggingWatches lagging;
   private final PreviousPairs previousPairs;
+
+  /// The sequence number of the next watch that becomes synced or lagging.
   private long nextSequence;
+
+  /// A moving average of the responses for each revision.
   private double fanOut;
 
   // The streams with a due position, or with a request for progress that waits for events.
   private final LinkedHashSet<WatchStream> awaitingProgress = new LinkedHashSet<>();
 
-  // The synced watches by sequence number (`sequence`), to visit them in a fixed order when the
-  // content
-  // is replaced.
+  /// The synced watches by their sequence numbers, for a fixed order when the content is replaced.
   private final TreeMap<Long, RegisteredWatch> syncedBySequence = new TreeMap<>();
 
   private final RecentRevisions recent;
   private final TouchedWatches touchedWatches;
   private final CompactionGrace grace;
   private final Consumer<CorruptionError> damaged;
+
+  /// Whether a worker is reading the history for lagging watches. At most one is.
   private boolean reading;
+
+  /// The number of open streams.
   private int streams;
+
+  /// Returns the reason why all watches must end, or null while they may run.
   private Supplier<@Nullable String> endReason = () -> null;
 
   // The content in which a read met damage. Lagging watches wait until it is replaced.

@@ -39,7 +39,10 @@ public final class WatchStream implements AutoCloseable {
   /// The lagging watches in queue order. Owned by the hub.
   final TreeMap<Long, RegisteredWatch> lagging = new TreeMap<>();
 
+  /// The lowest id that the stream may give to a watch without one.
   private long nextId;
+
+  /// The timer of the next progress notification, or null if none is scheduled.
   private @Nullable Timer progressTimer;
 
   /// The revision at each open request for progress.

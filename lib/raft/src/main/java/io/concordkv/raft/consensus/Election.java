@@ -27,7 +27,11 @@ final class Election {
   private final Suspicion suspicion;
   private final RandomGenerator random;
   private final TreeMap<Long, Ballot> ballots = new TreeMap<>();
+
+  /// The ticks since this member last heard a leader, granted a vote or restarted the timer.
   private int elapsedTicks;
+
+  /// The randomized value of `elapsedTicks` at which this member campaigns.
   private int timeoutTicks;
 
   /// Ticks since the last message of a leader, or since the start: earlier messages are forgotten.

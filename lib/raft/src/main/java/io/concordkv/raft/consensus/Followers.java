@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
 /// it.
 final class Followers {
   private final MemberState self;
+
+  /// One entry for each other member. A change of the configuration replaces the array.
   private Progress[] all = {};
 
   Followers(MemberState self) {

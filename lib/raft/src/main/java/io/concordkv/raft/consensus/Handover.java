@@ -28,12 +28,17 @@ final class Handover {
   private final Followers followers;
   private final Confirmation confirmation;
   private final TreeMap<Long, Integer> priorities = new TreeMap<>();
+
+  /// The target of the running transfer, or 0 if none runs.
   private long to;
+
+  /// The ticks since the last transfer started.
   private int ticks;
 
   /// The target of the last transfer after a stall. It may have refused.
   private long tried;
 
+  /// The ticks until a stalled leader may start another transfer.
   private int retryTicks;
 
   /// The applied index half an election timeout before the next automatic transfer. A distant

@@ -34,10 +34,20 @@ final class LeaderTerm {
   private final Confirmation confirmation;
   private final Handover handover;
   private final Membership membership;
+
+  /// The size of the entries after the commit index. It limits new proposals.
   private long uncommittedBytes;
+
+  /// The ticks since the last check that a quorum is active.
   private int quorumTicks;
+
+  /// The ticks since the last heartbeat.
   private int heartbeatTicks;
+
+  /// Whether an input may have made messages or a commit due, which the next [Ready] works out.
   private boolean unsettled = true;
+
+  /// Whether the driver has suspended the advance of the commit index.
   private boolean commitsHeld;
 
   LeaderTerm(MemberState self, ReadRounds reads) {

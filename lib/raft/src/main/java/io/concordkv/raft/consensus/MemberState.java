@@ -16,11 +16,22 @@ final class MemberState {
   final RaftConfig config;
   final RaftLog log;
   final Outbox out = new Outbox();
+
+  /// The applied configuration.
   Configuration configuration;
+
+  /// The voters of `configuration`. Both change together.
   Quorum quorum;
+
+  /// The current term. It never decreases.
   long term;
+
+  /// The member that has this member's vote in `term`, or 0.
   long vote;
+
+  /// The leader of `term`, or 0 if it is unknown.
   long leader;
+
   Role role = Role.FOLLOWER;
 
   /// The last time that the driver reported, and whether it did so since the last Ready.

@@ -39,18 +39,46 @@ final class RaftLog {
   }
 
   private final ArrayDeque<Write> writes = new ArrayDeque<>(1);
+
+  /// The entries after `start`, in the slots from `head` on.
   private Entry[] entries;
+
+  /// The slot of the first entry.
   private int head;
+
+  /// The number of entries.
   private int size;
+
+  /// The position directly before the first entry.
   private LogPosition start;
+
+  /// A snapshot that has replaced the log and is not yet handed to the driver, or null.
   private @Nullable SnapshotMark arrived;
+
+  /// The last batch for an append, which further followers can share, or null after a change.
   private @Nullable Batch batch;
+
+  /// The highest index that is known to be committed; at most the last index.
   private long committed;
+
+  /// The highest index that the driver has applied; at most `issued`.
   private long applied;
+
+  /// The highest index that was handed to the driver to apply. Only entries that are committed and
+  /// durable are.
   private long issued;
+
+  /// The size of the entries that are issued and not yet applied.
   private long issuedBytes;
+
+  /// The size of the entries that are committed and not yet issued.
   private long waitingBytes;
+
+  /// The highest index that was handed to the driver to write. A truncation lowers it.
   private long handed;
+
+  /// The highest index that is durable here; at most `handed`. It is below `start` while a snapshot
+  /// is being installed.
   private long persisted;
 
   RaftLog(LogPosition start, List<Entry> stored, long committed, long applied) {

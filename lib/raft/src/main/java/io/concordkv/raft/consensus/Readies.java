@@ -8,11 +8,23 @@ import io.concordkv.raft.Role;
 /// vote.
 final class Readies {
   private final MemberState self;
+
+  /// The number of the last [Ready].
   private long made;
+
+  /// The term, vote and commit index in the last [Ready].
   private HardState reported;
+
+  /// The last term that the driver has reported as durable.
   private long durableTerm;
+
+  /// The durable vote in that term, or 0.
   private long durableVote;
+
+  /// The role in the last [Ready].
   private Role reportedRole = Role.FOLLOWER;
+
+  /// The leader in the last [Ready], or 0.
   private long reportedLeader;
 
   Readies(MemberState self, HardState hardState) {

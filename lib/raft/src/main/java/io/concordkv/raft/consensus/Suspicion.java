@@ -33,10 +33,21 @@ public final class Suspicion {
 
   private final MemberState self;
   private final RandomGenerator random;
+
+  /// A random number, never 0, that names this loss in the messages with the leader.
   private long nonce;
+
+  /// Whether this member may lack entries that it has acknowledged.
   private boolean suspect;
+
+  /// The ticks for which this member still grants no vote, even if it is no longer suspect.
   private int abstentionTicks;
+
+  /// The term of the leader that has named `target`. In another term, the target does not count.
   private long targetTerm;
+
+  /// The index that must be committed and durable here to end the suspicion, or 0 until a leader
+  /// has named one.
   private long target;
 
   Suspicion(MemberState self, RandomGenerator random) {

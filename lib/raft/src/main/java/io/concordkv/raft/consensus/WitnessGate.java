@@ -16,7 +16,10 @@ final class WitnessGate {
   /// The end of the log when `ticks` began to count.
   private long awaited;
 
+  /// The ticks for which the remote voters have not kept up.
   private int ticks;
+
+  /// Whether witnesses get all entries, because no remote voter keeps up.
   private boolean open;
 
   WitnessGate(MemberState self, Followers followers) {

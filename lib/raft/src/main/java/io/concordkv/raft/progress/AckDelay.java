@@ -9,12 +9,16 @@ public final class AckDelay {
   /// The index whose acknowledgement is timed; 0: none.
   private long awaited;
 
+  /// The ticks for which the follower has responded to heartbeats, but not acknowledged `awaited`.
   private int waitedTicks;
 
   /// The previous delay, minus the time since its end.
   private int previousTicks;
 
+  /// The ticks for which the last response to a heartbeat still counts.
   private int answerTicks;
+
+  /// The ticks for which the follower still counts as slow.
   private int slowTicks;
 
   /// The follower has answered a heartbeat.

@@ -8,10 +8,20 @@ import io.concordkv.base.Check;
 public final class Inflights {
   private final int maxMessages;
   private final long maxBytes;
+
+  /// The ring of the appends' last indexes. Its length is a power of two.
   private long[] lastIndexes = new long[2];
+
+  /// The size of each append, in the same slots.
   private long[] sizes = new long[2];
+
+  /// The slot of the oldest append.
   private int start;
+
+  /// The number of appends.
   private int count;
+
+  /// The sum of their sizes.
   private long bytes;
 
   public Inflights(int maxMessages, long maxBytes) {

@@ -22,16 +22,40 @@ public final class Progress {
   private final long member;
   private final Inflights inflights;
   private final AckDelay delay = new AckDelay();
+
+  /// The highest index up to which the follower's log is known to equal the leader's. It decreases
+  /// only if the follower reports a loss.
   private long match;
+
+  /// The index of the next entry to send. It is always greater than `match`.
   private long next;
+
+  /// The highest commit index that the follower can have learned from the sent messages.
   private long sentCommit;
+
+  /// The index of the snapshot that is being sent, or 0 in the other states.
   private long pendingSnapshot;
+
+  /// How entries are sent: one probe at a time, as a stream, or not at all during a snapshot.
   private State state = State.PROBE;
+
+  /// Whether a probe waits for its response. Only the state `PROBE` uses it.
   private boolean paused;
+
+  /// Whether an append is due even without entries.
   private boolean nudged;
+
+  /// Whether [#takeRepair] has been granted in this tick.
   private boolean repairUsed;
+
+  /// Whether the follower has sent a message since the last check of the quorum.
   private boolean active;
+
+  /// The nonce of the loss that the follower has reported, or 0. While there is one, its `match`
+  /// counts for no quorum.
   private long lossNonce;
+
+  /// The index below which a message of the follower may predate its loss.
   private long barrier;
 
   public Progress(long member, long next, Inflights inflights) {

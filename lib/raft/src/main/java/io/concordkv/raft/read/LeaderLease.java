@@ -20,7 +20,11 @@ public final class LeaderLease {
   private final long[] contexts;
   private final long[] sent;
   private final TreeMap<Long, Long> confirmed = new TreeMap<>();
+
+  /// The slot of the ring that the next round overwrites.
   private int next;
+
+  /// Whether the leader has given its lease up for the rest of its term.
   private boolean surrendered;
 
   /// @param nanos the length of the lease; 0 disables it

@@ -16,10 +16,21 @@ public final class ReadRounds {
 
   private final int maxReads;
   private final TreeSet<Long> acknowledged = new TreeSet<>();
+
+  /// The reads that arrived after the current round started.
   private List<Read> waiting = new ArrayList<>();
+
+  /// The reads that the current round confirms.
   private List<Read> underWay = new ArrayList<>();
+
+  /// The last number given to a round. It starts at a random value, so that no late response
+  /// matches.
   private long lastContext;
+
+  /// The number of the current round, or 0 if none runs.
   private long context;
+
+  /// The commit index at the start of the current round.
   private long index;
 
   /// @param seed the start of the contexts; it should differ after each restart

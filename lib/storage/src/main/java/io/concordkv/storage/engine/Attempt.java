@@ -11,6 +11,8 @@ import java.util.function.Supplier;
 /// @param <T> the result of the task
 public final class Attempt<T> implements Supplier<Optional<T>> {
   private final Supplier<T> work;
+
+  /// Whether a run has failed because the disk was full.
   private boolean over;
 
   /// Wraps a task without starting it.

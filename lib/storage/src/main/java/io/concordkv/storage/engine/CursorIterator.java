@@ -9,7 +9,11 @@ import org.jspecify.annotations.Nullable;
 /// The remaining pairs of a cursor, which is closed after the last one.
 final class CursorIterator implements Iterator<Map.Entry<Bytes, Bytes>> {
   private final Cursor cursor;
+
+  /// The key-value pair that [#hasNext] has read ahead, or null.
   private Map.@Nullable Entry<Bytes, Bytes> next;
+
+  /// Whether the cursor is exhausted and closed.
   private boolean ended;
 
   CursorIterator(Cursor cursor) {

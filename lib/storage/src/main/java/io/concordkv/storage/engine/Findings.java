@@ -16,9 +16,17 @@ public final class Findings {
   private final List<String> damages = new ArrayList<>();
   private final List<Loss> losses = new ArrayList<>();
   private final List<String> notes = new ArrayList<>();
+
+  /// The number of bytes that were checked.
   private long bytes;
+
+  /// The number of files that were checked.
   private long files;
+
+  /// The number of damaged places.
   private long damageCount;
+
+  /// The number of reported losses.
   private long lossCount;
 
   /// Starts an empty report.

@@ -9,7 +9,10 @@ public final class Latencies {
   /// Empty until the first duration: a node has thousands of engines that never delay a write.
   private long[] buckets = {};
 
+  /// The number of recorded durations.
   private long count;
+
+  /// The longest one, which also bounds the quantiles.
   private long max;
 
   /// Records one duration. A negative one counts as 0.

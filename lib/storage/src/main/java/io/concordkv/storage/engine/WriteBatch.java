@@ -41,8 +41,14 @@ public final class WriteBatch {
 
   private final List<Change> changes;
   private final List<ComputedPairs> computed = new ArrayList<>(0);
+
+  /// The size of all keys and values.
   private long bytes;
+
+  /// The mark that the engine stores with this batch, or 0 to keep the previous one.
   private long mark;
+
+  /// Whether the batch deletes a range.
   private boolean hasRanges;
 
   /// Creates an empty batch with the mark 0. A batch is not thread-safe.

@@ -23,8 +23,14 @@ final class AckMarker implements AutoCloseable {
 
   private final StoredFile file;
   private final ByteBuffer slot = ByteBuffer.allocateDirect(SLOT_BYTES);
+
+  /// Whether the file has a valid position.
   private boolean known;
+
+  /// The number of the last write, which tells the newer slot.
   private long sequence;
+
+  /// The acknowledged position, if it is known.
   private long position;
 
   private AckMarker(StoredFile file) {

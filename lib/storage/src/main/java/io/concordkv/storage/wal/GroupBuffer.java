@@ -12,8 +12,13 @@ final class GroupBuffer {
   /// Group id, kind and the longest varint of an int.
   private static final int MAX_RECORD_OVERHEAD = 8 + 1 + 5;
 
+  /// The header and the records. A large record replaces the buffer by a larger one.
   private ByteBuffer bytes = ByteBuffer.allocateDirect(INITIAL_BYTES);
+
+  /// The position of the group in the log.
   private long first;
+
+  /// The number of records.
   private int records;
 
   void begin(long position) {

@@ -7,8 +7,13 @@ import java.util.function.ObjLongConsumer;
 /// The read position in a log, and the chain of groups up to it: each group holds the checksum of
 /// the previous one.
 final class GroupChain {
+  /// The position after the last group that was read.
   private long end;
+
+  /// The checksum that the next group must name, if it is known.
   private int chain;
+
+  /// False at the start and after a jump, when any checksum is accepted.
   private boolean known;
 
   /// Continues at `position`, without a known previous group.

@@ -35,24 +35,43 @@ final class LogWriter {
   private final RandomGenerator epochs;
   private final AckMarker marker;
 
+  /// The newest segment, or null before the first write.
   private @Nullable StoredFile file;
+
+  /// The header of that segment.
   private SegmentHeader header = new SegmentHeader(0, 0, 0, 0);
+
+  /// The size up to which that segment may be filled.
   private long capacity;
+
+  /// The number of records in that segment.
   private long records;
+
+  /// The sequence number of the next segment.
   private long nextSequence;
+
+  /// The checksum of the last group, which the next one names.
   private int chain;
+
+  /// The position after the last written group.
   private long end;
+
+  /// The position up to which the log is durable; at most `end`.
   private long synced;
+
+  /// Whether the end of the log was lost before this start, and no write has followed.
   private boolean lost;
 
   /// The segments that the current write has begun, and whether the spare is one of them.
   private final List<OpenSegment> opened = new ArrayList<>(0);
 
+  /// Whether the current write has used the prepared segment.
   private boolean spareUsed;
 
   /// The last group of the current segment, and the last one at the previous check.
   private @Nullable GroupStart latest;
 
+  /// The group that the last check for overwritten files has read, or null.
   private @Nullable GroupStart checked;
 
   /// The first bytes of a group, which include its checksum.

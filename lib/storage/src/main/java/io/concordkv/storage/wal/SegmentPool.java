@@ -31,17 +31,31 @@ final class SegmentPool {
   private final String directory;
   private final long segmentBytes;
   private final ArrayDeque<Retired> retired = new ArrayDeque<>();
+
+  /// The segment that the next rotation takes, or null.
   private @Nullable SpareSegment ready;
+
+  /// The segment that is being filled to its full size, or null.
   private @Nullable SpareSegment growing;
+
+  /// A further trimmed segment that is kept for reuse, or null.
   private @Nullable SpareSegment second;
 
   /// A second spare whose time is over.
   private @Nullable SpareSegment expired;
 
+  /// Whether the log has asked for a segment that is not ready yet.
   private boolean wanted;
+
+  /// Whether a worker is running a step. At most one is.
   private boolean busy;
+
+  /// Whether the disk had no room for a segment.
   private boolean full;
+
   private boolean closed;
+
+  /// The number of spare files so far, for their names.
   private long made;
 
   /// A trimmed segment, and the first position of the next one.

@@ -23,6 +23,7 @@ final class SegmentReader implements AutoCloseable {
   /// The position behind the last byte of the file.
   private final long limit;
 
+  /// The part of the file that is in memory. It grows to the largest group.
   private ByteBuffer window;
 
   /// The position of the window's first byte.

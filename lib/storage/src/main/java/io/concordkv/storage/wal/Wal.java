@@ -66,12 +66,16 @@ public final class Wal implements AutoCloseable {
   /// Groups that are full but not handed to the writer yet.
   private List<GroupBuffer> filled = new ArrayList<>();
 
+  /// The group that takes new records.
   private GroupBuffer filling = new GroupBuffer();
 
   /// Callbacks that wait for the next segment.
   private List<Runnable> rotationWaiters = new ArrayList<>();
 
+  /// The position after the last appended record.
   private long end;
+
+  /// The position up to which the log is synced; at most `end`.
   private long durable;
 
   /// The free bytes of the newest segment behind `durable`.
@@ -80,10 +84,18 @@ public final class Wal implements AutoCloseable {
   /// Whether the current group takes all records up to the next sync.
   private boolean joining;
 
+  /// Whether a worker is writing. At most one is.
   private boolean writing;
+
+  /// The time at which that write started.
   private long writeStartNanos;
+
+  /// Whether a worker is checking the files. No write starts meanwhile.
   private boolean verifying;
+
+  /// Whether writes are stopped for good; see [#halt].
   private boolean halted;
+
   private boolean closed;
 
   private record Waiter(long position, Runnable then) {}

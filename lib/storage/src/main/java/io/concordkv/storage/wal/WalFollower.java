@@ -21,7 +21,11 @@ public final class WalFollower {
   private final String directory;
   private final GroupChain chain = new GroupChain();
   private final NavigableSet<Long> firsts = new TreeSet<>();
+
+  /// The file names at the last look, to notice new segments.
   private List<String> listed = List.of();
+
+  /// Whether the read position is set.
   private boolean begun;
 
   public WalFollower(FileSystem files, String directory) {

@@ -16,6 +16,8 @@ public final class WalScrub implements AutoCloseable {
   private final ArrayDeque<OpenSegment> segments;
 
   private final GroupChain chain = new GroupChain();
+
+  /// The reader of the current segment, or null between segments.
   private @Nullable SegmentReader reader;
 
   WalScrub(FileSystem files, List<OpenSegment> segments) {

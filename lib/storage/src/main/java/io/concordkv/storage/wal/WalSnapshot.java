@@ -23,10 +23,20 @@ public final class WalSnapshot implements AutoCloseable {
   private static final int WINDOW_BYTES = 64 << 10;
 
   private final List<OpenSegment> openSegments = new ArrayList<>();
+
+  /// The state of the log's end.
   private WalTail tail = WalTail.CLEAN;
+
+  /// The damage at which the scan has stopped, or null.
   private @Nullable CorruptionError damage;
+
+  /// The segment in which the scan has ended.
   private String file = "";
+
+  /// The position after the last intact group.
   private long end;
+
+  /// The offset of that position in `file`.
   private long offset;
 
   private WalSnapshot() {}

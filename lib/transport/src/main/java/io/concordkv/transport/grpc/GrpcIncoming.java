@@ -16,8 +16,14 @@ import org.jspecify.annotations.Nullable;
 final class GrpcIncoming extends GrpcSource {
   private final HelloLimit limit = HelloLimit.ofCall();
   private final Predicate<List<InetSocketAddress>> permitsReverse;
+
+  /// Whether the hello was accepted, so that further messages are frames.
   private boolean greeted;
+
+  /// Whether reading is suspended, because too many frames wait for the loop.
   private boolean paused;
+
+  /// Whether the next message has been requested from gRPC and has not arrived.
   private boolean asked;
 
   /// @param permitsReverse whether the call may carry frames to a peer with these addresses

@@ -27,14 +27,23 @@ final class GrpcLine extends ClientCall.Listener<Bytes> implements Line {
   private final EventExecutor thread;
   private final Events events;
   private final ClientCall<Bytes, Bytes> call;
+
+  /// Whether the peer has accepted the hello.
   private boolean opened;
+
+  /// Whether this node has closed the call, so that its end is no failure.
   private boolean closedHere;
+
+  /// Whether the call is cancelled, so that nothing more may be sent or requested.
   private boolean cancelled;
+
+  /// Whether reading is suspended, because too many frames wait for the loop.
   private boolean paused;
 
   /// Whether a message is requested and not yet handled.
   private boolean asked = true;
 
+  /// The reason why the call has failed, or empty.
   private String problem = "";
 
   private GrpcLine(ManagedChannel channel, EventExecutor thread, Events events) {

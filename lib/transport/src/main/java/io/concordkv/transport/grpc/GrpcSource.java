@@ -12,7 +12,10 @@ import org.jspecify.annotations.Nullable;
 /// An incoming call, from its admission to its end. Called on the transport's thread.
 abstract class GrpcSource extends ServerCall.Listener<Bytes> implements Incoming.Source {
   final ServerCall<Bytes, Bytes> call;
+
+  /// The admitted connection, or null before the admission and after a refusal.
   @Nullable Incoming incoming;
+
   boolean over;
 
   GrpcSource(ServerCall<Bytes, Bytes> call) {

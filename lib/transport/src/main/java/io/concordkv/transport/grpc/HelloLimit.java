@@ -21,7 +21,10 @@ final class HelloLimit extends ServerStreamTracer {
         }
       };
 
+  /// The bytes that have arrived before the hello was accepted.
   private long bytes;
+
+  /// Whether the hello was accepted, which ends the limit.
   private boolean welcome;
 
   private HelloLimit() {}

@@ -25,6 +25,8 @@ public final class MemoryTransport implements Transport {
   private final int maxWaitingFrames;
   private final long maxWaitingBytes;
   private final Waiting[] waiting = new Waiting[Lane.values().length];
+
+  /// The listener for lost connections, or null until it is set.
   private volatile @Nullable LongConsumer onDisconnect;
 
   MemoryTransport(MemoryNetwork network, long node, Scheduler loop, int maxFrames, long maxBytes) {

@@ -31,7 +31,10 @@ public final class Accepted {
   private final RefusalLog refusals;
   private final Set<String> reported = new TreeSet<>();
   private final PeerGate gate;
+
+  /// The current and the removed members.
   private Roster roster;
+
   private boolean closed;
 
   /// @param welcomed called for each peer that is admitted

@@ -38,9 +38,15 @@ final class FrameReader {
   /// The sender of the frames; 0 until its hello is accepted.
   private long from;
 
+  /// The lane that the hello has named.
   private Lane lane = Lane.CONTROL;
+
+  /// The frames that are read and not yet handed to the loop.
   private List<Frame> batch = new ArrayList<>();
+
+  /// Their size.
   private long batchBytes;
+
   private boolean stopped;
 
   /// @param thread runs tasks on the thread of the connection

@@ -36,6 +36,8 @@ public final class Incoming {
   private final Accepted accepted;
   private final Source source;
   private final FrameReader reader;
+
+  /// The peer's hello, or null until it has arrived.
   private Handshake.@Nullable Hello hello;
 
   /// The link that may send on this connection.

@@ -33,14 +33,23 @@ final class Link {
   private final Handshake.Hello hello;
   private final SendQueue queue;
   private final LinkDialer dialer;
+
+  /// Whether a connection can send frames. Without one, frames are dropped.
   private volatile boolean open;
+
+  /// The peer's addresses while it can only reach this node and cannot be dialed; otherwise null.
   private volatile @Nullable InboundPeer inboundOnly;
+
+  /// The open connection that this node has dialed, or null. It is preferred.
   private @Nullable Line dialed;
+
+  /// The connection that the peer has opened, or null.
   private @Nullable Incoming accepted;
 
   /// The sending side of `accepted`, once it has carried the hello.
   private @Nullable Line reverse;
 
+  /// Whether the peer accepts frames on the connection that it has opened.
   private boolean reverseWelcome;
 
   /// Whether the link no longer waits for its own dial.

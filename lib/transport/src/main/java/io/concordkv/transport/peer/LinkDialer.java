@@ -29,17 +29,23 @@ final class LinkDialer {
   private final Handshake.Hello hello;
   private final Link link;
   private final Set<String> reported = new HashSet<>();
+
+  /// The peer's addresses. The list is empty after the close.
   private List<InetSocketAddress> addresses = List.of();
 
   /// The address, and the result of its lookup, that had the last connection.
   private @Nullable InetSocketAddress lastAddress;
 
+  /// The address of the last attempt, or null before the first one.
   private @Nullable InetSocketAddress lastTarget;
 
   /// Null during the backoff.
   private @Nullable Round round;
 
+  /// The timer of the next attempt, or null if none is scheduled.
   private @Nullable Timer backoff;
+
+  /// The number of consecutive failed attempts, which sets the pause.
   private int failures;
 
   LinkDialer(

@@ -33,6 +33,7 @@ final class PeerGate extends ChannelInboundHandlerAdapter {
   /// The connections without a hello, the oldest first.
   private final SequencedSet<Stranger> strangers = new LinkedHashSet<>();
 
+  /// The bytes that all connections without an accepted hello have sent.
   private long strangerBytes;
 
   /// @param refusals receives the address and the reason of closed connections

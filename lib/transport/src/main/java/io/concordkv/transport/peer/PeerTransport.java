@@ -39,9 +39,16 @@ public final class PeerTransport implements Transport {
   private final InetSocketAddress listening;
   private final AtomicBoolean wakeUnderWay = new AtomicBoolean();
   private final AtomicBoolean wakePosted = new AtomicBoolean();
+
+  /// The links of each peer, one for each lane. A change replaces the map, so senders need no lock.
   private volatile SortedMap<Long, List<Link>> links = new TreeMap<>();
+
+  /// The listener for lost connections, or null until it is set.
   private volatile @Nullable LongConsumer onDisconnect;
+
+  /// The listener for this node's removal from the cluster, or null until it is set.
   private volatile @Nullable Consumer<Expulsion> onExpelled;
+
   private volatile boolean closed;
 
   /// The reason why peers refuse this node permanently.

@@ -26,8 +26,14 @@ final class TcpIncoming extends ByteToMessageDecoder implements Incoming.Source 
 
   private final Channel channel;
   private final Predicate<List<InetSocketAddress>> permitsReverse;
+
+  /// The admitted connection, or null.
   private @Nullable Incoming incoming;
+
+  /// Whether the hello was accepted, so that further bytes are frames.
   private boolean greeted;
+
+  /// Whether the connection is closing. Further bytes are discarded.
   private boolean over;
 
   private TcpIncoming(Channel channel, Predicate<List<InetSocketAddress>> permitsReverse) {

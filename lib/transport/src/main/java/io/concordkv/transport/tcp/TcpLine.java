@@ -27,8 +27,14 @@ final class TcpLine extends ByteToMessageDecoder implements Line {
   private final TcpSender sender;
   private final Handshake.Hello hello;
   private final Events events;
+
+  /// Whether the peer has accepted the hello.
   private boolean opened;
+
+  /// Whether this node has closed the connection, so that its end is no failure.
   private boolean closedHere;
+
+  /// The reason why the connection has failed, or empty.
   private String problem = "";
 
   private TcpLine(Channel channel, Handshake.Hello hello, Events events) {

@@ -39,7 +39,11 @@ final class SortedArray implements MemoryContent {
   private final boolean appends;
 
   private final PairHeap heap;
+
+  /// The first bytes of each key, so that a search rarely reads the heap.
   private long[] prefixes = new long[MIN_CAPACITY];
+
+  /// The reference to each key-value pair in the heap, in the same slots.
   private long[] references = new long[MIN_CAPACITY];
 
   /// The epoch number at which the arrays were created.
@@ -48,11 +52,13 @@ final class SortedArray implements MemoryContent {
   /// The number of sorted pairs, and of all pairs.
   private int sorted;
 
+  /// The number of used slots.
   private int size;
 
   /// The references of waiting deletions; the first `deletions` are used.
   private long[] deleted = new long[MIN_CAPACITY];
 
+  /// The number of deletions that are not yet merged into the array.
   private int deletions;
 
   /// The number of changes inserted directly since the last batch.

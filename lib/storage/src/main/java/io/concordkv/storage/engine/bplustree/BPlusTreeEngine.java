@@ -56,21 +56,42 @@ public final class BPlusTreeEngine implements Engine, ResizableEngine {
   /// A worker reads it for the file of a replacement.
   private volatile long cacheBytes;
 
+  /// The tree of the last checkpoint. Later writes are in the deltas.
   private CheckpointTree tree;
 
   /// The newest first; only that one receives writes.
   private Memtable[] deltas = {};
 
+  /// The sequence number of the last write.
   private long sequence;
+
+  /// The mark of the last write.
   private long mark;
+
+  /// The mark of the last checkpoint.
   private long durableMark;
+
+  /// The sequence number of the last write in that checkpoint.
   private long durableSequence;
+
+  /// The generation of the next checkpoint. A number is used once, even if its checkpoint fails.
   private long nextGeneration;
+
+  /// The running checkpoint, or null.
   private @Nullable TreeCheckpoint checkpoint;
+
+  /// The damage that has stopped the checkpoints, or null.
   private @Nullable CorruptionError damage;
+
+  /// The owner's log, which must be durable before a checkpoint starts.
   private WriteAhead log = WriteAhead.NONE;
+
+  /// Whether a checkpoint is requested, however small the deltas are.
   private boolean flushWanted;
+
+  /// Whether a replacement is being installed. No write is allowed meanwhile.
   private boolean replacing;
+
   private final ShrinkPolicy shrinkPolicy = new ShrinkPolicy();
   private final TreeCounters counters = new TreeCounters();
   private final TombstoneCache tombstones = new TombstoneCache();

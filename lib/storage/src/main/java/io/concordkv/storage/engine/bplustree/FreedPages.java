@@ -4,7 +4,10 @@ import java.util.Arrays;
 
 /// References to pages that the newest tree no longer contains, each with its generation.
 final class FreedPages {
+  /// The place and the generation of each page, alternating.
   private long[] pairs = new long[16];
+
+  /// The number of used slots, which is twice the number of pages.
   private int size;
 
   void add(long place, long generation) {

@@ -19,6 +19,7 @@ final class HeaderSlots {
   /// The pair for the next header.
   private int pair;
 
+  /// The valid header with the highest generation, or null in a new file.
   private @Nullable TreeHeader newest;
 
   private HeaderSlots(StoredFile stored, long file) {

@@ -16,6 +16,7 @@ final class LeafWalk {
   /// The branch pages from the root to the leaf, and the index of the child taken in each.
   private TreePage[] way = new TreePage[0];
 
+  /// The index of the current child at each depth.
   private int[] child = new int[0];
 
   /// Whether a page on the path could not be read.

@@ -19,8 +19,13 @@ final class PageWriter {
   /// The allocated places.
   private final FreedPages places = new FreedPages();
 
+  /// The adjacent pages that are not written yet.
   private ByteBuffer buffer;
+
+  /// The unit of the file at which the buffer starts.
   private long bufferUnit;
+
+  /// The size of all pages so far.
   private long written;
 
   PageWriter(TreeFile file, long generation, boolean warm) {

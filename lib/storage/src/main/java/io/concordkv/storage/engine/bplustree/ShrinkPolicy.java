@@ -16,6 +16,7 @@ final class ShrinkPolicy {
     MOVE
   }
 
+  /// The next step of shrinking, or `NONE`.
   private Step due = Step.NONE;
 
   /// The step that began while an older tree was read.

@@ -38,8 +38,14 @@ final class TreeBuilder {
   /// The lower bound of the first waiting leaf.
   private Bytes low = Bytes.EMPTY;
 
+  /// Whether the tree has a page to the left of the current one. Otherwise the lower bound is the
+  /// empty key.
   private boolean anythingLeft;
+
+  /// The number of key-value pairs in the new tree.
   private long count;
+
+  /// Their size.
   private long pairBytes;
 
   /// The root of the new tree.

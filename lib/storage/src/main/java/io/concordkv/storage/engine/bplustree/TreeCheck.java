@@ -14,8 +14,14 @@ final class TreeCheck {
   private final CheckpointTree tree;
   private final @Nullable BPlusTreeOptions options;
   private final BitSet units = new BitSet();
+
+  /// The previous key, or null before the first one.
   private @Nullable Bytes last;
+
+  /// The number of key-value pairs so far.
   private long count;
+
+  /// Their size.
   private long pairBytes;
 
   private TreeCheck(CheckpointTree tree, @Nullable BPlusTreeOptions options) {

@@ -49,6 +49,8 @@ final class TreeCheckpoint {
   private final ReentrantLock lock = new ReentrantLock();
   private final long mark;
   private final long moveFrom;
+
+  /// The changes of the deltas that are not merged yet.
   private MergingIterator changes;
 
   /// The ranges in which the pairs of the old tree are dropped.
@@ -57,16 +59,35 @@ final class TreeCheckpoint {
   private final PageWriter writer;
   private final TreeBuilder builder;
   private final ArrayDeque<Branch> path = new ArrayDeque<>();
+
+  /// The stage that the next step continues.
   private Stage stage = Stage.BEGIN;
+
+  /// The old leaf that is being merged, or null between leaves.
   private @Nullable TreePage leaf;
+
+  /// The next key-value pair of that leaf.
   private int leafIndex;
+
+  /// The upper bound of that leaf, or null if it has none.
   private @Nullable Bytes leafEnd;
+
+  /// Whether that leaf is rewritten to shorten the file.
   private boolean leafMoves;
+
+  /// The number of pages that the current step has visited.
   private long steps;
+
+  /// The root of the new tree, once the merge is complete.
   private TreeBuilder.Root root = TreeBuilder.Root.NONE;
+
+  /// The header of the new tree, or null until it is built.
   private @Nullable TreeHeader head;
 
+  /// Whether the checkpoint has failed or is abandoned.
   private volatile boolean over;
+
+  /// Whether the loop has asked the worker to return after its step.
   private volatile boolean unwanted;
 
   private enum Stage {

@@ -20,6 +20,8 @@ final class TreeCopy {
   private final String target;
   private final BPlusTreeOptions options;
   private final TreeRun run;
+
+  /// The writer of the copy, or null before the first step.
   private @Nullable TreeLoader loader;
 
   /// Takes over one reference to `tree`; the caller of [#run] releases it.

@@ -7,8 +7,13 @@ import io.concordkv.storage.engine.WriteWork;
 
 /// Counts the bytes written to an engine and to its file.
 final class TreeCounters {
+  /// The size of all written batches.
   private long bytes;
+
+  /// The number of batches that arrived while the engine was stalled.
   private long stalled;
+
+  /// The size of all written pages.
   private long written;
 
   void add(WriteBatch batch, boolean whileStalled) {

@@ -19,7 +19,11 @@ final class TreeCursor implements Cursor {
   private final boolean ascending;
   private final int step;
   private final @Nullable View owned;
+
+  /// The current leaf, or null before the start and after the end.
   private @Nullable TreePage leaf;
+
+  /// The position of the current key in that leaf.
   private int index;
 
   /// The last index of the leaf that belongs to the range.
@@ -28,6 +32,7 @@ final class TreeCursor implements Cursor {
   /// Whether the range may continue in the next leaf.
   private boolean goesOn;
 
+  /// Whether the cursor has left its position before the first key.
   private boolean started;
 
   /// `owned` is closed with the cursor.

@@ -21,7 +21,10 @@ final class TreeLoader {
   /// The current name of the file.
   private String path;
 
+  /// The root, once the tree is sealed.
   private TreeBuilder.Root root = TreeBuilder.Root.NONE;
+
+  /// The place of the map of used units, once the tree is sealed.
   private long space;
 
   TreeLoader(FileSystem files, String directory, long number, BPlusTreeOptions options) {

@@ -11,9 +11,17 @@ import org.jspecify.annotations.Nullable;
 final class TreeReplacement implements Replacement {
   private final Supplier<TreeLoader> begin;
   private final BooleanSupplier stopped;
+
+  /// The writer of the new file, or null before its first use.
   private @Nullable TreeLoader loader;
+
+  /// The last added key, or null.
   private @Nullable Bytes last;
+
+  /// Whether all keys are added.
   private boolean sealed;
+
+  /// Whether the replacement is installed or abandoned.
   private boolean over;
 
   /// `stopped` tells whether the engine is closed; nothing may be written then.

@@ -19,6 +19,8 @@ final class TreeRescue {
   private final TreeFile file;
   private final Findings findings;
   private final BiConsumer<Bytes, Bytes> pairs;
+
+  /// The leaves that no intact inner page refers to, or null until they are needed.
   private @Nullable OrphanedLeaves loose;
 
   private TreeRescue(TreeFile file, Findings findings, BiConsumer<Bytes, Bytes> pairs) {

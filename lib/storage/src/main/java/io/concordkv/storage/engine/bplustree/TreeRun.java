@@ -10,7 +10,11 @@ import org.jspecify.annotations.Nullable;
 final class TreeRun implements SortedRun {
   private final CheckpointTree tree;
   private final LeafWalk leaves;
+
+  /// The current leaf, or null if the walk has no position.
   private @Nullable TreePage leaf;
+
+  /// The position of the current key in that leaf.
   private int index;
 
   TreeRun(CheckpointTree tree) {

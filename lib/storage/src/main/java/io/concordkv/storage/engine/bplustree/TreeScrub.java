@@ -13,8 +13,12 @@ final class TreeScrub implements Scrub {
   /// The place, generation and kind of each page that is still to be read.
   private long[] waiting = new long[64];
 
+  /// The number of used slots in the stack of pages to read, with three slots for each page.
   private int size;
+
+  /// Whether the first step has run.
   private boolean begun;
+
   private boolean closed;
 
   /// Retains `tree` until it is closed.

@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
 final class TreeVerifier {
   private final TreeFile file;
   private final Findings findings;
+
+  /// Whether all pages so far were readable, so that the totals can be compared.
   private boolean whole = true;
 
   private record Reference(long place, long generation, int kind) {}

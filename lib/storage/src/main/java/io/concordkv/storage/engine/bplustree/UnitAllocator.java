@@ -24,13 +24,17 @@ final class UnitAllocator {
   /// The removed pages, by the generation of the tree whose end they wait for.
   private final TreeMap<Long, FreedPages> waiting = new TreeMap<>();
 
+  /// One bit for each unit, set while the unit is in use.
   private long[] taken = NONE;
+
+  /// The number of set bits.
   private long takenUnits;
 
   /// The start of the search for one unit, and for several adjacent ones. No unit is free below the
   /// first. The second is reset when units are freed.
   private long nextOne;
 
+  /// The unit at which the search for several adjacent units starts.
   private long nextMany;
 
   UnitAllocator(PageCache cache) {

@@ -16,6 +16,7 @@ public final class CacheAdmission {
   /// 0 is an empty slot.
   private int[] hashes = new int[0];
 
+  /// The state of a linear congruential generator, which selects the entry to replace.
   private int random = 1;
 
   /// Records a miss of `key`, and returns whether it had one recently.

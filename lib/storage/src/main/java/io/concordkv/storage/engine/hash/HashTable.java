@@ -30,13 +30,20 @@ final class HashTable implements MemoryContent {
   private final Epochs epochs;
   private final PairHeap heap;
   private final int maxSlots;
+
+  /// The page for each value of the first `depth` bits of a hash.
   private SlotPage[] directory;
 
   /// The epoch number at which the directory was created.
   private long born;
 
+  /// The number of bits that select a page.
   private int depth;
+
+  /// The number of key-value pairs.
   private long count;
+
+  /// The memory of all pages.
   private long pageBytes;
 
   HashTable(Epochs epochs, int maxSlots) {

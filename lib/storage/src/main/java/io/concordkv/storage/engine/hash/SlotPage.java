@@ -27,7 +27,11 @@ final class SlotPage {
 
   final long born;
   final int depth;
+
+  /// The slots. The value 0 marks an empty one.
   private long[] slots;
+
+  /// The number of used slots.
   private int size;
 
   SlotPage(long born, int depth) {

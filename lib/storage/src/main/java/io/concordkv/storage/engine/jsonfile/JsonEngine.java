@@ -36,22 +36,37 @@ public final class JsonEngine implements Engine, VersionedEngine {
   private final Env env;
   private final JsonFile file;
   private final long maxBytes;
+
+  /// The current content.
   private MemoryEngine pairs;
 
   /// The size of all pairs in the file.
   private long pairBytes;
 
+  /// The size of the file after the last save.
   private long fileBytes;
+
+  /// The mark of the last write.
   private long mark;
+
+  /// The mark in the file.
   private long durableMark;
 
   /// The numbers of the newest content and of the newest durable one.
   private long sequence;
 
+  /// The sequence number of the last write in the file.
   private long durable;
+
+  /// The owner's log, which must be durable before a save starts.
   private WriteAhead log = WriteAhead.NONE;
+
+  /// Whether a worker is saving. At most one is.
   private boolean saving;
+
+  /// Whether a replacement is being installed. No write is allowed meanwhile.
   private boolean replacing;
+
   private boolean closed;
 
   private JsonEngine(Env env, JsonFile file, long maxBytes) {

@@ -8,6 +8,7 @@ final class FlushWaiters {
 
   private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
 
+  /// Runs after each flush.
   private Runnable observer = () -> {};
 
   /// Runs `next` with each [#tell].

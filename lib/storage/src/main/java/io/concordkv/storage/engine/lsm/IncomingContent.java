@@ -11,7 +11,11 @@ import java.util.function.Supplier;
 /// the loop.
 final class IncomingContent {
   private final LsmEngine engine;
+
+  /// Whether a replacement is being installed.
   private boolean replacing;
+
+  /// Whether an ingestion is in progress.
   private boolean ingesting;
 
   IncomingContent(LsmEngine engine) {

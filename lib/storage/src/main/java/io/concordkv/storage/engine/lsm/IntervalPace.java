@@ -19,7 +19,11 @@ public final class IntervalPace {
   private static final double KEPT = 0.1;
 
   private final LsmEngine engine;
+
+  /// Returns the completed part of the current flush interval, from 0 to 1.
   private DoubleSupplier filled = () -> 0;
+
+  /// Returns the memory that is left for new writes.
   private LongSupplier roomBytes = () -> Long.MAX_VALUE;
 
   IntervalPace(LsmEngine engine) {

@@ -78,12 +78,21 @@ public final class LsmEngine implements Engine, ResizableEngine {
   final CompactionScheduler compactions;
 
   final MemtableList memtables;
+
+  /// The number of batches that arrived while the engine was stalled.
   private long stalledWrites;
+
+  /// The owner's log, which must be durable before a flush starts.
   private WriteAhead log = WriteAhead.NONE;
+
+  /// The running flush, or null.
   private @Nullable MemtableFlush flush;
+
   final FlushWaiters whenDurable = new FlushWaiters();
 
+  /// Whether a flush is requested, however small the memtable is.
   private boolean flushWanted;
+
   private final IntervalPace pace = new IntervalPace(this);
   private final IncomingContent incoming = new IncomingContent(this);
 

@@ -23,28 +23,44 @@ import org.jspecify.annotations.Nullable;
 final class MemtableFlush {
   private static final Memtable RELEASED = new Memtable(MemtableLayout.DEFAULT, 0, 0, 1);
 
+  /// The frozen memtable. An empty one replaces it after the flush, to free its memory.
   Memtable memtable;
 
   /// Whether the loop knows that the table is durable, and whether it has handled this.
   boolean written;
 
+  /// Whether the written tables are installed or deleted.
   boolean settled;
 
   /// The progress from 0 to 1. The last step counts once the loop has handled it.
   private volatile double progress;
 
+  /// Whether the loop has asked the worker to return after its step.
   private volatile boolean unwanted;
 
+  /// The number of keys written so far.
   private long walked;
 
   private final ReentrantLock lock = new ReentrantLock();
   private final TableStore store;
   private final LongSupplier ids;
+
+  /// The position in the memtable.
   private SortedRun run;
+
+  /// The destination of separated values.
   private ValueOutput values;
+
+  /// The writer of the table, or null before the first step and after the release.
   private @Nullable TableWriter writer;
+
+  /// Whether the table is complete.
   private boolean finished;
+
+  /// Whether the flush is abandoned.
   private volatile boolean over;
+
+  /// The written table. The list is empty until the flush is finished.
   private List<Table> tables = List.of();
 
   MemtableFlush(TableStore store, Memtable memtable) {

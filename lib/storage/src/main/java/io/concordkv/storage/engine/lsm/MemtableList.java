@@ -27,8 +27,13 @@ final class MemtableList {
   /// The merges that come with the flush of each frozen memtable, oldest first.
   private final List<ReclaimPlan> plans = new ArrayList<>();
 
+  /// The sequence number of the last write.
   private long sequence;
+
+  /// The mark of the last write.
   private long mark;
+
+  /// The mark of the last write that is in a table.
   private long durableMark;
 
   MemtableList(MemtableOptions options, TombstoneCache tombstones, long durableMark) {

@@ -24,7 +24,11 @@ public final class TableBuilder implements AutoCloseable {
   private final FileSystem files;
   private final String path;
   private final TableWriter writer;
+
+  /// The last added key, or null.
   private @Nullable Bytes last;
+
+  /// Whether the builder is finished or closed.
   private boolean over;
 
   private TableBuilder(FileSystem files, String path, TableWriter writer) {

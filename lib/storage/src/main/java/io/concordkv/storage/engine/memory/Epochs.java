@@ -12,7 +12,11 @@ public final class Epochs {
   private static final int SWEEP_AT = 16;
 
   private final ArrayDeque<Epoch> open = new ArrayDeque<>();
+
+  /// The number of open epochs at which the ended ones are removed.
   private int sweepAt = SWEEP_AT;
+
+  /// The number of the epoch that changes belong to.
   private long now = 1;
 
   /// The total of all memory that was ever charged to an epoch.

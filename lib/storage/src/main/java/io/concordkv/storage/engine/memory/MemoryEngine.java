@@ -25,10 +25,19 @@ import org.jspecify.annotations.Nullable;
 public final class MemoryEngine implements Engine, VersionedEngine {
   private final Env env;
   private final Function<Epochs, MemoryContent> empty;
+
+  /// The epochs of `content`. A replacement brings its own.
   private Epochs epochs = new Epochs();
+
+  /// The current key-value pairs.
   private MemoryContent content;
+
+  /// The owner's log, which must be durable before a checkpoint is written.
   private WriteAhead log = WriteAhead.NONE;
+
+  /// The mark of the last write.
   private long mark;
+
   private boolean closed;
 
   private MemoryEngine(Env env, Function<Epochs, MemoryContent> empty) {

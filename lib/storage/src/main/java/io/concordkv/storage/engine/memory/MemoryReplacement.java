@@ -10,8 +10,14 @@ import org.jspecify.annotations.Nullable;
 /// A new content that is built beside the current one.
 final class MemoryReplacement implements Replacement {
   final Epochs epochs = new Epochs();
+
+  /// The new content, or null once it is installed or abandoned.
   private @Nullable MemoryContent content;
+
+  /// The last added key, or null.
   private @Nullable Bytes last;
+
+  /// Whether all keys are added.
   private boolean sealed;
 
   MemoryReplacement(Function<Epochs, MemoryContent> empty) {

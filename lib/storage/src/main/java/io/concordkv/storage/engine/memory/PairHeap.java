@@ -38,22 +38,38 @@ public final class PairHeap {
   }
 
   private final RetiredMemory emptied;
+
+  /// The segments, by their numbers.
   private byte[][] segments = new byte[16][];
 
   /// For each segment: the written bytes and the live part of them.
   private int[] used = new int[16];
 
+  /// The bytes in each segment that the content still refers to.
   private int[] live = new int[16];
 
   /// For each segment the dropped pairs; null if there are none.
   private BitSet[] dead = new BitSet[16];
 
+  /// A stack of segment numbers that can be used again.
   private int[] free = new int[16];
+
+  /// The height of that stack.
   private int freed;
+
+  /// The lowest segment number that has never been used.
   private int count;
+
+  /// The segment that takes new key-value pairs, or -1 if there is none.
   private int current = -1;
+
+  /// The memory of all segments.
   private long bytes;
+
+  /// The written bytes in the segments that are not retired.
   private long usedBytes;
+
+  /// The part of them that the content still refers to.
   private long liveBytes;
 
   /// The bytes dropped since the last [#tidy].
@@ -62,6 +78,7 @@ public final class PairHeap {
   /// The segment that is being emptied and the progress in it; -1 if there is none.
   private int victim = -1;
 
+  /// The offset up to which the segment that is being emptied has been moved.
   private int victimAt;
 
   public PairHeap(Epochs epochs) {

@@ -9,9 +9,17 @@ public final class RetiredMemory {
   private static final int ITEM_BYTES = 2 * Long.BYTES;
 
   private final Epochs epochs;
+
+  /// A ring of the items. Its length is a power of two.
   private long[] items = new long[16];
+
+  /// The epoch in which each item was retired, in the same slots.
   private long[] numbers = new long[16];
+
+  /// The slot of the oldest item.
   private int first;
+
+  /// The number of items.
   private int size;
 
   public RetiredMemory(Epochs epochs) {

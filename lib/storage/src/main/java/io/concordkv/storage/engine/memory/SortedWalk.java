@@ -9,6 +9,8 @@ public final class SortedWalk implements PairWalk {
   private final long[] references;
   private final int count;
   private final byte[][] segments;
+
+  /// The current position. It is outside the key-value pairs if the walk is not valid.
   private int at = -1;
 
   public SortedWalk(long[] prefixes, long[] references, int count, byte[][] segments) {

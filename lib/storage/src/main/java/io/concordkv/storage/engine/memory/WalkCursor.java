@@ -14,7 +14,11 @@ public final class WalkCursor implements Cursor {
   private final KeyRange range;
   private final boolean ascending;
   private final @Nullable View owned;
+
+  /// Whether the cursor has left its position before the first key.
   private boolean started;
+
+  /// Whether the cursor has passed its range or is closed.
   private boolean ended;
 
   /// `owned` is closed with the cursor.

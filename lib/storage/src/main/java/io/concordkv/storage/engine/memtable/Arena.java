@@ -61,13 +61,19 @@ final class Arena {
   /// is published.
   private byte[][] chunks = new byte[4][];
 
+  /// The number of chunks.
   private int chunkCount;
 
   /// The chunk that takes new versions.
   private byte[] chunk = new byte[0];
 
+  /// The offset of the free space in the chunk that is being filled.
   private int at;
+
+  /// The number of that chunk.
   private int filling;
+
+  /// The memory of all versions and chunks.
   private long bytes;
 
   /// Adds a version and returns its number, which the caller must publish.

@@ -9,7 +9,11 @@ final class ComputedRun implements VersionedRun {
   private final ComputedPairs pairs;
   private final long sequence;
   private final long size;
+
+  /// The current position. It is outside the key-value pairs if the run is not valid.
   private long at = -1;
+
+  /// The key at that position, or empty.
   private Bytes key = Bytes.EMPTY;
 
   ComputedRun(ComputedPairs pairs, long sequence) {

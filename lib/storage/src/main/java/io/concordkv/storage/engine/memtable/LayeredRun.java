@@ -7,6 +7,8 @@ import org.jspecify.annotations.Nullable;
 final class LayeredRun implements VersionedRun {
   private final VersionedRun one;
   private final VersionedRun other;
+
+  /// The run that has the current key.
   private VersionedRun current;
 
   /// Whether both runs are at or above the current key, otherwise at or below.

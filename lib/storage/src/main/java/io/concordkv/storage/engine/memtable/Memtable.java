@@ -32,12 +32,17 @@ public final class Memtable {
   private volatile long @Nullable [] filter;
 
   private final int words;
+
+  /// The range tombstones. The object is immutable, so a view can keep it.
   private MemtableRanges ranges = MemtableRanges.NONE;
 
   /// Replaced by each addition. A reader may see later pairs and skips them.
   private ComputedLayers layers = ComputedLayers.NONE;
 
+  /// The mark of the last write.
   private long mark;
+
+  /// The sequence number of the last write.
   private long sequence;
 
   /// `mark` and `sequence` are those of the newest earlier batch. `bytes` is the expected size.

@@ -20,6 +20,8 @@ public final class MemtableBudget {
 
   private final long configuredBytes;
   private final List<Retained> retained = new ArrayList<>(0);
+
+  /// The memory for all memtables of the engine.
   private long limitBytes = Long.MAX_VALUE;
 
   /// A flushed memtable, without a reference to its content.

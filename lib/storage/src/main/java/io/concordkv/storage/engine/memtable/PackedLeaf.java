@@ -55,6 +55,7 @@ final class PackedLeaf {
   /// One byte of each key's hash if some prefixes are equal; otherwise null.
   private final byte @Nullable [] fingerprints;
 
+  /// The number of keys. A reader on another thread sees complete entries up to it.
   private int count;
 
   /// The slot of the greatest key. Used by the writer only.

@@ -44,10 +44,19 @@ final class PackedMap implements VersionedMap {
   /// The leaf to which the last put appended a key, and the separator behind it, or null.
   private @Nullable PackedLeaf last;
 
+  /// The upper bound of the leaf of the last write, or null if it has none.
   private @Nullable Bytes lastEnd;
+
+  /// Whether the current key is above all keys of its leaf, which saves a search.
   private boolean appends;
+
+  /// The number of keys, including tombstones.
   private long keys;
+
+  /// The number of keys whose newest version has a value.
   private long live;
+
+  /// The memory of the tree's pages.
   private long pageBytes;
 
   /// The maximum number of children of an inner page.

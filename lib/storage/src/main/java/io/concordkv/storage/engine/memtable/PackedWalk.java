@@ -10,10 +10,20 @@ final class PackedWalk implements VersionedRun {
   private final PackedMap map;
   private final Arena arena;
   private final long sequence;
+
+  /// The current leaf, or null if the walk has no position.
   private @Nullable PackedLeaf leaf;
+
+  /// The slots of that leaf in the order of their keys, when the walk reached it.
   private byte[] order = new byte[1];
+
+  /// The number of those slots.
   private int count;
+
+  /// The current position in `order`.
   private int place;
+
+  /// The version of the current key that the walk's sequence number sees.
   private int version;
 
   /// The first key behind the leaf; null if there is none.

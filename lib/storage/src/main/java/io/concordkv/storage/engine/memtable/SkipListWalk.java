@@ -8,7 +8,11 @@ import org.jspecify.annotations.Nullable;
 final class SkipListWalk implements VersionedRun {
   private final VersionedSkipList list;
   private final long sequence;
+
+  /// The current node, or null if the walk has no position.
   private @Nullable SkipListNode node;
+
+  /// The version of its key that the walk's sequence number sees.
   private @Nullable SkipListLink version;
 
   SkipListWalk(VersionedSkipList list, long sequence) {

@@ -18,10 +18,20 @@ final class VersionedSkipList implements VersionedMap {
 
   private final SkipListNode head = new SkipListNode(Bytes.EMPTY, MAX_HEIGHT);
   private final SkipListNode[][] fingers = new SkipListNode[FINGERS][MAX_HEIGHT];
+
+  /// The height of the tallest node.
   private int height = 1;
+
+  /// The state of the xorshift generator for heights. Its fixed start keeps runs repeatable.
   private long randomState = 0x9E3779B97F4A7C15L;
+
+  /// The number of keys, including tombstones.
   private long keys;
+
+  /// The number of keys whose newest version has a value.
   private long live;
+
+  /// The estimated memory of all nodes and versions.
   private long bytes;
 
   VersionedSkipList() {

@@ -21,7 +21,10 @@ final class KeySearch {
   /// The length of the common prefix with the nearest lower key on the path.
   private int below;
 
+  /// The length of the prefix that the key shares with the nearest greater key so far.
   private int above;
+
+  /// Whether the search has met a greater key.
   private boolean passedAbove;
 
   KeySearch(Bytes key) {

@@ -42,6 +42,7 @@ final class NodeWalk implements PairWalk {
   /// For each node of the path, the number of black nodes up to it.
   private final int[] blacks = new int[64];
 
+  /// The length of the path to the current node, or 0 if the walk has no position.
   private int depth;
 
   /// The number of black nodes on each path from the root.
@@ -57,7 +58,10 @@ final class NodeWalk implements PairWalk {
   /// The pairs of the current run; empty for a node above the small subtrees.
   private final long[] run = new long[MOST];
 
+  /// The number of neighboring key-value pairs that were read ahead.
   private int length;
+
+  /// The current position among them.
   private int at;
 
   /// The nodes of a subtree by slot. The children of slot `i` are in `2 * i + 1` and `2 * i + 2`.

@@ -9,7 +9,11 @@ import org.jspecify.annotations.Nullable;
 final class RedBlackCheck {
   private final long[][] chunks;
   private final byte[][] segments;
+
+  /// The number of key-value pairs so far.
   private long pairs;
+
+  /// The previous key, or null before the first one.
   private @Nullable Bytes before;
 
   RedBlackCheck(long[][] chunks, byte[][] segments) {

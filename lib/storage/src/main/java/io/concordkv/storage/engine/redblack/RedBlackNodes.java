@@ -38,12 +38,17 @@ final class RedBlackNodes {
 
   private final Epochs epochs;
   private final RetiredMemory deferred;
+
+  /// The words of all nodes, in chunks.
   private long[][] chunks = new long[4][];
 
   /// Free nodes that no open epoch can access.
   private int[] free = new int[16];
 
+  /// The number of nodes that can be used again.
   private int freed;
+
+  /// The lowest node number that has never been used. The number 0 means no node.
   private int count = 1;
 
   RedBlackNodes(Epochs epochs) {

@@ -27,9 +27,16 @@ final class RedBlackTree implements MemoryContent {
   private static final int MAX_HEIGHT = 64;
 
   private final Epochs epochs;
+
+  /// The storage of the nodes. Reclaiming memory copies the tree into a new one.
   private RedBlackNodes nodes;
+
   private final PairHeap heap;
+
+  /// The root, or `NONE` in an empty tree.
   private int root = NONE;
+
+  /// The number of key-value pairs.
   private long count;
 
   /// The largest key, so that a higher one needs no search; null if unknown.

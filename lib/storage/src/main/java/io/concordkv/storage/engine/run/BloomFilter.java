@@ -19,7 +19,10 @@ public final class BloomFilter {
   private static final VarHandle LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
+  /// The hashes of the added keys. The filter's size depends on their number.
   private long[] hashes = new long[1024];
+
+  /// The number of added keys.
   private int count;
 
   public BloomFilter() {}

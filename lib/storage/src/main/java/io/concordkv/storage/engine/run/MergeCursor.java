@@ -20,8 +20,14 @@ public final class MergeCursor implements Cursor {
   private final KeyRange range;
   private final boolean ascending;
   private final @Nullable View owned;
+
+  /// Whether the cursor has left its position before the first key.
   private boolean started;
+
+  /// Whether the cursor has passed its range or is closed.
   private boolean ended;
+
+  /// The current value, or null until it is read.
   private @Nullable Bytes value;
 
   /// @param owned closed with the cursor

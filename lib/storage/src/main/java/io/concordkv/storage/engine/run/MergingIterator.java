@@ -52,7 +52,11 @@ public final class MergingIterator {
   private final Eraser[] erasers;
 
   private final boolean ascending;
+
+  /// The number of runs in the heap, which are those with a position.
   private int size;
+
+  /// Whether keys below a range tombstone are returned, too.
   private boolean showsDeleted;
 
   /// @param runs newest first

@@ -40,8 +40,14 @@ final class ArenaSkipList {
   private final OffHeap heap;
   private final int head;
   private final int[] before = new int[MAX_HEIGHT];
+
+  /// The height of the tallest node.
   private int height = 1;
+
+  /// The state of the xorshift generator for heights. Its fixed start keeps runs repeatable.
   private long randomState = 0x9E3779B97F4A7C15L;
+
+  /// The number of keys whose newest version has a value.
   private long live;
 
   ArenaSkipList(Epochs epochs) {

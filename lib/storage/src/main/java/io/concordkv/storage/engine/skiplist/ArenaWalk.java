@@ -10,7 +10,11 @@ import org.jspecify.annotations.Nullable;
 final class ArenaWalk implements PairWalk {
   private final ArenaSkipList list;
   private final long number;
+
+  /// The current node, or `NOWHERE`.
   private int node = NOWHERE;
+
+  /// The version of its key that the walk's epoch sees.
   private int version = NOWHERE;
 
   /// The key of the node, created at the first use.

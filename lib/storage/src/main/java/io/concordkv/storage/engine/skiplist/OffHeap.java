@@ -51,12 +51,25 @@ final class OffHeap {
   /// since a reader with an older link may be the first to see it.
   private MemorySegment[] chunks = new MemorySegment[4];
 
+  /// A stack of chunk numbers that can be used again.
   private int[] emptyPlaces = new int[4];
+
+  /// The height of that stack.
   private int emptied;
+
+  /// The lowest chunk number that has never been used.
   private int count;
+
+  /// The chunk from which new blocks are cut.
   private int current;
+
+  /// The first free unit of that chunk.
   private int next = 1;
+
+  /// The number of its units.
   private int end = FIRST_CHUNK_UNITS;
+
+  /// The allocated memory.
   private long bytes;
 
   OffHeap(Epochs epochs) {

@@ -22,8 +22,14 @@ final class SkipListContent implements MemoryContent {
   private record Superseded(Bytes key, long number) {}
 
   private final Epochs epochs;
+
+  /// The current list. Reclaiming memory copies it into a new one.
   private ArenaSkipList list;
+
+  /// The keys with old versions that may still be read, oldest first.
   private ArrayDeque<Superseded> superseded = new ArrayDeque<>();
+
+  /// The number of changes since the last cleanup, which sets the amount of the next one.
   private int changes;
 
   SkipListContent(Epochs epochs) {

@@ -13,7 +13,11 @@ final class InnerNode extends TreeNode {
   private final TreeNode[] children;
   private final Bytes[] separators;
   private final long[] prefixes;
+
+  /// The prefix that all separators share.
   private byte[] common = NONE;
+
+  /// The number of children.
   private int size;
 
   InnerNode(long born, int order) {

@@ -30,11 +30,13 @@ final class LeafNode extends TreeNode {
 
   private static final byte[] NONE = new byte[0];
 
+  /// The number of key-value pairs.
   private int size;
 
   /// The index of the first pair in `slots`.
   private int first;
 
+  /// The prefix that all keys share.
   private byte[] common = NONE;
 
   /// The last prefix of each full group, then from `first` on the prefix and the reference of each

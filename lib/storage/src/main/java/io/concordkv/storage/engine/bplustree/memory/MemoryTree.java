@@ -25,8 +25,14 @@ final class MemoryTree implements MemoryContent {
   private final int least;
   private final PairHeap heap;
   private final PairLookupCache recent = new PairLookupCache();
+
+  /// The root of the current version.
   private TreeNode root;
+
+  /// The rightmost leaf, so that an append needs no search.
   private LeafNode last;
+
+  /// The number of key-value pairs.
   private long count;
 
   /// The memory of all nodes.
@@ -36,6 +42,8 @@ final class MemoryTree implements MemoryContent {
   private final InnerNode[] path = new InnerNode[MAX_HEIGHT];
 
   private final int[] taken = new int[MAX_HEIGHT];
+
+  /// The number of inner nodes on the path of the last descent.
   private int height;
 
   MemoryTree(Epochs epochs, int order) {

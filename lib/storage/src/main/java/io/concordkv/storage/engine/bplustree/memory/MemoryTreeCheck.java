@@ -10,9 +10,17 @@ final class MemoryTreeCheck {
   private final int order;
   private final int least;
   private final byte[][] segments;
+
+  /// The depth of all leaves, or -1 before the first one.
   private int depth = -1;
+
+  /// The number of key-value pairs so far.
   private long pairs;
+
+  /// The size of the nodes so far.
   private long bytes;
+
+  /// The last visited leaf, or null.
   private @Nullable LeafNode rightmost;
 
   MemoryTreeCheck(int order, int least, byte[][] segments) {

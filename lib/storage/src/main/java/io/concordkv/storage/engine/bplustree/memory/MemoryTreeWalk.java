@@ -17,15 +17,26 @@ final class MemoryTreeWalk implements PairWalk {
 
   private final TreeNode root;
   private final byte[][] segments;
+
+  /// The inner nodes from the root to the leaf.
   private InnerNode[] path = new InnerNode[4];
+
+  /// The index of the current child in each of them.
   private int[] taken = new int[4];
+
+  /// The length of the path.
   private int height;
+
+  /// The current leaf, or null if the walk has no position.
   private @Nullable LeafNode leaf;
+
+  /// The position of the current key in that leaf.
   private int at;
 
   /// The prefetched range of the leaf, from `readFrom` to `readTo` (exclusive).
   private int readFrom;
 
+  /// The end of the part of the leaf that was read ahead.
   private int readTo;
 
   /// A sum of prefetched bytes, which keeps the compiler from removing the reads.

@@ -15,15 +15,26 @@ public final class PackedCells {
   private static final int LARGE = 1 << 31;
 
   private final boolean leaf;
+
+  /// The keys and values of all cells.
   private byte[] bytes = new byte[4096];
+
+  /// The number of used bytes.
   private int size;
+
+  /// The offset of each cell's key.
   private int[] keyAt = new int[64];
+
+  /// The length of each cell's key.
   private int[] keyLength = new int[64];
 
   /// The highest bit marks a large value.
   private int[] valueLength = new int[64];
 
+  /// The number of cells.
   private int count;
+
+  /// The size of the cells in a page, without the gain from a shared prefix.
   private long roughBytes;
 
   /// The value of [#roughBytes()] below which the cells cannot fill a page, so that no check is

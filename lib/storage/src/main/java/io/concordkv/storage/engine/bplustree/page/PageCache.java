@@ -47,14 +47,23 @@ public final class PageCache {
 
   private final ReentrantLock lock = new ReentrantLock();
   private final CacheAdmission admission = new CacheAdmission();
+
+  /// The cached pages, in chunks by their unit. Readers need no lock.
   private volatile @Nullable Chunk[] chunks = new Chunk[16];
 
   /// The first units of all cached pages.
   private long[] ring = new long[64];
 
+  /// The limit in bytes.
   private long limit;
+
+  /// The number of cached pages.
   private int count;
+
+  /// The position in the ring at which the next eviction starts.
   private int hand;
+
+  /// The memory of the pages and the chunks.
   private long bytes;
 
   public PageCache(long limit) {

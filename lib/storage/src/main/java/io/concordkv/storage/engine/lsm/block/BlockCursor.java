@@ -7,14 +7,21 @@ import org.jspecify.annotations.Nullable;
 /// A cursor in a block.
 public final class BlockCursor {
   private final Block block;
+
+  /// The index of the current entry, or -1 if the cursor has no position.
   private int at = -1;
 
   /// The current entry: the length of the shared key prefix, the positions of the key suffix and
   /// the value, and the value code.
   private int shared;
 
+  /// The offset of the bytes that the current key does not share with the previous one.
   private int suffix;
+
+  /// The offset of the current value.
   private int valueStart;
+
+  /// The encoded kind and length of that value. It is 0 for a tombstone.
   private int valueCode;
 
   /// Null until the first request.

@@ -22,12 +22,16 @@ final class BlockParser {
   /// The number of entries between restart points.
   private final int interval;
 
+  /// The number of entries with a complete key.
   private int restartCount;
+
+  /// The offset of their list, which is the end of the entries.
   private int restartsAt;
 
   /// The position of each entry, later the signatures of [Block].
   private long[] entries = new long[0];
 
+  /// The number of entries so far.
   private int count;
 
   /// The length of the previous key; 0 at a restart point.
@@ -36,6 +40,7 @@ final class BlockParser {
   /// The length of the prefix common to all keys so far.
   private int common;
 
+  /// The offset of the first key.
   private int firstKey;
 
   BlockParser(byte[] data, int interval) {

@@ -13,10 +13,20 @@ public final class BlockWriter {
   private static final int MAX_CAPACITY = 1 << 20;
 
   private final int interval;
+
+  /// The entries of the current block.
   private ByteWriter out;
+
+  /// The offsets of the entries with a complete key.
   private int[] restarts = new int[16];
+
+  /// The number of those entries.
   private int restartCount;
+
+  /// The number of entries in the current block.
   private int entries;
+
+  /// The previous key, or empty at the start of a block.
   private Bytes last = Bytes.EMPTY;
 
   public BlockWriter(int interval, int capacity) {

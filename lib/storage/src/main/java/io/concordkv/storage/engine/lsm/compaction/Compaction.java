@@ -36,21 +36,34 @@ public final class Compaction {
 
   private final long inputBytes;
   private final long tableBytes;
+
+  /// The written tables. The list is empty until the merge is complete.
   private List<Table> outputs = List.of();
 
   /// Null until the first step.
   private @Nullable CompactionOutput output;
 
+  /// The size of the input that is merged so far.
   private long mergedBytes;
 
   /// The bytes of tables and values to read, and the number of entries in them.
   final long workBytes;
 
   private final long inputEntries;
+
+  /// The number of keys that are merged so far.
   private long mergedEntries;
+
+  /// The completed part of the estimated work, which the loop reads.
   private volatile long doneBytes;
+
+  /// Whether the compaction is installed or abandoned.
   private boolean over;
+
+  /// The merged part of the input, from 0 to 1.
   private volatile double progress;
+
+  /// Whether the worker must return to the loop after its current step.
   private volatile boolean yields;
 
   /// @param ids supplies the ids of new files

@@ -26,6 +26,8 @@ public final class CompactionOutput {
   private final DeletedRanges ranges;
   private final ValueOutput values;
   private final List<TableInfo> written = new ArrayList<>();
+
+  /// The writer of the current table, or null between tables.
   private @Nullable TableWriter writer;
 
   /// The lower bound of the range tombstones in the current table.
@@ -35,6 +37,7 @@ public final class CompactionOutput {
   /// it.
   private int begun;
 
+  /// The size of the range tombstones of the current table.
   private long rangeBytes;
 
   /// @param ids supplies the ids of new files

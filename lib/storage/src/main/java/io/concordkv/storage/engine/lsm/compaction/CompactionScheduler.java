@@ -70,6 +70,7 @@ public final class CompactionScheduler {
   /// Finished compactions that wait for the end of the flush interval.
   private final List<Compaction> done = new ArrayList<>();
 
+  /// The number of steps that are running on workers.
   private int steps;
 
   /// The number of compactions that have begun in this flush interval.
@@ -83,19 +84,26 @@ public final class CompactionScheduler {
     GRANTED
   }
 
+  /// Whether this engine has a slot of the shared limit of writers, or waits for one.
   private Slot slot = Slot.NONE;
 
   /// The number of aborted compactions whose files still exist.
   private int deleting;
 
+  /// The task that waits for the end of all steps and deletions, or null.
   private @Nullable Runnable whenIdle;
+
+  /// The pressure of the levels below level 0, as of the last scheduling.
   private double pressureBelow;
+
+  /// Whether a flush is running, which takes the place of one compaction.
   private boolean flushing;
 
   /// Damage outside of all input tables, so no table can be quarantined. No further compaction
   /// starts.
   private @Nullable CorruptionError damage;
 
+  /// The running full compaction, or null.
   private @Nullable FullCompaction reclaim;
 
   public CompactionScheduler(

@@ -21,6 +21,7 @@ final class FullCompaction {
   /// The current level. Tables with an id from `before` on are ignored there.
   private int level;
 
+  /// Only tables with a lower id are rewritten, so the work ends despite new writes.
   private long before;
 
   /// @param nextFile all existing files have a lower id

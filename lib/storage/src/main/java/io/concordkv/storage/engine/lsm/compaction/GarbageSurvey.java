@@ -53,6 +53,8 @@ public final class GarbageSurvey {
   private final Threshold threshold;
   private final Map<Long, Estimate> estimates;
   private final ArrayDeque<Runnable> steps = new ArrayDeque<>();
+
+  /// The estimated size of the stored data that tombstones in memtables hide.
   private long unflushedBytes;
 
   /// @param estimates by the id of the table. The survey updates them

@@ -31,12 +31,26 @@ public final class WriteThrottle {
   private final Clock clock;
   private final long often;
   private final Latencies delays = new Latencies();
+
+  /// The delay for each written byte, in nanoseconds, from the pressure of the compactions.
   private double price;
+
+  /// The same from the late work of a flush interval.
   private double intervalPrice;
+
+  /// The value of `written` at which the prices are computed again.
   private long nextPrice;
+
+  /// The time until which writers must wait, or `Long.MIN_VALUE` if they need not.
   private long until = Long.MIN_VALUE;
+
+  /// The size of all written batches.
   private long written;
+
+  /// The size of all tables that flushes have written.
   private long recordFlush;
+
+  /// The size of all tables that compactions have written.
   private long rewritten;
 
   public WriteThrottle(Clock clock, long memtableBytes) {

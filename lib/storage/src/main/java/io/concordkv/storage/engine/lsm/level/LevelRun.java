@@ -17,7 +17,11 @@ public final class LevelRun implements SortedRun {
   private final @Nullable RangeTombstones deletions;
   private final boolean caching;
   private final KeyRange range;
+
+  /// The index of the current table, or -1 before the first one.
   private int at = -1;
+
+  /// The cursor in that table, or null if the run has no position.
   private @Nullable TableRun run;
 
   /// @param range the keys of interest; others may be missing

@@ -11,8 +11,14 @@ import java.util.function.Supplier;
 public final class LiveTables {
   private final Env env;
   private final TableStore store;
+
+  /// The current levels.
   private Levels levels;
+
+  /// The size of the files whose deletion is in progress.
   private long deletingBytes;
+
+  /// The total by which changes have reduced the size of the files.
   private long freedBytes;
 
   public LiveTables(Env env, TableStore store, Levels levels) {

@@ -42,7 +42,11 @@ public final class TableStore {
   private final Runnable beforeFile;
   private final AtomicBoolean closed = new AtomicBoolean();
   private final AtomicBoolean valueHeads = new AtomicBoolean(true);
+
+  /// The number of bytes that a flush or a compaction writes in one step.
   private volatile int stepBytes = STEP_BYTES;
+
+  /// The limit of entries in a new table, which bounds its writer's memory.
   private volatile long maxEntries = Long.MAX_VALUE;
 
   public TableStore(

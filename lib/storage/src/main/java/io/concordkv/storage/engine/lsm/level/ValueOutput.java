@@ -28,7 +28,11 @@ public final class ValueOutput {
   private final TreeMap<Long, Long> fileBytes = new TreeMap<>();
 
   private final List<Long> written = new ArrayList<>();
+
+  /// The writer of the current value file, or null between files.
   private @Nullable ValueFileWriter writer;
+
+  /// The size of the completed value files.
   private long writtenBytes;
 
   /// @param ids supplies the ids of new files

@@ -9,7 +9,11 @@ public final class WriterSlots {
   static final int SLOTS = 8;
 
   private final ArrayDeque<Runnable> waiting = new ArrayDeque<>(1);
+
+  /// The number of free slots.
   private int free = SLOTS;
+
+  /// Whether slots are being granted, so that a release inside a grant does not recurse.
   private boolean granting;
 
   /// Runs `granted` now or later. Its engine must then call [#release()] once.

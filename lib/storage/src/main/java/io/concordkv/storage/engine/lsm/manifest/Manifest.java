@@ -37,7 +37,11 @@ public final class Manifest implements AutoCloseable {
   private final FileSystem files;
   private final String directory;
   private final TreeMap<Long, TreeState> trees;
+
+  /// The number of the current manifest file.
   private long number;
+
+  /// The lowest file number that no edit has used.
   private long nextFile;
 
   /// Whether this process has written the file. A deferred manifest begins without that.
@@ -46,12 +50,15 @@ public final class Manifest implements AutoCloseable {
   /// Whether the file stays open between edits.
   private boolean keptOpen = true;
 
+  /// The open manifest file, or null.
   private @Nullable StoredFile file;
 
   /// Written under the lock, which is held while the disk works.
   private volatile long size;
 
+  /// The size at which a new file with a summary replaces the edits.
   private long rewriteAt;
+
   private boolean closed;
 
   /// Applied in memory but not written, because the disk was full.

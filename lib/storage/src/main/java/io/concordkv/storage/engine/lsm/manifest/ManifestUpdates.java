@@ -46,7 +46,10 @@ public final class ManifestUpdates {
   private final Env env;
   private final Manifest manifest;
   private final ArrayDeque<Commit> waiting = new ArrayDeque<>();
+
+  /// The edit that a worker is making durable, or null.
   private @Nullable Commit running;
+
   private boolean closed;
 
   public ManifestUpdates(Env env, Manifest manifest) {

@@ -8,6 +8,8 @@ import org.jspecify.annotations.Nullable;
 /// The state of a tree after all edits so far.
 public final class TreeState {
   private final TreeMap<Long, ManifestEdit.Placed> tables = new TreeMap<>();
+
+  /// The highest mark in the edits.
   private long mark;
 
   TreeState() {}

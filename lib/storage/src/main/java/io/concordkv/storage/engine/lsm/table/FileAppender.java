@@ -14,8 +14,14 @@ final class FileAppender {
   private static final int WRITE_BYTES = 256 << 10;
 
   private final StoredFile file;
+
+  /// The encoded blocks that are not written yet.
   private byte[] buffer = new byte[4096];
+
+  /// The number of used bytes in the buffer.
   private int buffered;
+
+  /// The number of bytes in the file.
   private long written;
 
   FileAppender(StoredFile file) {

@@ -16,8 +16,14 @@ final class IndexCursor {
   private final boolean caching;
   private final Block root;
   private final boolean parted;
+
+  /// The number of the current index block, or -1 before the first one.
   private int partition = -1;
+
+  /// That index block, or null if the cursor has no position.
   private @Nullable Block entries;
+
+  /// The position in that block.
   private int entry;
 
   IndexCursor(Table table, boolean caching) {

@@ -12,11 +12,14 @@ import org.jspecify.annotations.Nullable;
 /// and reported.
 public final class RescueRun extends BlockRun {
   private final Findings findings;
+
+  /// The position in the table's index, or null before the start.
   private @Nullable IndexCursor index;
 
   /// All keys up to this one are read or reported as lost.
   private @Nullable Bytes passed;
 
+  /// Whether the run has been positioned. It is positioned only once.
   private boolean begun;
 
   public RescueRun(Table table, Findings findings) {

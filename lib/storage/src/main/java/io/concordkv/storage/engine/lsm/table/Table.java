@@ -36,6 +36,7 @@ public final class Table {
   /// The value files in use, ordered by id.
   private final List<ValueFile> values;
 
+  /// The number of references. The table's files may go when it reaches 0.
   private int holders;
 
   private Table(

@@ -13,6 +13,8 @@ public final class TableBlockScan {
 
   private final Table table;
   private final ArrayDeque<Part> due = new ArrayDeque<>();
+
+  /// Whether the first block has been read.
   private boolean begun;
 
   TableBlockScan(Table table) {

@@ -18,6 +18,7 @@ final class TableFile {
   /// Guarded by the lock of [TableFileCache], as are the readers.
   @Nullable StoredFile file;
 
+  /// The number of running reads. The file is not closed while there is one.
   int readers;
 
   TableFile(TableFileCache all, FileSystem files, String path) {

@@ -23,6 +23,7 @@ public final class TableFileCache {
   /// Open files without readers, the least recently used one first.
   private final LinkedHashSet<TableFile> idle = new LinkedHashSet<>();
 
+  /// The number of open files, idle or not.
   private int open;
 
   public TableFileCache(int most) {

@@ -11,6 +11,8 @@ import org.jspecify.annotations.Nullable;
 public final class TableRun extends BlockRun {
   private final boolean caching;
   private final KeyRange range;
+
+  /// The position in the table's index, or null until it is needed.
   private @Nullable IndexCursor index;
 
   /// Null until the filter was asked.

@@ -74,21 +74,43 @@ public final class TableWriter {
 
   private final BloomFilter filter = new BloomFilter();
   private final BloomFilter prefixFilter = new BloomFilter();
+
+  /// The last prefix that was added to the prefix filter, or null.
   private @Nullable Bytes prefix;
+
+  /// The first key, or null in an empty table.
   private @Nullable Bytes smallest;
+
+  /// The table's format. It rises only if a value needs the newer one.
   private int version = TableFormat.VERSION;
+
+  /// The last key.
   private Bytes largest = Bytes.EMPTY;
+
+  /// The last data block, while its index entry waits for the next key; otherwise null.
   private @Nullable BlockHandle unindexed;
+
+  /// The last key of that block.
   private Bytes endOfUnindexed = Bytes.EMPTY;
 
   /// The key of the last index entry.
   private Bytes limit = Bytes.EMPTY;
 
+  /// The size of the keys in the index.
   private long indexBytes;
+
+  /// The number of data blocks in the index.
   private int indexEntries;
+
+  /// The number of keys, including tombstones.
   private long entries;
+
+  /// The number of entries at which the table is full.
   private long maxEntries = Long.MAX_VALUE;
+
+  /// The number of tombstones.
   private long tombstones;
+
   private final TombstoneDensity tombstoneDensity = new TombstoneDensity();
 
   /// The referenced bytes of each value file.

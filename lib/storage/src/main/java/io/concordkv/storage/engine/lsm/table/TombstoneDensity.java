@@ -7,8 +7,13 @@ final class TombstoneDensity {
   /// A bit for each of the last entries: whether it is a tombstone.
   private final long[] last = new long[TableInfo.DENSITY_WINDOW / Long.SIZE];
 
+  /// The position of the next entry in the window, which is a ring of bits.
   private int at;
+
+  /// The number of tombstones in the window.
   private int deletions;
+
+  /// The highest value of `deletions` so far.
   private int most;
 
   void add(boolean deletion) {

@@ -23,6 +23,8 @@ public final class ValueFile {
   private final String path;
   private final long id;
   private final long bytes;
+
+  /// The footer, or null until it is first read.
   private volatile ValueFileFormat.@Nullable Footer footer;
 
   /// The number of open tables that use the file, counted by [ValueFiles].

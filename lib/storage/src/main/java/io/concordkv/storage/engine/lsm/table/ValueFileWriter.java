@@ -15,6 +15,8 @@ public final class ValueFileWriter {
   private final FileAppender file;
   private final BlockCodec codec;
   private final ByteWriter lengths = new ByteWriter(1024);
+
+  /// The number of written values.
   private long count;
 
   /// @param compression for values, if it saves an eighth

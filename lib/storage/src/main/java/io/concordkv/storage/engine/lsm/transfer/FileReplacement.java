@@ -43,24 +43,33 @@ public final class FileReplacement {
 
   private final List<String> written = new ArrayList<>();
   private final TreeMap<Long, Integer> copies = new TreeMap<>();
+
+  /// The sender's description of its files, or null until it has arrived.
   private @Nullable ManifestEdit content;
 
   /// The tables of the new content by id, and all its files.
   private final TreeMap<Long, TableInfo> told = new TreeMap<>();
 
+  /// The files of that description, in the order of their transfer.
   private List<ContentFile> files = List.of();
 
   /// The index of the current file, the received bytes of it, and whether the local file may be
   /// shared.
   private int at;
 
+  /// The number of received bytes of the current file.
   private long offset;
+
+  /// Whether this engine has the current file, so that it may not need a copy.
   private boolean sharable;
 
   /// The file being written; null as long as all pieces equal the local file.
   private @Nullable StoredFile file;
 
+  /// The received tables. The list is empty until the replacement is sealed.
   private List<Levels.Placed> placed = List.of();
+
+  /// Whether the replacement is installed or abandoned.
   private boolean over;
 
   /// @param release releases levels; called on the loop

@@ -24,6 +24,8 @@ public final class FrozenFiles implements AutoCloseable {
   private final Consumer<Levels> release;
   private final ManifestEdit content;
   private final ArrayDeque<ContentFile> left;
+
+  /// The position of the next piece in the current file.
   private long offset;
 
   /// @param release releases levels; called by any thread

@@ -22,9 +22,17 @@ public final class LsmReplacement implements Replacement {
   private final long tableBytes;
   private final ValueOutput values;
   private final List<TableInfo> written = new ArrayList<>();
+
+  /// The writer of the current table, or null between tables.
   private @Nullable TableWriter writer;
+
+  /// The last added key, or null.
   private @Nullable Bytes last;
+
+  /// The written tables, or null until the replacement is sealed.
   private @Nullable List<Table> tables;
+
+  /// Whether the replacement is installed or abandoned.
   private boolean over;
 
   public LsmReplacement(TableStore store, long tableBytes) {

@@ -33,14 +33,31 @@ public final class TableIngestion implements Intake {
   private final FileSystem from;
   private final List<String> paths;
   private final List<Input> inputs = new ArrayList<>();
+
+  /// The new tables.
   private LsmReplacement copy;
+
+  /// The cursor in the current input, or null between inputs.
   private @Nullable TableRun run;
+
+  /// The last copied key of the current input, or null.
   private @Nullable Bytes last;
+
+  /// Whether the inputs have been opened and checked.
   private boolean opened;
+
   private boolean closed;
+
+  /// The index of the current input.
   private int at;
+
+  /// The number of copied entries.
   private long entries;
+
+  /// That number at the start of the current input.
   private long entriesBefore;
+
+  /// The new tables with their levels, once they are chosen.
   private List<Levels.Placed> placed = List.of();
 
   private record Input(String path, Table table) {}
