@@ -3,6 +3,7 @@ package io.concordkv.cli.rows;
 import java.util.BitSet;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /// Stops the import of a CSV file whose first row may be data instead of a header.
 final class MissingHeader {
@@ -10,6 +11,11 @@ final class MissingHeader {
   private static final Pattern NO_NAME =
       Pattern.compile(
           "(?i)true|false|[^@\\s]+@[^@\\s]+\\.\\w+|https?://\\S+|[0-9a-f]{8}-[-0-9a-f]{27}");
+  private static final Pattern DIGITS = Pattern.compile("\\d+");
+  private static final Pattern LETTERS = Pattern.compile("\\p{L}+");
+
+  /// A code with digits and punctuation, such as `ab-12` or `10.0.0.1`, or an absolute path.
+  private static final Pattern CODE = Pattern.compile("(?=.*\\d)[^ ]*[-.:/][^ ]*|/[^ ]+");
 
   private final CsvHeader header;
 
@@ -24,8 +30,17 @@ final class MissingHeader {
   /// The columns in which a cell has the letter case of the header's cell.
   private final BitSet similar = new BitSet();
 
+  /// For each column, the [#shape] of the header's cell while all rows have it, and otherwise null.
+  private final @Nullable String[] shapes;
+
   MissingHeader(CsvHeader header) {
     this.header = header;
+    shapes = new String[header.names().size()];
+    for (int i = 0; i < shapes.length; i++) {
+      var name = header.names().get(i);
+      boolean telling = CODE.matcher(name).matches() || DIGITS.matcher(name).find();
+      shapes[i] = telling && !CsvLine.isValue(name) ? shape(name) : null;
+    }
   }
 
   /// @param row a row with a cell for each column
@@ -39,10 +54,23 @@ final class MissingHeader {
       if (letterCase(cell) == letterCase(name) && !CsvLine.isValue(cell)) {
         similar.set(i);
       }
+      if (shapes[i] != null && !shapes[i].equals(shape(cell))) {
+        shapes[i] = null;
+      }
       years &= !isYear(name) || isYear(cell);
     }
     rows++;
     rowsWithYears += years ? 1 : 0;
+  }
+
+  /// The part that the cells of a series have in common: `user#` for `user1`, `a-#` for `ab-12`.
+  private static String shape(String cell) {
+    if (!CODE.matcher(cell).matches()) {
+      return DIGITS.matcher(cell).replaceAll("#");
+    }
+    return cell.startsWith("/")
+        ? "/"
+        : DIGITS.matcher(LETTERS.matcher(cell).replaceAll("a")).replaceAll("#");
   }
 
   private static boolean isPlainWord(String name) {
@@ -79,6 +107,7 @@ final class MissingHeader {
       boolean period =
           isYear(name) ? namesYears : !NumberCells.isNumber(name) && columns.get(i).hasNumbers();
       data |= (CsvLine.isValue(name) && !period) || NO_NAME.matcher(name).matches();
+      data |= rows > 0 && shapes[i] != null;
     }
     if (data) {
       throw RowFile.doubt(

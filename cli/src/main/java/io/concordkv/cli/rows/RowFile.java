@@ -9,10 +9,11 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
-import java.nio.charset.Charset;
 import java.nio.charset.CodingErrorAction;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.StringJoiner;
 import java.util.function.BiConsumer;
@@ -46,7 +47,6 @@ public final class RowFile implements AutoCloseable {
   private final Path path;
   private final boolean copied;
   private final StringJoiner firstEmptyLines = new StringJoiner(", ");
-  private Charset charset;
   private JsonRows.Layout layout = JsonRows.Layout.ROWS;
 
   /// Whether the file is JSON that cannot be read line by line.
@@ -71,8 +71,8 @@ public final class RowFile implements AutoCloseable {
   /// The number of the row that all passes leave out, or 0.
   private long totalsRow;
 
-  /// The latest row whose cells lack the types of their columns.
-  private @Nullable UntypedRow untyped;
+  /// The result of [#outerUntypedRows].
+  private List<UntypedRow> untyped = List.of();
 
   /// The first doubt of a pass about the type of a column. A totals row may explain it.
   private @Nullable CommandFailure firstDoubt;
@@ -89,7 +89,6 @@ public final class RowFile implements AutoCloseable {
   public RowFile(String name, RowOptions options, CommandSession session) throws IOException {
     this.options = options;
     err = session.err();
-    charset = options.encoding;
     var given = Path.of(name);
     boolean standard = name.equals("-") && !session.isShell();
     if (!standard && (Files.isDirectory(given) || !Files.isReadable(given))) {
@@ -119,7 +118,7 @@ public final class RowFile implements AutoCloseable {
   /// @param measurements the columns that must have numbers or times
   public void analyze(List<String> needed, List<String> exact, List<String> measurements)
       throws IOException {
-    charset = FileEncodings.detect(path, options.encoding);
+    checkFirstBytes();
     var start = start();
     layout = detectsFormat() ? JsonRows.layout(this, start) : JsonRows.Layout.ROWS;
     document =
@@ -133,9 +132,11 @@ public final class RowFile implements AutoCloseable {
     if (options.format == RowOptions.Format.CSV || (detectsFormat() && other)) {
       table = new CsvRows(this, options, needed, exact, measurements);
       err.println("Columns: " + ShownText.of(table.describe()));
-    } else if (!(options.missing.isEmpty() && options.numbers.isEmpty()) && !start.isEmpty()) {
-      var option = options.missing.isEmpty() ? "--number" : "--missing";
-      throw invalid(option + " applies only to CSV, but the file is JSON");
+    } else if (!start.isEmpty()) {
+      var unused = options.onlyForCsv(!measurements.isEmpty());
+      if (unused != null) {
+        throw invalid(unused + " applies only to CSV, but the file is JSON. Remove the option");
+      }
     }
   }
 
@@ -183,6 +184,7 @@ public final class RowFile implements AutoCloseable {
   private void scan(BiConsumer<Long, FileRow> receiver) throws IOException {
     rows = 0;
     firstDoubt = null;
+    untyped = List.of();
     inDump = false;
     var progress = new ProgressBar(err, checking ? "lines checked" : "lines");
     BiConsumer<Long, Supplier<FileRow>> reporting =
@@ -212,6 +214,17 @@ public final class RowFile implements AutoCloseable {
     }
   }
 
+  private void checkFirstBytes() throws IOException {
+    try (var in = Files.newInputStream(path)) {
+      var start = HexFormat.of().formatHex(in.readNBytes(4));
+      if (start.matches("504b0304|d0cf11e0|1f8b.*")) {
+        throw invalid("the file is a workbook or an archive: save it as CSV, or unpack it");
+      } else if (start.startsWith("efbbbf") && !options.encoding.equals(StandardCharsets.UTF_8)) {
+        throw invalid("the file has the byte order mark of UTF-8: remove --encoding");
+      }
+    }
+  }
+
   private String start() throws IOException {
     try (var reader = open()) {
       var buffer = new char[START_CHARACTERS];
@@ -227,19 +240,16 @@ public final class RowFile implements AutoCloseable {
     var buffer = new char[START_CHARACTERS];
     try (var reader = open()) {
       for (int count = reader.read(buffer); count >= 0; count = reader.read(buffer)) {
-
         for (int i = 0; i < count; previous = buffer[i++]) {
           if (buffer[i] == '\r' || (buffer[i] == '\n' && previous != '\r')) {
             line++;
             length = 0;
-          } else if (buffer[i] == UNDECODED && !Character.isHighSurrogate(previous)) {
+          } else if ((buffer[i] == UNDECODED && !Character.isHighSurrogate(previous))
+              // UTF-16 is often valid in other encodings, but then has null characters.
+              || (buffer[i] == 0 && line == 1)) {
             throw invalid(
-                "line "
-                    + line
-                    + " is not "
-                    + charset
-                    + ": name the encoding of the file, such as "
-                    + FileEncodings.choices(path));
+                "line %d is not %s: save it as UTF-8, or name the encoding of the file, such as --encoding=windows-1252, GB18030 or UTF-16"
+                    .formatted(line, options.encoding));
           } else if (++length > maxLineCharacters) {
             throw invalid(
                 "line "
@@ -257,8 +267,8 @@ public final class RowFile implements AutoCloseable {
     totalsRow = number;
   }
 
-  /// The last such row of a [#check], or null.
-  public @Nullable UntypedRow lastUntypedRow() {
+  /// The last and the first such row of a [#check], or none.
+  public List<UntypedRow> outerUntypedRows() {
     return untyped;
   }
 
@@ -274,7 +284,12 @@ public final class RowFile implements AutoCloseable {
   }
 
   void markUntyped(CsvLine row) {
-    untyped = new UntypedRow(row.number(), rows, row.names());
+    var last = new UntypedRow(row.number(), rows, row.names());
+    untyped = List.of(last, untyped.isEmpty() ? last : untyped.getLast());
+  }
+
+  public boolean isCsv() {
+    return table != null;
   }
 
   boolean detectsFormat() {
@@ -306,7 +321,8 @@ public final class RowFile implements AutoCloseable {
   /// Returns the text without its byte order mark.
   BufferedReader open() throws IOException {
     var decoder =
-        charset
+        options
+            .encoding
             .newDecoder()
             .onMalformedInput(CodingErrorAction.REPLACE)
             .onUnmappableCharacter(CodingErrorAction.REPLACE)

@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -46,8 +47,7 @@ public final class RowOptions {
   @Option(
       names = "--encoding",
       paramLabel = "NAME",
-      description =
-          "encoding of a file without a byte order mark, such as GB18030 or windows-1252; default: UTF-8")
+      description = "encoding of the file, such as windows-1252, GB18030 or UTF-16; default: UTF-8")
   Charset encoding = StandardCharsets.UTF_8;
 
   @Option(
@@ -131,6 +131,29 @@ public final class RowOptions {
       names = "--utc-offsets",
       description = "read 10:00-05:00 as a time with an offset, not as a period")
   boolean utcOffsets;
+
+  /// Returns the name of a given option that has no effect on JSON, or null.
+  ///
+  /// @param readsTimes whether the command reads the times of JSON with [#time]
+  @Nullable String onlyForCsv(boolean readsTimes) {
+    var given = new LinkedHashMap<String, Boolean>();
+    given.put("--separator", separator != null);
+    given.put("--quotes", quotes != null);
+    given.put("--short-rows", shortRows);
+    given.put("--header-line", headerLine != null);
+    given.put("--columns", !columns.isEmpty());
+    given.put("--text", !text.isEmpty());
+    given.put("--number", !numbers.isEmpty());
+    given.put("--missing", !missing.isEmpty());
+    given.put("--decimal", decimal != null);
+    if (!readsTimes) {
+      given.put("--date-order", dateOrder != null);
+      given.put("--first-year", firstYear != null);
+      given.put("--time-zone", zone != null);
+      given.put("--utc-offsets", utcOffsets);
+    }
+    return given.keySet().stream().filter(given::get).findFirst().orElse(null);
+  }
 
   /// Reads a date or a time. Returns null if it is none, or if it has two readings.
   public @Nullable Instant time(String cell) {

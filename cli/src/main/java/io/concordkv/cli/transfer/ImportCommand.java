@@ -58,7 +58,7 @@ public final class ImportCommand extends ClientCommand {
   @Option(
       names = "--totals",
       paramLabel = "skip|keep",
-      description = "how to treat a last row with the sums of the others; default: stop")
+      description = "how to treat a first or last row with the sums of the others; default: stop")
   private TotalsRow.@Nullable Choice totals;
 
   @Option(names = "--partial", description = "accept an export of etcdctl that --limit has cut")

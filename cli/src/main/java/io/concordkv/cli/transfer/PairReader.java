@@ -56,6 +56,12 @@ final class PairReader {
     var template = choices.template;
     valueField =
         choices.valueField == null && template == null ? PairRow.VALUE : choices.valueField;
+    boolean storesValues = valueField != null && RowFields.same(valueField, PairRow.VALUE);
+    if (template != null && !storesValues && !(choices.leased instanceof LeasePolicy.Restore)) {
+      throw new CommandFailure(
+          ExitCode.BAD_ARGUMENTS,
+          "--leased applies only to exported keys and their values. Add --value=value, or remove it");
+    }
     var stored =
         Stream.concat(
                 template == null ? Stream.of(PairRow.KEY) : Stream.empty(),
@@ -65,6 +71,9 @@ final class PairReader {
         concat(template == null ? List.of() : template.fields(), stored),
         concat(stored, valueField == null ? List.of() : List.of(PairRow.TTL, PairRow.LEASE)),
         List.of());
+    if (choices.partial && file.isCsv()) {
+      throw RowFile.invalid("--partial applies only to JSON, but the file is CSV");
+    }
     encoded = new Base64Fields(file, choices.base64, err);
     repeated =
         new RepeatedItems<>(
@@ -85,7 +94,7 @@ final class PairReader {
     if (choices.totals == TotalsRow.Choice.SKIP) {
       var totals = new TotalsRow();
       file.check((line, row) -> observe(totals, line, row));
-      file.skipTotalsRow(totals.rowToSkip(file.lastUntypedRow()));
+      file.skipTotalsRow(totals.rowToSkip(file.outerUntypedRows()));
     }
     repeated.find(() -> {
       var totals = new TotalsRow();
@@ -99,7 +108,7 @@ final class PairReader {
         }
       });
       if (choices.totals == null) {
-        totals.stopIfFound(file.lastUntypedRow());
+        totals.stopIfFound(file.outerUntypedRows());
       }
     });
     file.requireClearTypes();

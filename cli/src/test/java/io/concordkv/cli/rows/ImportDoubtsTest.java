@@ -72,6 +72,8 @@ final class ImportDoubtsTest {
           name,n&a,1&b,2&Total,3 => {name} => --totals=skip => {'name':'b','n':2}}
           id,n&1,5&2,6&Total,11 => {id} => --totals=skip => {'id':2,'n':6}}
           name,n&a,120&b,45&c,165 => {name} => --totals=keep => {'name':'c','n':165}}
+          name,n&Total,165&a,120&b,45 => {name} => --totals=skip => {'name':'b','n':45}}
+          name,n&World,165&a,120&b,45 => {name} => --totals=keep => {'name':'b','n':45}}
           - id: 1&  name: Ann => {#} => --format=csv => 'name: Ann'}}
           """)
   void a_doubt_stops_the_import_and_names_the_option_that_decides(
@@ -92,6 +94,11 @@ final class ImportDoubtsTest {
         "Ann,2000&Bob,1500",
         "Ann,2026-01-31&Bob,2026-02-01",
         "Ann,ann@example.org&Bob,bob@example.org",
+        "user1,ann&user2,bob",
+        "web,10.0.0.1&db,10.0.0.2",
+        "ab-12,nail&cd-7,pipe",
+        "/etc/hosts,root&/var/log,adm",
+        "ann,09:30&bob,11:00",
         "Ann,Rome&Bob,Oslo&Eve,Rome"
       })
   void a_first_row_that_may_be_data_is_not_lost(String file) {
@@ -141,6 +148,12 @@ final class ImportDoubtsTest {
           name,n&a,1.25&b,2.50&c,3.75 => 'n':3.75}}
           name,n,m&a,20,1&b,30,1&c,50,1 => 'n':50,'m':1}}
           Report: March&&id,name&1,Ann&2,Bob => 'Bob'}}
+          animal,sound&cat,meow&dog,woof => 'woof'}}
+          q1,q2&a1,b2&a3,b1 => 'b1'}}
+          name,n&a,375&b,250&c,125 => 'n':125}}
+          name,share&a,50&b,30.5&c,15&d,4.5 => 4.5}}
+          name,n&a,30&b,20&c,10 => 'n':10}}
+          name,n&Total,500&Shell,120&BP,45 => 'n':45}}
           sep=;&a;b&x;y => 'y'}}
           """)
   void an_ordinary_file_needs_no_option(String file, String end) {
@@ -185,6 +198,65 @@ final class ImportDoubtsTest {
   void subtotals_are_not_stored_in_place_of_a_skipped_total() {
     var file = "name,n&a,10&b,20&Subtotal,30&c,5&d,7&Subtotal,12&All,42";
     stops(run(file, "{#} --totals=skip"), "Remove the subtotals");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "name,n&Total,165&a,120&b,45",
+        "name,n&All,165&a,120&b,45",
+        "id,n&Total,11&1,5&2,6",
+        "name,n&Total,500&a,120&b,45&Sum,665",
+        "{'n':165}&{'id':'a','n':120}&{'id':'b','n':45}"
+      })
+  void one_totals_row_is_skipped_at_either_end(String file) {
+    stops(run(file, "{#}"), "--totals=skip");
+    var rows = file.split("&", -1).length - (file.startsWith("{") ? 0 : 1);
+    assertThat(pairs(file, "{#} --totals=skip"))
+        .hasSize(rows - 1)
+        .noneMatch(pair -> pair.matches(".*(165|11|665)}}"));
+  }
+
+  @Test
+  void subtotals_below_a_total_stop_the_import() {
+    var file = "name,n&All,421&North,300&a,100&b,200&South,121&c,50&d,71";
+    stops(run(file, "{#} --totals=skip"), "Remove the subtotals");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "--separator=;",
+        "--quotes=true",
+        "--short-rows",
+        "--header-line=1",
+        "--columns=a",
+        "--text=a",
+        "--number=a",
+        "--missing=x",
+        "--decimal=comma",
+        "--date-order=dmy",
+        "--first-year=1930",
+        "--time-zone=Europe/Paris",
+        "--utc-offsets"
+      })
+  void an_option_for_csv_is_refused_for_json(String option) {
+    for (var file :
+        List.of(
+            "{'a':'2026-01-01 10:00'}",
+            "[{'a':1}]",
+            "{'type':'FeatureCollection','features':[{'type':'Feature'}]}",
+            "{'kvs':[{'key':'YQ==','value':'eA=='}]}")) {
+      stops(run(file, "{#} " + option), option.split("=", -1)[0] + " applies only to CSV");
+    }
+  }
+
+  @Test
+  void an_option_for_exports_is_refused_where_it_cannot_apply() {
+    stops(run("id,n&1,5", "{id} --partial"), "--partial applies only to JSON");
+    var leased = run("{'key':'a','value':'x','leased':true}", "{key} --leased=skip");
+    assertThat(leased.out()).isEmpty();
+    assertThat(leased.err()).contains("--leased applies only", "--value=value");
   }
 
   @Test

@@ -81,7 +81,7 @@ final class RowFileTest {
             "[\n" + ROWS.replace("}\n{", "},{\n") + "]")) {
       assertThat(read(text)).as(text).isEqualTo(ROWS);
     }
-    assertThat(read(CLEAN.getBytes(StandardCharsets.UTF_16))).isEqualTo(ROWS);
+    assertThat(read(CLEAN.getBytes(StandardCharsets.UTF_16), "--encoding=UTF-16")).isEqualTo(ROWS);
     assertThat(read(CLEAN.getBytes(StandardCharsets.ISO_8859_1), "--encoding=windows-1252"))
         .isEqualTo(ROWS);
     assertThat(read(CLEAN.substring(CLEAN.indexOf('\n')), "--columns=id,name,price,day"))
@@ -115,9 +115,27 @@ final class RowFileTest {
   }
 
   @Test
-  void a_file_of_chinese_excel_is_shown_in_its_encoding() throws IOException {
+  void a_file_is_not_read_in_a_wrong_encoding() throws IOException {
+    var ascii = "id,name\n1,Tea\n";
+    assertThat(read(ascii.getBytes(StandardCharsets.UTF_16))).startsWith("line 1 is not UTF-8");
+    assertThat(read(ascii.getBytes(StandardCharsets.UTF_16LE))).startsWith("line 1 is not UTF-8");
+    assertThat(read(ascii.getBytes(StandardCharsets.UTF_16), "--encoding=windows-1252"))
+        .startsWith("line 1 is not windows-1252");
+    assertThat(read("\ufeff" + CLEAN, "--encoding=windows-1252")).contains("remove --encoding");
+    assertThat(read("PK\3\4")).contains("workbook");
+  }
+
+  @Test
+  void a_time_option_applies_to_the_measurements_of_json() throws IOException {
+    var json = "{\"t\":1}".getBytes(StandardCharsets.UTF_8);
+    assertThat(read(json, List.of("t"), "--time-zone=UTC")).isEqualTo("{\"t\":1}\n");
+    assertThat(read(json, List.of("t"), "--decimal=comma")).contains("only to CSV");
+  }
+
+  @Test
+  void a_file_of_chinese_excel_needs_its_encoding() throws IOException {
     var file = "id,城市,日期\r\n1,上海,2026年3月1日\r\n".getBytes(Charset.forName("GB18030"));
-    assertThat(read(file)).contains("--encoding=GB18030 for \"id,城市,日期");
+    assertThat(read(file)).contains("save it as UTF-8", "--encoding", "GB18030");
     assertThat(read(file, "--encoding=gbk"))
         .isEqualTo("{\"id\":1,\"城市\":\"上海\",\"日期\":\"2026-03-01\"}\n");
   }
