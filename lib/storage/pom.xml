@@ -18,6 +18,7 @@
     <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId></dependency>
     <!-- Snappy and Zstd, in Java alone: nothing to load, and the same bytes on every machine. -->
     <dependency><groupId>io.airlift</groupId><artifactId>aircompressor-v3</artifactId></dependency>
+    <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-core</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>testkit</artifactId><scope>test</scope></dependency>
   </dependencies>
 

@@ -3,7 +3,6 @@ package io.concordkv.storage.engine.jsonfile;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.Crc32c;
-import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -11,69 +10,88 @@ import java.util.Base64;
 import java.util.HexFormat;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.TokenStreamLocation;
+import tools.jackson.core.json.JsonFactory;
 
 /// Reads the output of [JsonWriter], also after manual edits. Invalid text is a [CorruptionError]
 /// with the line and the offset.
 final class JsonReader {
+  /// Only the size of the file limits a value.
+  private static final JsonFactory JSON =
+      JsonFactory.builder()
+          .disable(JsonFactory.Feature.CHARSET_DETECTION)
+          .streamReadConstraints(
+              StreamReadConstraints.builder().maxStringLength(Integer.MAX_VALUE).build())
+          .build();
+
   private final String file;
   private final byte[] text;
-  private int at;
+  private final JsonParser json;
   private long mark;
 
   JsonReader(String file, Bytes content) {
     this.file = file;
-    this.text = content.toArray();
+    text = content.toArray();
+    json = JSON.createParser(ObjectReadContext.empty(), text);
   }
 
   long mark() {
     return mark;
   }
 
-  /// Reads all pairs.
+  /// Reads all pairs. Call it once.
   SortedMap<Bytes, Bytes> read() {
-    var pairs = new TreeMap<Bytes, Bytes>();
-    expect('{');
-    name("format");
-    int start = at;
-    if (!string().equals(JsonWriter.FORMAT)) {
-      throw damaged(start, "the format is not \"" + JsonWriter.FORMAT + "\"");
+    try (json) {
+      header();
+      var pairs = new TreeMap<Bytes, Bytes>();
+      name("pairs");
+      expect(JsonToken.START_ARRAY);
+      while (json.nextToken() == JsonToken.START_OBJECT) {
+        var key = bytes("key");
+        if (pairs.put(key, bytes("value")) != null) {
+          throw damaged("the key " + key + " is there twice");
+        }
+        expect(JsonToken.END_OBJECT);
+      }
+      if (json.currentToken() != JsonToken.END_ARRAY) {
+        throw damaged("expected '{' or ']'");
+      }
+      expect(JsonToken.END_OBJECT);
+      if (json.nextToken() != null) {
+        throw damaged("something follows the end");
+      }
+      return pairs;
+    } catch (JacksonException e) {
+      throw damaged(e.getLocation(), e.getOriginalMessage());
     }
-    expect(',');
-    int nameAt = skipSpace();
-    var name = string();
-    expect(':');
-    if (name.equals("crc32c")) {
-      checksum();
-      nameAt = skipSpace();
-      name = string();
-      expect(':');
-    }
-    if (!name.equals("mark")) {
-      throw damaged(nameAt, "expected \"mark\", found \"" + name + "\"");
-    }
-    mark = number();
-    expect(',');
-    name("pairs");
-    expect('[');
-    if (!found(']')) {
-      do {
-        pair(pairs);
-      } while (found(','));
-      expect(']');
-    }
-    expect('}');
-    if (skipSpace() != text.length) {
-      throw damaged(at, "something follows the end");
-    }
-    return pairs;
   }
 
-  /// Checks the checksum, which covers all text behind its line.
+  private void header() {
+    expect(JsonToken.START_OBJECT);
+    name("format");
+    if (!string().equals(JsonWriter.FORMAT)) {
+      throw damaged("the format is not \"" + JsonWriter.FORMAT + "\"");
+    }
+    if (name("mark", "crc32c").equals("crc32c")) {
+      checksum();
+      name("mark");
+    }
+    if (json.nextToken() != JsonToken.VALUE_NUMBER_INT || json.getLongValue() < 0) {
+      throw damaged("expected a number from 0 to " + Long.MAX_VALUE);
+    }
+    mark = json.getLongValue();
+  }
+
+  /// Checks the checksum, which covers all text after its line.
   private void checksum() {
-    int start = skipSpace();
     var sum = string();
-    expect(',');
-    int line = at;
+    int line = (int) json.currentLocation().getByteOffset();
     while (line < text.length && text[line] != '\n') {
       line++;
     }
@@ -81,165 +99,59 @@ final class JsonReader {
     var actual = HexFormat.of().toHexDigits(Crc32c.of(text, from, text.length - from));
     if (!sum.equals(actual)) {
       throw damaged(
-          start,
-          "the checksum of the following text is "
-              + actual
-              + ", not "
-              + sum
-              + " (after a manual edit, remove this line)");
-    }
-  }
-
-  private void pair(SortedMap<Bytes, Bytes> pairs) {
-    int start = skipSpace();
-    expect('{');
-    var key = bytes("key");
-    expect(',');
-    var value = bytes("value");
-    expect('}');
-    if (pairs.put(key, value) != null) {
-      throw damaged(start, "the key " + key + " is there twice");
+          "the checksum of the following text is %s, not %s (after a manual edit, remove this line)"
+              .formatted(actual, sum));
     }
   }
 
   /// The value of the field `name`, or of the same field with the suffix 64.
   private Bytes bytes(String name) {
-    int start = skipSpace();
-    var found = string();
-    expect(':');
-    if (found.equals(name)) {
-      int place = skipSpace();
-      try {
-        var text = CharBuffer.wrap(string());
-        return Bytes.copyOf(StandardCharsets.UTF_8.newEncoder().encode(text));
-      } catch (CharacterCodingException wrong) {
-        throw damaged(place, "half of a character");
-      }
-    }
-    if (!found.equals(name + "64")) {
-      throw damaged(
-          start, "expected \"" + name + "\" or \"" + name + "64\", found \"" + found + "\"");
-    }
-    int value = skipSpace();
+    boolean plain = name(name, name + "64").equals(name);
+    var value = string();
     try {
-      return Bytes.wrap(Base64.getDecoder().decode(string()));
-    } catch (IllegalArgumentException wrong) {
-      throw damaged(value, "this is no Base64");
+      return plain
+          ? Bytes.copyOf(StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(value)))
+          : Bytes.wrap(Base64.getDecoder().decode(value));
+    } catch (CharacterCodingException _) {
+      throw damaged("half of a character");
+    } catch (IllegalArgumentException _) {
+      throw damaged("this is no Base64");
     }
   }
 
   private void name(String expected) {
-    int start = skipSpace();
-    var found = string();
-    if (!found.equals(expected)) {
-      throw damaged(start, "expected \"" + expected + "\", found \"" + found + "\"");
-    }
-    expect(':');
+    var _ = name(expected, expected);
   }
 
-  private long number() {
-    int start = skipSpace();
-    while (at < text.length && text[at] >= '0' && text[at] <= '9') {
-      at++;
+  /// Reads and returns one of two names.
+  private String name(String expected, String other) {
+    var found = json.nextName();
+    if (found == null || !(found.equals(expected) || found.equals(other))) {
+      throw damaged("expected \"%s\", found \"%s\"".formatted(expected, json.getString()));
     }
-    try {
-      return Long.parseLong(new String(text, start, at - start, StandardCharsets.US_ASCII));
-    } catch (NumberFormatException wrong) {
-      throw damaged(start, "expected a number from 0 to " + Long.MAX_VALUE);
-    }
+    return found;
   }
 
   private String string() {
-    expect('"');
-    int start = at;
-    int from = at;
-    var result = new StringBuilder();
-    while (at < text.length && text[at] != '"') {
-      if ((text[at] & 0xFF) < 0x20) {
-        throw damaged(at, "a line break or control character in a string");
-      }
-      if (text[at] == '\\') {
-        result.append(plain(from));
-        at++;
-        result.append(escaped());
-        from = at;
-      } else {
-        at++;
-      }
+    if (json.nextToken() != JsonToken.VALUE_STRING) {
+      throw damaged("expected a string");
     }
-    if (at == text.length) {
-      throw damaged(start, "a string without an end");
-    }
-    result.append(plain(from));
-    at++;
-    return result.toString();
+    return json.getString();
   }
 
-  /// The text from `from` to the current position.
-  private String plain(int from) {
-    try {
-      return StandardCharsets.UTF_8
-          .newDecoder()
-          .decode(ByteBuffer.wrap(text, from, at - from))
-          .toString();
-    } catch (CharacterCodingException wrong) {
-      throw damaged(from, "this is no UTF-8");
+  private void expect(JsonToken wanted) {
+    if (json.nextToken() != wanted) {
+      throw damaged("expected '" + wanted.asString() + "'");
     }
   }
 
-  private char escaped() {
-    int escape = at < text.length ? text[at++] : -1;
-    return switch (escape) {
-      case '"', '\\', '/' -> (char) escape;
-      case 'n' -> '\n';
-      case 'r' -> '\r';
-      case 't' -> '\t';
-      case 'b' -> '\b';
-      case 'f' -> '\f';
-      case 'u' -> unicode();
-      default -> throw damaged(at - 1, "an unknown escape");
-    };
+  private CorruptionError damaged(String why) {
+    return damaged(json.currentTokenLocation(), why);
   }
 
-  private char unicode() {
-    int value = 0;
-    for (int end = at + 4; at < end; at++) {
-      int digit = at < text.length ? Character.digit(text[at], 16) : -1;
-      if (digit < 0) {
-        throw damaged(at, "four hexadecimal digits follow \\u");
-      }
-      value = value << 4 | digit;
-    }
-    return (char) value;
-  }
-
-  private void expect(char wanted) {
-    if (!found(wanted)) {
-      throw damaged(at, "expected '" + wanted + "'");
-    }
-  }
-
-  private boolean found(char wanted) {
-    if (skipSpace() < text.length && text[at] == wanted) {
-      at++;
-      return true;
-    }
-    return false;
-  }
-
-  private int skipSpace() {
-    while (at < text.length
-        && (text[at] == ' ' || text[at] == '\n' || text[at] == '\r' || text[at] == '\t')) {
-      at++;
-    }
-    return at;
-  }
-
-  private CorruptionError damaged(int offset, String why) {
-    int line = 1;
-    for (int i = 0; i < Math.min(offset, text.length); i++) {
-      line += text[i] == '\n' ? 1 : 0;
-    }
-    return new CorruptionError(file, offset, "line " + line + ": " + why);
+  private CorruptionError damaged(@Nullable TokenStreamLocation location, String why) {
+    var place = location == null ? json.currentLocation() : location;
+    return new CorruptionError(
+        file, Math.max(0, place.getByteOffset()), "line " + place.getLineNr() + ": " + why);
   }
 }

@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.io.JsonStringEncoder;
 
 /// Writes the text that [JsonReader] reads. See docs/formats/jsonfile.md.
 final class JsonWriter {
@@ -61,28 +62,9 @@ final class JsonWriter {
       text.append("64\": \"").append(Base64.getEncoder().encodeToString(bytes.toArray()));
     } else {
       text.append("\": \"");
-      for (int i = 0; i < readable.length(); i++) {
-        character(text, readable.charAt(i));
-      }
+      JsonStringEncoder.getInstance().quoteAsString(readable, text);
     }
     text.append('"');
-  }
-
-  private static void character(StringBuilder text, char character) {
-    switch (character) {
-      case '"' -> text.append("\\\"");
-      case '\\' -> text.append("\\\\");
-      case '\n' -> text.append("\\n");
-      case '\r' -> text.append("\\r");
-      case '\t' -> text.append("\\t");
-      default -> {
-        if (character < 0x20 || character == 0x7F) {
-          text.append("\\u00").append(HexFormat.of().toHexDigits((byte) character));
-        } else {
-          text.append(character);
-        }
-      }
-    }
   }
 
   /// The text of `bytes` in UTF-8; null if they are not valid UTF-8.

@@ -96,10 +96,28 @@ final class JsonEngineTest extends EngineContract {
   }
 
   @Test
+  void all_characters_and_the_escapes_of_earlier_releases_are_read() {
+    write(
+        """
+        {"format": "concordkv-jsonfile 1", "mark": 1, "pairs": [
+          {"key": "a", "value": "\\u0008\\u000c\\u001f\\u007f"}]}
+        """);
+    assertThat(engine.get(key("a"))).isEqualTo(key("\b\f\037\177"));
+    var all = new StringBuilder("\uFEFF\uFFFF😀");
+    for (char each = 0; each < 0x900; each++) {
+      all.append(each);
+    }
+    put(all.toString(), all.toString());
+    engine.sync();
+    reopen();
+    assertThat(engine.get(key(all.toString()))).isEqualTo(key(all.toString()));
+  }
+
+  @Test
   void errors_name_their_place() {
     var start = "{\"format\": \"concordkv-jsonfile 1\",\n\"mark\": 1, \"pairs\": [\n";
     damaged("[]", "line 1: expected '{'", "offset 0");
-    damaged("{\"format\": \"etcd\"}", "offset 10", "the format is not");
+    damaged("{\"format\": \"etcd\"}", "offset 11", "the format is not");
     damaged(
         start + "{\"key\": \"a\", \"value\": \"1\"},\n{\"key\": \"a\", \"value\": \"2\"}]}",
         "line 4",
@@ -107,8 +125,8 @@ final class JsonEngineTest extends EngineContract {
     damaged(start + "{\"key\": \"a\", \"valeu\": \"1\"}]}", "line 3", "found \"valeu\"");
     damaged(start + "{\"key\": \"a\", \"value64\": \"?\"}]}", "no Base64");
     damaged(start + "{\"key\": \"\\ud800\", \"value\": \"1\"}]}", "half of a character");
-    damaged(start + "{\"key\": \"a", "a string without an end");
-    damaged(start + "]} x", "something follows the end");
+    damaged(start + "{\"key\": \"a", "line 3", "end-of-input");
+    damaged(start + "]} {}", "something follows the end");
     damaged(start.replace("1,", "-1,") + "]}", "expected a number");
     damaged("", "expected '{'");
   }
