@@ -11,7 +11,7 @@ import java.util.Arrays;
 /// Reads the first private key of a PEM file: PKCS#8, PKCS#1 (RSA) or SEC 1 (EC). The content
 /// decides, not the name of the block, as in Go.
 final class PrivateKeyFile {
-  private static final Der RSA = Der.hex(Der.OID, "2a864886f70d010101");
+  static final Der RSA = Der.hex(Der.OID, "2a864886f70d010101");
   private static final Der RSA_PSS = Der.hex(Der.OID, "2a864886f70d01010a");
   private static final Der EC = Der.hex(Der.OID, "2a8648ce3d0201");
   private static final Der ED25519 = Der.hex(Der.OID, "2b6570");

@@ -1,14 +1,15 @@
 package io.concordkv.edge.auth;
 
+import io.concordkv.tls.KeyFile;
+import io.concordkv.tls.TlsException;
 import java.io.IOException;
-import java.io.StringReader;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
 import java.security.PrivateKey;
 import java.security.PublicKey;
+import java.security.spec.X509EncodedKeySpec;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
-import org.bouncycastle.cert.X509CertificateHolder;
 import org.bouncycastle.crypto.params.ECPrivateKeyParameters;
 import org.bouncycastle.crypto.params.ECPublicKeyParameters;
 import org.bouncycastle.crypto.params.Ed25519PrivateKeyParameters;
@@ -16,15 +17,10 @@ import org.bouncycastle.crypto.params.RSAKeyParameters;
 import org.bouncycastle.crypto.params.RSAPrivateCrtKeyParameters;
 import org.bouncycastle.crypto.util.PrivateKeyFactory;
 import org.bouncycastle.crypto.util.SubjectPublicKeyInfoFactory;
-import org.bouncycastle.openssl.PEMKeyPair;
-import org.bouncycastle.openssl.PEMParser;
-import org.bouncycastle.openssl.jcajce.JcaPEMKeyConverter;
 import org.jspecify.annotations.Nullable;
 
 /// The keys for tokens from PEM files. Without a private key, tokens can only be verified.
 record JwtKeys(@Nullable PrivateKey signing, PublicKey verifying) {
-  private static final JcaPEMKeyConverter CONVERTER = new JcaPEMKeyConverter();
-
   /// @param privateFile empty: none
   /// @param publicFile empty: the public key follows from the private one
   /// @throws IllegalArgumentException if there is no usable key
@@ -48,34 +44,20 @@ record JwtKeys(@Nullable PrivateKey signing, PublicKey verifying) {
   private record Parsed(@Nullable PrivateKey signing, @Nullable PublicKey verifying) {}
 
   private static Parsed parse(String file) {
-    try (var parser = new PEMParser(new StringReader(Files.readString(Path.of(file))))) {
-      for (var item = parser.readObject(); item != null; item = parser.readObject()) {
-        switch (item) {
-          case PEMKeyPair pair -> {
-            return pair(pair.getPrivateKeyInfo());
-          }
-          case PrivateKeyInfo info -> {
-            return pair(info);
-          }
-          case SubjectPublicKeyInfo info -> {
-            return new Parsed(null, CONVERTER.getPublicKey(info));
-          }
-          case X509CertificateHolder certificate -> {
-            return new Parsed(null, CONVERTER.getPublicKey(certificate.getSubjectPublicKeyInfo()));
-          }
-          default -> {
-            // Parameters of a curve may precede its key.
-          }
-        }
-      }
-      throw new IllegalArgumentException(file + " has no key in PEM form");
-    } catch (IOException e) {
-      throw new IllegalArgumentException("cannot read the key in " + file + ": " + e, e);
+    try {
+      var keys = KeyFile.read(file);
+      var signing = keys.privateKey();
+      return new Parsed(signing, signing == null ? keys.publicKey() : publicKeyOf(signing));
+    } catch (TlsException | IOException | GeneralSecurityException e) {
+      throw new IllegalArgumentException(
+          "cannot use the key in " + file + ": " + e.getMessage(), e);
     }
   }
 
-  /// Returns a private key with the public one that follows from it, if its kind is known.
-  private static Parsed pair(PrivateKeyInfo info) throws IOException {
+  /// Returns the public key that follows from a private one, or null if its kind is unknown.
+  private static @Nullable PublicKey publicKeyOf(PrivateKey signing)
+      throws IOException, GeneralSecurityException {
+    var info = PrivateKeyInfo.getInstance(signing.getEncoded());
     var derived =
         switch (PrivateKeyFactory.createKey(info)) {
           case RSAPrivateCrtKeyParameters key ->
@@ -87,11 +69,11 @@ record JwtKeys(@Nullable PrivateKey signing, PublicKey verifying) {
           default -> null;
         };
     if (derived == null) {
-      return new Parsed(CONVERTER.getPrivateKey(info), null);
+      return null;
     }
     var bits = SubjectPublicKeyInfoFactory.createSubjectPublicKeyInfo(derived).getPublicKeyData();
-    return new Parsed(
-        CONVERTER.getPrivateKey(info),
-        CONVERTER.getPublicKey(new SubjectPublicKeyInfo(info.getPrivateKeyAlgorithm(), bits)));
+    var encoded = new SubjectPublicKeyInfo(info.getPrivateKeyAlgorithm(), bits).getEncoded();
+    return KeyFactory.getInstance(signing.getAlgorithm())
+        .generatePublic(new X509EncodedKeySpec(encoded));
   }
 }

@@ -30,6 +30,8 @@ import java.util.List;
 import java.util.Objects;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
+import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
+import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,8 +45,13 @@ final class JwtTokensTest {
   private Instant now = Instant.parse("2026-01-01T00:00:00Z");
 
   private String file(String name, String type, Key key) throws IOException {
-    var body = Base64.getMimeEncoder().encodeToString(key.getEncoded());
-    var text = "-----BEGIN %s-----\n%s\n-----END %s-----\n".formatted(type, body, type);
+    return file(name, type, key.getEncoded());
+  }
+
+  private String file(String name, String type, byte[] der) throws IOException {
+    var body = Base64.getMimeEncoder().encodeToString(der);
+    // Some editors add a byte order mark.
+    var text = "\uFEFF-----BEGIN %s-----\n%s\n-----END %s-----\n".formatted(type, body, type);
     return Files.writeString(directory.resolve(name), text).toString();
   }
 
@@ -78,6 +85,22 @@ final class JwtTokensTest {
     assertThat(other.issue("alice", 7)).as("without a private key").isNull();
     now = now.plus(TTL);
     assertThat(other.verify(token)).isNull();
+  }
+
+  @Test
+  void rsa_keys_may_be_in_the_form_of_pkcs_1() throws IOException, GeneralSecurityException {
+    var generator = KeyPairGenerator.getInstance("RSA");
+    generator.initialize(2048);
+    var keys = generator.generateKeyPair();
+    var secret = PrivateKeyInfo.getInstance(keys.getPrivate().getEncoded()).getPrivateKey();
+    var known = SubjectPublicKeyInfo.getInstance(keys.getPublic().getEncoded()).getPublicKeyData();
+    var signing = file("private.pem", "RSA PRIVATE KEY", secret.getOctets());
+    var verifying = file("public.pem", "RSA PUBLIC KEY", known.getOctets());
+    var token = Objects.requireNonNull(tokens("RS256", signing, verifying).issue("alice", 7));
+    assertThat(tokens("RS256", "", verifying).verify(token)).isNotNull();
+    var damaged = file("damaged.pem", "PUBLIC KEY", new byte[] {0x30, 0});
+    assertThatThrownBy(() -> tokens("RS256", "", damaged)).hasMessageContaining("is damaged");
+    assertThatThrownBy(() -> tokens("RS256", "", secret())).hasMessageContaining("has no key");
   }
 
   @Test
