@@ -19,17 +19,9 @@ import java.util.regex.Pattern;
 /// @param values by name in upper case, each with file and line
 record EnvFile(String path, Map<String, ServerSettings.Value> values) {
   private static final Pattern LINE =
-      Pattern.compile(
-          "(?i)(?:(?:export|set)[\\s\\h]+)?([a-z_][a-z0-9_-]*)[\\s\\h]*=(.*)", Pattern.DOTALL);
+      Pattern.compile("(?i)(?:export\\s+)?([a-z_][a-z0-9_-]*)\\s*=(.*)", Pattern.DOTALL);
 
   private static final Pattern COMMENT = Pattern.compile("(?:^|\\s)#.*", Pattern.DOTALL);
-
-  /// Blanks and invisible characters that word processors and web pages add.
-  private static final Pattern BLANKS =
-      Pattern.compile("[\\s\\h\u0085\u200B-\u200F\u2028\u2029\uFEFF]+");
-
-  /// Quotes that word processors write in place of the quotes of a keyboard.
-  private static final Pattern TYPOGRAPHIC = Pattern.compile("[\u2018-\u201F\u00AB\u00BB]");
 
   /// @throws ConfigException with file, line, cause and remedy
   static EnvFile read(String path) {
@@ -37,21 +29,9 @@ record EnvFile(String path, Map<String, ServerSettings.Value> values) {
     int number = 0;
     for (var line : ConfigText.read(path).split("\r\n|\r|\n", -1)) {
       number++;
-      file.add(strip(line), path + ", line " + number);
+      file.add(line.strip(), path + ", line " + number);
     }
     return file;
-  }
-
-  private static String strip(String text) {
-    int start = 0;
-    int end = text.length();
-    while (start < end && BLANKS.matcher(text.substring(start, start + 1)).matches()) {
-      start++;
-    }
-    while (start < end && BLANKS.matcher(text.substring(end - 1, end)).matches()) {
-      end--;
-    }
-    return text.substring(start, end);
   }
 
   private void add(String line, String place) {
@@ -65,12 +45,12 @@ record EnvFile(String path, Map<String, ServerSettings.Value> values) {
     var name = parts.group(1).toUpperCase(Locale.ROOT).replace('-', '_');
     var origin = place + ": " + name;
     values.remove(name);
-    values.put(name, new ServerSettings.Value(value(strip(parts.group(2)), origin), origin));
+    values.put(name, new ServerSettings.Value(value(parts.group(2).strip(), origin), origin));
   }
 
   private static String value(String text, String origin) {
     if (!text.startsWith("\"") && !text.startsWith("'")) {
-      return literal(strip(COMMENT.matcher(text).replaceFirst("")), origin);
+      return literal(COMMENT.matcher(text).replaceFirst("").strip(), origin);
     }
     char quote = text.charAt(0);
     int end = text.indexOf(quote, 1);
@@ -78,24 +58,21 @@ record EnvFile(String path, Map<String, ServerSettings.Value> values) {
       throw new ConfigException(
           origin + " has a " + quote + " that is not closed: add the closing quote");
     }
-    var behind = strip(text.substring(end + 1));
+    var behind = text.substring(end + 1).strip();
     if (!behind.isEmpty() && !behind.startsWith("#")) {
       throw new ConfigException(
           origin + " has \"" + behind + "\" after the quotes: put all of the value in quotes");
     }
-    var value = strip(text.substring(1, end));
+    var value = text.substring(1, end).strip();
     return quote == '"' ? literal(value, origin) : value;
   }
 
   /// Refuses a value that a shell would replace: used literally, it would be a wrong path or name.
   private static String literal(String value, String origin) {
-    if (value.contains("$") || value.contains("`") || value.matches("%\\w+%.*")) {
+    if (value.contains("$") || value.contains("`")) {
       throw new ConfigException(
           "%s: variables and commands as in %s are not replaced: write the value itself, or put it in single quotes if it is meant literally"
               .formatted(origin, value));
-    }
-    if (TYPOGRAPHIC.matcher(value).find()) {
-      throw new ConfigException(origin + ": " + value + " has typographic quotes: use \" instead");
     }
     return value;
   }

@@ -1,5 +1,6 @@
 package io.concordkv.cli.index;
 
+import io.concordkv.base.Utf8Text;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.client.index.FieldConditions;
@@ -11,7 +12,6 @@ import java.io.File;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.math.BigDecimal;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -157,9 +157,7 @@ final class QuerySyntax {
         throw new CommandFailure(
             ExitCode.INVALID_INPUT, "a polygon may have at most 512 KiB: simplify " + file);
       }
-      boolean wide = bytes.length > 0 && (bytes[0] & 0xfe) == 0xfe;
-      return new String(bytes, wide ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8)
-          .replace("\uFEFF", "");
+      return Utf8Text.decode(bytes);
     } catch (IOException e) {
       throw new CommandFailure(ExitCode.IO, "cannot read the polygon: " + e.getMessage());
     }

@@ -40,13 +40,11 @@ final class EnvFileTest {
         "Server-Host=a b",
         "export SERVER_HOST=a b",
         "EXPORT  SERVER_HOST='a b'",
-        "set SERVER_HOST=a b",
         "SERVER_HOST=\"a b\" # comment",
         "SERVER_HOST=a b # comment",
         "# first\r\n\r\nSERVER_HOST=a b\r\n",
         "SERVER_HOST=old\rSERVER_HOST=a b",
         "\uFEFFSERVER_HOST=a b",
-        "\u00a0SERVER_HOST\u00a0=\u00a0a b\u200b",
         "SERVER_HOST=' a b '",
       })
   void a_line_may_be_written_in_several_ways(String text) throws IOException {
@@ -54,10 +52,9 @@ final class EnvFileTest {
   }
 
   @Test
-  void a_file_of_windows_may_have_two_bytes_a_character() throws IOException {
-    for (var charset : new Charset[] {StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE}) {
-      assertThat(value(read("\uFEFFserver_host=a\r\n", charset))).isEqualTo("a");
-    }
+  void a_file_must_be_utf_8() {
+    assertThatThrownBy(() -> read("SERVER_HOST=a", StandardCharsets.UTF_16))
+        .hasMessageEndingWith("save it as UTF-8");
   }
 
   @Test
@@ -77,10 +74,9 @@ final class EnvFileTest {
         "SERVER_HOST=$(hostname)",
         "SERVER_HOST=`hostname`",
         "SERVER_HOST=\"$HOME/data\"",
-        "SERVER_HOST=%USERPROFILE%\\data",
+        "set SERVER_HOST=a",
         "SERVER_HOST=\"a",
         "SERVER_HOST='a' b",
-        "SERVER_HOST=\u201ca\u201d",
       })
   void other_lines_are_errors_with_their_number(String line) {
     assertThatThrownBy(() -> read("# first\n\n" + line + "\n", StandardCharsets.UTF_8))

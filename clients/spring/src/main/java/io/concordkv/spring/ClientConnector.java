@@ -11,6 +11,7 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -104,7 +105,10 @@ public final class ClientConnector {
 
   private static String firstLine(String file) {
     try {
-      return Files.readString(Path.of(file)).lines().findFirst().orElse("");
+      var text = Files.readString(Path.of(file)).replaceFirst("^\\x{FEFF}", "");
+      return text.lines().findFirst().orElse("");
+    } catch (CharacterCodingException e) {
+      throw new UncheckedIOException("cannot read concord.password-file: save it as UTF-8", e);
     } catch (IOException e) {
       throw new UncheckedIOException("cannot read concord.password-file: " + e, e);
     }

@@ -65,7 +65,8 @@ class SecureOutageIT {
     String[] properties = {
       "spring.config.import=optional:concord:shop/",
       "concord.user=root",
-      "concord.password-file=" + Files.writeString(directory.resolve("password"), "secret\r\n"),
+      "concord.password-file="
+          + Files.writeString(directory.resolve("password"), "\uFEFFsecret\r\n"),
       "concord.discovery.port=81",
       "concord.ssl-bundle=kv",
       bundle + "truststore.certificate=" + cert,

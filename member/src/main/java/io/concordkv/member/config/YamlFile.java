@@ -21,12 +21,9 @@ import org.snakeyaml.engine.v2.nodes.SequenceNode;
 /// The top level of a YAML file as a map from keys to nodes. Nodes keep the original text, so
 /// `1.10` does not become `1.1`.
 ///
-/// The YAML library of etcd accepts more than YAML 1.2, and so does this class: tabs between a key
-/// and its value, repeated keys, of which the last one counts, and merged maps (`<<`).
+/// The YAML library of etcd accepts more than YAML 1.2, and so does this class: repeated keys, of
+/// which the last one counts, and merged maps (`<<`).
 public final class YamlFile {
-  /// Limit of tabs, because each one requires another parse.
-  private static final int MAX_TABS = 1000;
-
   private static final int MAX_MERGES = 10;
 
   /// No setting is nested more deeply. An alias can make a map contain itself.
@@ -119,50 +116,28 @@ public final class YamlFile {
 
   /// Returns the first documents, at most `limit`.
   private List<Node> compose(String text, int limit) {
-    var yaml = text;
-    for (int tabs = 0; ; tabs++) {
-      try {
-        var documents =
-            new Compose(LoadSettings.builder().build()).composeAllFromString(yaml).iterator();
-        var first = new ArrayList<Node>();
-        while (first.size() < limit && documents.hasNext()) {
-          first.add(documents.next());
-        }
-        return first;
-      } catch (MarkedYamlEngineException e) {
-        int at = e.getProblemMark().map(mark -> mark.getIndex()).orElse(0);
-        int tab = yaml.offsetByCodePoints(0, Math.min(at, yaml.codePointCount(0, yaml.length())));
-        if (tabs == MAX_TABS || !isSeparator(yaml, tab)) {
-          throw notYaml(e, yaml);
-        }
-        yaml = yaml.substring(0, tab) + " " + yaml.substring(tab + 1);
-      } catch (YamlEngineException e) {
-        throw refused("the configuration file " + path + " is not YAML: " + e.getMessage());
+    try {
+      var documents =
+          new Compose(LoadSettings.builder().build()).composeAllFromString(text).iterator();
+      var first = new ArrayList<Node>();
+      while (first.size() < limit && documents.hasNext()) {
+        first.add(documents.next());
       }
+      return first;
+    } catch (MarkedYamlEngineException e) {
+      throw notYaml(e, text);
+    } catch (YamlEngineException e) {
+      throw refused("the configuration file " + path + " is not YAML: " + e.getMessage());
     }
-  }
-
-  /// Whether the tab at `at` separates two words or stands in an empty line. A tab for indentation
-  /// has no defined width and is refused.
-  private static boolean isSeparator(String text, int at) {
-    if (at >= text.length() || text.charAt(at) != '\t') {
-      return false;
-    }
-    int start = Math.max(text.lastIndexOf('\n', at), text.lastIndexOf('\r', at)) + 1;
-    var behind = text.substring(at).stripLeading();
-    boolean empty = text.substring(at).split("[\r\n]", 2)[0].isBlank() || behind.startsWith("#");
-    return empty || !text.substring(start, at).isBlank();
   }
 
   private ConfigException notYaml(MarkedYamlEngineException e, String text) {
-    var mark = e.getProblemMark();
-    var tab =
-        text.lines().anyMatch(line -> line.startsWith("\t"))
-            ? " (tabs may not indent: use spaces)"
-            : "";
+    int line = e.getProblemMark().map(mark -> mark.getLine()).orElse(0);
+    boolean tabs = text.lines().skip(line).limit(1).anyMatch(each -> each.contains("\t"));
     return refused(
         "the configuration file %s is not YAML: line %d: %s%s"
-            .formatted(path, mark.map(each -> each.getLine() + 1).orElse(1), e.getProblem(), tab));
+            .formatted(
+                path, line + 1, e.getProblem(), tabs ? " (replace its tabs with spaces)" : ""));
   }
 
   private void collect(MappingNode map, Map<String, Node> values, int depth) {

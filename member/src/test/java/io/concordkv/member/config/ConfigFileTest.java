@@ -92,9 +92,9 @@ final class ConfigFileTest {
   }
 
   @Test
-  void windows_text_is_read_by_its_byte_order_mark() {
-    var path = file("\uFEFFname: n1\r\n", StandardCharsets.UTF_16LE).toString();
-    assertThat(ConfigFile.read(path, true).values()).isEqualTo(Map.of("name", "n1"));
+  void a_file_must_be_utf_8() {
+    var path = file("name: n1\r\n", StandardCharsets.UTF_16).toString();
+    assertThatThrownBy(() -> ConfigFile.read(path, true)).hasMessageEndingWith("save it as UTF-8");
     assertThatThrownBy(() ->
             ConfigFile.read(file("name: \u00fc", StandardCharsets.ISO_8859_1).toString(), true))
         .hasMessageEndingWith("config.yaml: it is not UTF-8 text: save it as UTF-8");
@@ -258,7 +258,7 @@ final class ConfigFileTest {
     "'[1, 2]', is not a list of key: value",
     "'just words', is not a list of key: value",
     "'name: a\nlog-outputs: [a', 'is not YAML: line 2'",
-    "'client-transport-security:\n\tauto-tls: false', tabs may not indent",
+    "'client-transport-security:\n\tauto-tls: false', replace its tabs with spaces",
     "'name: {a: b}', must be one value or a list",
     "'log-outputs: &a [*a]', has a list of lists",
     "'<<: &a {<<: *a}', has a cycle of merged maps",

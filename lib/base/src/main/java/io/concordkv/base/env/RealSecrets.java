@@ -2,6 +2,7 @@ package io.concordkv.base.env;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.Utf8Text;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -71,7 +72,7 @@ public final class RealSecrets {
       }
       return text;
     } catch (IOException failed) {
-      throw bad("cannot run the encryption key command: " + failed);
+      throw bad("cannot run the encryption key command, or read its output: " + failed);
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
       throw bad("the encryption key command was interrupted");
@@ -90,11 +91,11 @@ public final class RealSecrets {
     }
   }
 
-  private static String text(byte[] bytes, String source) {
+  private static String text(byte[] bytes, String source) throws IOException {
     if (bytes.length > MAX_BYTES) {
       throw bad(source + " has more than " + MAX_BYTES + " bytes");
     }
-    return new String(bytes, StandardCharsets.UTF_8);
+    return Utf8Text.decode(bytes);
   }
 
   private static ConcordException bad(String why) {

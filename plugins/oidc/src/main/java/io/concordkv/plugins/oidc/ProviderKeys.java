@@ -5,6 +5,7 @@ import io.concordkv.plugin.HttpRoutes;
 import io.concordkv.plugin.PluginSettings;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.text.ParseException;
@@ -62,6 +63,9 @@ final class ProviderKeys {
   private static String read(PluginSettings settings, String name) {
     try {
       return Files.readString(Path.of(settings.required(name))).replace("\uFEFF", "").strip();
+    } catch (CharacterCodingException e) {
+      throw new IllegalArgumentException(
+          "cannot read the file of the setting " + name + ": save it as UTF-8", e);
     } catch (IOException e) {
       throw new IllegalArgumentException(
           "cannot read the file of the setting " + name + ": " + e, e);
