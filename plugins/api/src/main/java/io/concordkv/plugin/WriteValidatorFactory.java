@@ -9,6 +9,13 @@ public interface WriteValidatorFactory {
   /// @throws IllegalArgumentException if a setting is invalid; users see the message
   WriteValidator create(PluginSettings settings) throws Exception;
 
+  /// Rejects likely mistakes in the settings of a new validator, after [#create] has accepted them.
+  /// Stored validators are not checked, so these rules may become stricter. Since version 4 of the
+  /// API.
+  ///
+  /// @throws IllegalArgumentException if a setting is doubtful; users see the message
+  default void checkNew(PluginSettings settings) throws Exception {}
+
   /// The most heap that [#create] needs. The member reserves it first.
   default long memoryBytes(PluginSettings settings) {
     return 0;

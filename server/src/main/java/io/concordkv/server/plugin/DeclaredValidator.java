@@ -81,11 +81,30 @@ final class DeclaredValidator {
             && SINK_KEY.matcher(key.substring(SINKS.size()).toStringUtf8()).matches());
   }
 
-  /// Fails if the plugin is unusable or refuses the settings.
+  /// Fails if the plugin is unusable or refuses the settings for a new validator.
   CompletableFuture<?> start() {
     return threads.call(
         START_LIMIT,
-        Executors.callable(() -> validator(plugins.open(definition.getPlugin())).close()));
+        Executors.callable(() -> {
+          var plugin = plugins.open(definition.getPlugin());
+          validator(plugin).close();
+          var factory = plugin.factory(WriteValidatorFactory.class);
+          var settings = settings();
+          try (var checking = work.open()) {
+            reserve(work, checking, plugin.call(() -> factory.memoryBytes(settings)));
+            var _ =
+                plugin.call(() -> {
+                  factory.checkNew(settings);
+                  return true;
+                });
+          }
+        }));
+  }
+
+  private PluginSettings settings() {
+    var values = new TreeMap<String, String>();
+    definition.getSettingsList().forEach(each -> values.put(each.getSetting(), each.getValue()));
+    return new PluginSettings(values);
   }
 
   /// Returns the invalid ones among the pairs below the prefix, at most `limit`.
@@ -130,9 +149,7 @@ final class DeclaredValidator {
     if (kept != null) {
       return kept;
     }
-    var values = new TreeMap<String, String>();
-    definition.getSettingsList().forEach(each -> values.put(each.getSetting(), each.getValue()));
-    var settings = new PluginSettings(values);
+    var settings = settings();
     var factory = plugin.factory(WriteValidatorFactory.class);
     try (var starting = work.open()) {
       reserve(work, starting, plugin.call(() -> factory.memoryBytes(settings)));

@@ -13,6 +13,10 @@ record BoundedFormat(Format format) implements Format {
       Pattern.compile(
           "date|time|date-time|duration|(idn-)?(email|hostname)|ipv[46]|[ui]ri(-reference)?|uuid|uri-template|(relative-)?json-pointer|regex");
 
+  static boolean isStandard(String name) {
+    return STANDARD.matcher(name).matches();
+  }
+
   /// Replaces the library's formats of a dialect.
   static void replace(Map<String, Format> formats) {
     formats.keySet().removeIf(STANDARD.asMatchPredicate().negate());

@@ -14,6 +14,11 @@ public final class JsonSchemaPlugin implements WriteValidatorFactory {
   }
 
   @Override
+  public void checkNew(PluginSettings settings) {
+    SchemaValidator.checkKeywords(schema(settings), settings.isOn("check-formats"));
+  }
+
+  @Override
   public long memoryBytes(PluginSettings settings) {
     return SchemaValidator.creationBytes(schema(settings));
   }

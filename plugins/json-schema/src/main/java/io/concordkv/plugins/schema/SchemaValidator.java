@@ -55,15 +55,7 @@ final class SchemaValidator implements WriteValidator {
     try {
       var tree = StrictJson.parse(text);
       checkPaths(tree, 0);
-      var draft = tree.path("$schema").asString(SpecificationVersion.DRAFT_2020_12.getDialectId());
-      if (ANY_DRAFT.matcher(draft).matches()) {
-        draft = newestDraftOf(tree, text);
-        tree.asObject().put("$schema", draft);
-      }
-      if (!DRAFTS.matcher(draft).matches()) {
-        throw new IllegalArgumentException(
-            "this $schema is not allowed; name a draft, or leave it out: " + draft);
-      }
+      var draft = selectDraft(tree, text);
       checkDraft(draft, tree, text);
       schema = registry(patterns, drafts::incrementAndGet).getSchema(tree);
       schema.initializeValidators();
@@ -71,6 +63,27 @@ final class SchemaValidator implements WriteValidator {
       var reason = e.getCause() instanceof IllegalArgumentException own ? own : e;
       throw new IllegalArgumentException("the schema is invalid: " + reason.getMessage(), e);
     }
+  }
+
+  /// Returns the draft of a schema, and replaces a `$schema` that means any draft.
+  private static String selectDraft(JsonNode tree, String text) {
+    var draft = tree.path("$schema").asString(SpecificationVersion.DRAFT_2020_12.getDialectId());
+    if (ANY_DRAFT.matcher(draft).matches()) {
+      draft = newestDraftOf(tree, text);
+      tree.asObject().put("$schema", draft);
+    }
+    if (!DRAFTS.matcher(draft).matches()) {
+      throw new IllegalArgumentException(
+          "this $schema is not allowed; name a draft, or leave it out: " + draft);
+    }
+    return draft;
+  }
+
+  /// Fails if a part of a valid schema would have no effect.
+  static void checkKeywords(String text, boolean checksFormats) {
+    var tree = StrictJson.parse(text);
+    new KnownKeywords(META::getDialect, checksFormats)
+        .check(tree, META.getDialect(selectDraft(tree, text)), "");
   }
 
   private static void checkDraft(String draft, JsonNode tree, String text) {

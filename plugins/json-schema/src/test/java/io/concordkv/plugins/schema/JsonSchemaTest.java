@@ -1,6 +1,7 @@
 package io.concordkv.plugins.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.plugin.PluginSettings;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.json.JsonMapper;
 
 class JsonSchemaTest {
@@ -33,6 +35,46 @@ class JsonSchemaTest {
     return validator(schema)
         .validate(new byte[1], value.getBytes(StandardCharsets.UTF_8))
         .orElse("accepted");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      textBlock =
+          """
+          {"requierd":["a"]} ; /requierd is no keyword
+          {"properties":{"a":{"minimun":1}}} ; /properties/a/minimun
+          {"anyOf":[true,{"items":{"Type":"string"}}]} ; /anyOf/1/items/Type
+          {"$defs":{"a":{"nullable":true}}} ; /$defs/a/nullable
+          {"name":{"type":"string"}} ; /name
+          {"$schema":"http://json-schema.org/draft-04/schema#","const":1} ; /const
+          {"$schema":"http://json-schema.org/draft-07/schema#","prefixItems":[{}]} ; /prefixItems
+          {"format":"emial"} ; unknown format
+          """)
+  void a_keyword_without_effect_stops_a_new_validator_but_no_stored_one(
+      String schema, String error) {
+    var settings = new PluginSettings(Map.of("schema", schema, "check-formats", "true"));
+    assertThatThrownBy(() -> new JsonSchemaPlugin().checkNew(settings)).hasMessageContaining(error);
+    assertThat(new JsonSchemaPlugin().create(settings)).isNotNull();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "true",
+        "{'x-unit':{'any':1},'properties':{'requierd':{'const':{'a':1},'default':{'b':2}}}}",
+        "{'$id':'urn:a','$anchor':'a','$dynamicAnchor':'b','format':'email','if':{},'then':{},'else':{}}",
+        "{'contains':{},'minContains':1,'maxContains':2,'dependentRequired':{'a':['b']},'$ref':'#/definitions/a','definitions':{'a':{}}}",
+        "{'$schema':'http://json-schema.org/draft-04/schema#','id':'urn:a','minimum':1,'exclusiveMinimum':true,'maximum':3,'exclusiveMaximum':true,'items':[{}],'additionalItems':false,'dependencies':{'a':['b']}}",
+        "{'$schema':'http://json-schema.org/draft-06/schema#','$id':'urn:a','const':1,'additionalItems':false}",
+        "{'$schema':'http://json-schema.org/draft-07/schema','$id':'urn:a','$defs':{},'if':{},'then':{},'else':{},'additionalItems':false}",
+        "{'$schema':'https://json-schema.org/draft/2019-09/schema','$recursiveAnchor':true,'additionalItems':false}",
+        "{'$schema':'http://json-schema.org/schema#','items':[{}]}"
+      })
+  void the_keywords_of_each_draft_and_extensions_are_accepted(String schema) {
+    var settings =
+        new PluginSettings(Map.of("schema", schema.replace('\'', '"'), "check-formats", "true"));
+    assertThatCode(() -> new JsonSchemaPlugin().checkNew(settings)).doesNotThrowAnyException();
   }
 
   /// Pairs with equal hash codes. A hash set needs minutes for 24,000 of them.
