@@ -52,6 +52,13 @@ final class ExtractedFields {
   /// The columns that got a value in the current array.
   private long filled;
 
+  /// The columns whose path leads through a scalar, as `p.n` does in `{"p":"text"}`.
+  private long blocked;
+
+  /// The columns at or below a name with a dot, as in `{"p":"text","p.n":1}`. No scalar blocks
+  /// them.
+  private long dotted;
+
   private record Scalar(JsonToken kind, String text) {}
 
   ExtractedFields(IndexSchema schema, Bytes value) {
@@ -67,6 +74,7 @@ final class ExtractedFields {
       objectArrays.clear();
       schema.columns().forEach(column -> invalid.set(column.number(), !isRaw(column)));
     }
+    invalid.or(BitSet.valueOf(new long[] {blocked & ~dotted}));
     for (var column : schema.columns()) {
       if (isRaw(column)) {
         var kind =
@@ -139,6 +147,10 @@ final class ExtractedFields {
     if (kind == JsonToken.START_ARRAY) {
       return readArray(json, path, ofPlace, here);
     }
+    // A path that is a field itself may have scalars.
+    if (kind.isScalarValue() && columns != null && columns.isEmpty()) {
+      blocked |= schema.below(path);
+    }
     Object element =
         kind == JsonToken.START_OBJECT
             ? readObject(json, path, !here.isEmpty())
@@ -192,7 +204,13 @@ final class ExtractedFields {
     for (var name = json.nextName(); name != null; name = json.nextName()) {
       json.nextToken();
       boolean needed = mayBePlace && PARTS_OF_PLACE.contains(name.toLowerCase(Locale.ROOT));
-      var part = read(json, path + "." + name, needed);
+      var inner = path + "." + name;
+      var columns = name.contains(".") ? schema.at(inner) : null;
+      if (columns != null) {
+        dotted |= schema.below(inner);
+        columns.forEach(column -> dotted |= column.bit());
+      }
+      var part = read(json, inner, needed);
       if (needed && part != null) {
         parts.put(name.toLowerCase(Locale.ROOT), part);
       }

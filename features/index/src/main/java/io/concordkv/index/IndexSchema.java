@@ -133,6 +133,17 @@ public final class IndexSchema {
     return byPath.get(path);
   }
 
+  /// The set of the columns below a path, which is as in [#at].
+  long below(String path) {
+    long found = 0;
+    for (var column : columns) {
+      boolean inside =
+          !column.path.equals(WHOLE_VALUE) && ("." + column.path).startsWith(path + ".");
+      found |= inside ? column.bit() : 0;
+    }
+    return found;
+  }
+
   /// The column that a query names.
   ///
   /// @param use what the query does with it, for the error

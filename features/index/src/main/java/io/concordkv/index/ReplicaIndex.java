@@ -35,10 +35,6 @@ public final class ReplicaIndex implements AutoCloseable {
   /// Changes with the fields of documents. Members with different numbers cannot share a query.
   public static final int FORMAT_NUMBER = 2;
 
-  /// Files with other data are built again. `words` is the version of the analysis of texts.
-  private static final Map<String, String> FORMAT =
-      Map.of("format", Integer.toString(FORMAT_NUMBER), "words", "2");
-
   private static final double MIB = 1 << 20;
 
   /// Limit of the disk space and the time of one merge.
@@ -70,7 +66,7 @@ public final class ReplicaIndex implements AutoCloseable {
     var stored = new StoredDirectory(files, directory);
     boolean usable =
         DirectoryReader.indexExists(stored)
-            && SegmentInfos.readLatestCommit(stored).getUserData().equals(FORMAT);
+            && SegmentInfos.readLatestCommit(stored).getUserData().equals(format(schema));
     var config =
         new IndexWriterConfig(schema.analyzer())
             .setOpenMode(
@@ -83,12 +79,21 @@ public final class ReplicaIndex implements AutoCloseable {
             .setCommitOnClose(false);
     writer = new IndexWriter(caching(stored), config);
     try {
-      writer.setLiveCommitData(FORMAT.entrySet(), false);
+      writer.setLiveCommitData(format(schema).entrySet(), false);
       reader = DirectoryReader.open(writer);
     } catch (IOException | RuntimeException | CorruptionError e) {
       IOUtils.closeWhileHandlingException(writer);
       throw e;
     }
+  }
+
+  /// The commit data. Files with other data are built again. `words` is the version of the analysis
+  /// of texts, and `paths` that of the rules for nested fields.
+  private static Map<String, String> format(IndexSchema schema) {
+    var format = Integer.toString(FORMAT_NUMBER);
+    return schema.columns().stream().anyMatch(column -> column.path().contains("."))
+        ? Map.of("format", format, "words", "2", "paths", "2")
+        : Map.of("format", format, "words", "2");
   }
 
   private static NRTCachingDirectory caching(StoredDirectory stored) {

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.env.RealEnv;
+import io.concordkv.proto.v1.FieldCondition;
+import io.concordkv.proto.v1.IndexField;
 import io.concordkv.proto.v1.IndexQuery;
 import io.concordkv.proto.v1.SearchRequest;
 import java.io.IOException;
@@ -11,10 +13,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.apache.lucene.index.IndexWriter;
 import org.apache.lucene.index.IndexWriterConfig;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class ReplicaIndexTest {
   @TempDir private Path directory;
@@ -66,6 +71,55 @@ final class ReplicaIndexTest {
     }
     try (var pairs = open()) {
       assertThat(found(pairs, "red")).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      textBlock =
+          """
+          {"p":"text"} ; 1
+          {"p":{"q":5}} ; 1
+          {"p":[{"q":{"n":"a"}},true]} ; 1
+          "text" ; 1
+          {"p":{"q":{"n":"a"}}} ; 0
+          {"p":null} ; 0
+          {"p":[]} ; 0
+          {"p":{"other":1}} ; 0
+          {"p":"text","p.q.n":"a"} ; 0
+          {"own":"text"} ; 0
+          """)
+  void a_scalar_in_place_of_an_object_makes_the_fields_below_it_invalid(String value, int count)
+      throws IOException {
+    var fields = Stream.of("p.q.n", "own", "own.part").map(path -> SearchedPairs.text(path, ""));
+    try (var pairs = new SearchedPairs(directory, fields.toArray(IndexField[]::new))) {
+      pairs.put("a", value);
+      var invalid = IndexQuery.newBuilder().addWhere(FieldCondition.newBuilder().setInvalid(true));
+      assertThat(
+              pairs
+                  .search(SearchRequest.newBuilder().setQuery(invalid).build(), null)
+                  .getHitsList())
+          .hasSize(count);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"p, 1", "p.n, 0"})
+  void only_an_index_with_nested_fields_needs_their_current_rules(String path, int kept)
+      throws IOException {
+    try (var pairs = new SearchedPairs(directory, SearchedPairs.text(path, ""))) {
+      pairs.put("a", "{}");
+      pairs.index.commit();
+    }
+    var files = new IndexFiles(RealEnv.filesIn(directory), 16, () -> 0);
+    try (var stored = new StoredDirectory(files, "index");
+        var writer = new IndexWriter(stored, new IndexWriterConfig())) {
+      writer.setLiveCommitData(Map.of("format", "2", "words", "2").entrySet());
+    }
+    try (var pairs = new SearchedPairs(directory, SearchedPairs.text(path, ""));
+        var view = pairs.index.view()) {
+      assertThat(view.keys()).isEqualTo(kept);
     }
   }
 
