@@ -226,6 +226,9 @@ func refusedWatch(reason string) error {
 	}
 	// An error of etcd is known by its text. Any other reason would stay the same at each member.
 	text := statusFrame.ReplaceAllString(reason, "")
+	if strings.HasPrefix(text, "etcdserver: permission denied") {
+		return responded(status.Error(codes.PermissionDenied, text), "")
+	}
 	return responded(status.Error(codeOf(rpctypes.Error(status.Error(codes.InvalidArgument, text))), text), "")
 }
 

@@ -54,6 +54,18 @@ async def test_an_index_filters_highlights_and_groups(documents: AsyncClient) ->
         await index.search()
 
 
+@pytest.mark.parametrize("shards", [0, 2])
+def test_an_expired_point_is_an_error_unless_it_is_skipped(endpoints: list[str], shards: int) -> None:
+    with Client(endpoints, timeout=PATIENCE) as client:
+        client.create_series_keyspace(f"short-{shards}", shards=shards, retention=timedelta(days=1))
+    points = [Point("old", 1, time=datetime(2000, 1, 1, tzinfo=UTC)), Point("new", 2)]
+    with Client(endpoints, keyspace=f"short-{shards}", timeout=PATIENCE) as client:
+        with pytest.raises(RejectedError, match="older than the retention"):
+            client.series.append(points)
+        assert list(client.series.list()) == [("new", {})]
+        assert client.series.append(points, skip_expired=True) == 1
+
+
 @pytest.mark.parametrize(("shards", "count"), [(0, 100), (2, 120_000)])
 def test_many_points_return_exactly(endpoints: list[str], shards: int, count: int) -> None:
     with Client(endpoints, timeout=PATIENCE) as client:

@@ -44,14 +44,16 @@ export class Series {
   }
 
   /**
-   * Stores points in any order, and returns how many were older than the retention. After a failure, some may be
-   * stored. The last value for a time wins, so a call with given times may be repeated.
+   * Stores points in any order. One before the retention is an error; `skipExpired` returns their count. After a
+   * failure, some may be stored.
+   * The last value for a time wins, so a call with given times may be repeated.
    */
-  async append(points: Iterable<Point>, options: CallOptions = {}): Promise<number> {
-    checkCall(options);
+  async append(points: Iterable<Point>, options: CallOptions & { skipExpired?: boolean } = {}): Promise<number> {
+    checkCall(options, "skipExpired");
+    const skipExpired = options.skipExpired ?? false;
     let expired = 0n;
     for (const series of inBatches(points)) {
-      expired += (await this.#calls.send("write", methods.append, { series }, options)).expired;
+      expired += (await this.#calls.send("write", methods.append, { series, skipExpired }, options)).expired;
     }
     return Number(expired);
   }

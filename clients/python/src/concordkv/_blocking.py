@@ -162,11 +162,11 @@ class Series(Blocking[AsyncSeries]):
     list = iterating(AsyncSeries.list)
     delete = blocking(AsyncSeries.delete)
 
-    def append(self, points: Iterable[Point]) -> int:
-        """Stores points in any order, and returns how many were older than the retention."""
+    def append(self, points: Iterable[Point], *, skip_expired: bool = False) -> int:
+        """Stores points in any order. One before the retention is an error; `skip_expired` returns their count."""
         rest, expired = iter(points), 0
         while some := [*itertools.islice(rest, MAX_POINTS)]:  # a generator may block, so it runs on this thread
-            expired += wait(self._inner.append(some))
+            expired += wait(self._inner.append(some, skip_expired=skip_expired))
         return expired
 
 

@@ -36,8 +36,8 @@ class AsyncSeries:
     def __init__(self, calls: Calls) -> None:
         self._calls = calls
 
-    async def append(self, points: Iterable[Point]) -> int:
-        """Stores points in any order, and returns how many were older than the retention.
+    async def append(self, points: Iterable[Point], *, skip_expired: bool = False) -> int:
+        """Stores points in any order. One before the retention is an error; `skip_expired` returns their count.
 
         After a failure, some may be stored. The last value for a time wins, so the call may be repeated.
         """
@@ -52,9 +52,9 @@ class AsyncSeries:
             batch[identity].values.append(point.value)
             count += 1
             if count == MAX_POINTS or size > _MAX_NAME_BYTES:
-                expired += await self._send(batch.values())
+                expired += await self._send(batch.values(), skip_expired)
                 batch, count, size = {}, 0, 0
-        return expired + (await self._send(batch.values()) if batch else 0)
+        return expired + (await self._send(batch.values(), skip_expired) if batch else 0)
 
     async def range(
         self,
@@ -103,8 +103,9 @@ class AsyncSeries:
         request = pb.DeleteSeriesRequest(selector=selector, matchers=_matchers(labels))
         return (await self._calls.write(Series.Delete, request)).deleted
 
-    async def _send(self, series: Iterable[pb.SeriesPoints]) -> int:
-        return (await self._calls.write(Series.Append, pb.AppendSeriesRequest(series=series))).expired
+    async def _send(self, series: Iterable[pb.SeriesPoints], skip_expired: bool) -> int:
+        request = pb.AppendSeriesRequest(series=series, skip_expired=skip_expired)
+        return (await self._calls.write(Series.Append, request)).expired
 
 
 def to_millis(duration: timedelta | None) -> int:

@@ -22,6 +22,7 @@ import io.concordkv.proto.etcdserverpb.LeaseGrantRequest;
 import io.concordkv.proto.etcdserverpb.LeaseGrpc;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
+import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.v1.Add;
 import io.concordkv.proto.v1.CommitRequest;
 import io.concordkv.proto.v1.CreateKeyspaceRequest;
@@ -33,10 +34,13 @@ import io.concordkv.proto.v1.SnapshotReadRequest;
 import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.proto.v1.WatchPosition;
 import io.concordkv.proto.v1.WatchRangeRequest;
+import io.concordkv.proto.v1.WatchesRequest;
+import io.concordkv.proto.v1.WatchesResponse;
 import io.concordkv.proto.v1.Write;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
+import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.net.URI;
@@ -167,7 +171,8 @@ final class ErrorDetailsIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"default", "wide", "tenant"})
-  void a_denied_read_lock_or_watch_names_its_range(String keyspace) {
+  void a_denied_read_lock_or_watch_names_its_range(String keyspace)
+      throws InterruptedException, StatusException {
     var store = StoreGrpc.newBlockingStub(ann(keyspace));
     var allowed = KeyRange.newBuilder().setKey(bytes("r"));
     var range = KeyRange.newBuilder().setKey(bytes("p/")).setRangeEnd(bytes("p0"));
@@ -185,11 +190,27 @@ final class ErrorDetailsIT {
         missing,
         keyspace,
         () -> store.watch(WatchRangeRequest.newBuilder().setRange(range).build()).next());
-    if (keyspace.equals("wide")) {
+    if (!keyspace.equals("wide")) {
+      var keys = WatchCreateRequest.newBuilder().setKey(bytes("p/")).setRangeEnd(bytes("p0"));
+      assertThat(sharedWatch(keyspace, keys).getKeys().getCancelReason())
+          .endsWith("permission denied: user ann lacks " + missing + " in keyspace " + keyspace);
+    } else {
       lacks(
           "write permission for key r",
           keyspace,
           () -> store.lock(LockRequest.newBuilder().addRanges(allowed).setExclusive(true).build()));
+    }
+  }
+
+  /// Returns the first response.
+  private static WatchesResponse sharedWatch(String keyspace, WatchCreateRequest.Builder keys)
+      throws InterruptedException, StatusException {
+    var call = StoreGrpc.newBlockingV2Stub(ann(keyspace)).watches();
+    try {
+      var _ = call.write(WatchesRequest.newBuilder().setId(1).setKeys(keys).build());
+      return call.read();
+    } finally {
+      call.cancel("done", null);
     }
   }
 
@@ -211,6 +232,12 @@ final class ErrorDetailsIT {
     assertThat(failure("PERMISSION_DENIED", () -> commit(ann("default"), put("w", 0x2a))))
         .contains("user ann may lack write permission for another key of lease 2a")
         .doesNotContain("secret");
+  }
+
+  @Test
+  void the_error_of_an_empty_write_says_what_it_lacks() {
+    assertThat(failure("KEY_NOT_FOUND", () -> commit(ann("default"), Write.newBuilder())))
+        .contains("a write is empty");
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.concordkv.cli.series;
 import io.concordkv.base.Periods;
 import io.concordkv.cli.keyspace.TenantOptions;
 import io.concordkv.cli.print.OutputFormat;
+import io.concordkv.proto.v1.AppendSeriesRequest;
 import io.concordkv.proto.v1.CreateSeriesRequest;
 import io.concordkv.proto.v1.DeleteSeriesResponse;
 import io.concordkv.proto.v1.SeriesKeyspace;
@@ -11,7 +12,6 @@ import io.concordkv.proto.v1.SeriesSettings;
 import io.concordkv.series.points.SelectorText;
 import io.concordkv.series.points.SeriesName;
 import java.time.ZoneOffset;
-import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -153,7 +153,10 @@ public final class SeriesCommand {
               .message()
               .addTimes(millis)
               .addValues(Double.parseDouble(value));
-      var answer = series().append(List.of(point.build()));
+      var answer =
+          series()
+              .append(
+                  AppendSeriesRequest.newBuilder().addSeries(point).setSkipExpired(true).build());
       failIfExpired(answer.getExpired());
       print(answer, "OK");
     }

@@ -7,6 +7,7 @@ import io.concordkv.cli.rows.RowFields;
 import io.concordkv.cli.rows.RowFile;
 import io.concordkv.cli.rows.RowOptions;
 import io.concordkv.cli.transfer.RepeatedWrites;
+import io.concordkv.proto.v1.AppendSeriesRequest;
 import io.concordkv.proto.v1.SeriesPoints;
 import io.concordkv.series.points.SelectorText;
 import io.concordkv.series.points.SeriesName;
@@ -219,7 +220,9 @@ final class SeriesImportCommand extends OfSeries {
 
     void flush() {
       var points = all.values().stream().map(SeriesPoints.Builder::build).toList();
-      expired += RepeatedWrites.run(() -> series().append(points)).getExpired();
+      var request =
+          AppendSeriesRequest.newBuilder().addAllSeries(points).setSkipExpired(true).build();
+      expired += RepeatedWrites.run(() -> series().append(request)).getExpired();
       sent += points.stream().mapToLong(SeriesPoints::getTimesCount).sum();
       all.clear();
       bytes = 0;

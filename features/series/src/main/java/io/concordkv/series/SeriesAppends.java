@@ -91,6 +91,17 @@ final class SeriesAppends {
     return AppendSeriesResponse.newBuilder().setExpired(expired).build();
   }
 
+  /// Returns `response`, or fails if it counts points that the caller expects to be stored.
+  static AppendSeriesResponse requireStored(
+      AppendSeriesRequest request, AppendSeriesResponse response) {
+    if (response.getExpired() > 0 && !request.getSkipExpired()) {
+      throw SeriesName.invalid(
+          "points that are older than the retention were not stored: %d. The others of this request were. Send times in milliseconds, use `concord series alter --retention`, or set skip_expired"
+              .formatted(response.getExpired()));
+    }
+    return response;
+  }
+
   /// Fails unless all series belong to a shard. A client can select any shard with a header.
   static void checkShard(AppendSeriesRequest request, ShardRouter router, int partitions, long id) {
     if (router.all().stream().noneMatch(each -> each.id() == id)) {

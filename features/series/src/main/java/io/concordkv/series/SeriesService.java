@@ -20,6 +20,8 @@ import io.concordkv.edge.sharded.ShardedCalls;
 import io.concordkv.edge.spec.MethodScope;
 import io.concordkv.edge.spec.MethodSpec;
 import io.concordkv.edge.spec.MethodTrait;
+import io.concordkv.edge.store.DenialDetails;
+import io.concordkv.edge.store.NeededPermission;
 import io.concordkv.edge.wire.ErrorStatuses;
 import io.concordkv.edge.wire.RequestLimits;
 import io.concordkv.mvcc.Operation;
@@ -28,6 +30,7 @@ import io.concordkv.node.HostedShard;
 import io.concordkv.node.Node;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.Declaration;
+import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardRouter;
@@ -88,6 +91,11 @@ public final class SeriesService implements ServerFeature {
       MethodSpec.writes(SeriesGrpc.getDeleteMethod(), CallPermission.USER).audits("selector");
 
   private static final Span ALL_KEYS = Span.prefix(Bytes.EMPTY);
+
+  private static final NeededPermission WRITE_ALL = new NeededPermission("", ALL_KEYS, true, 0);
+  private static final NeededPermission READ_ALL = new NeededPermission("", ALL_KEYS, false, 0);
+  private static final NeededPermission READ_NAMES =
+      new NeededPermission("", Span.prefix(Bytes.of("s/")), false, 0);
 
   private final Node node;
   private final HostedKeyspaces keyspaces;
@@ -166,6 +174,7 @@ public final class SeriesService implements ServerFeature {
                 read(
                     call,
                     memory,
+                    List.of(READ_ALL),
                     (reader, answer) ->
                         new SeriesPage(request, reader, answer)
                             .range(oldestMillis(memory.keyspace(), request.getFromMillis()))))
@@ -175,6 +184,7 @@ public final class SeriesService implements ServerFeature {
                 read(
                     call,
                     memory,
+                    List.of(READ_NAMES),
                     (reader, answer) -> new SeriesPage(asRange(request), reader, answer).list()))
         .unary(DELETE, (request, call) -> delete(request, call, memory))
         .build();
@@ -288,10 +298,18 @@ public final class SeriesService implements ServerFeature {
                 keyspace);
           }
         };
+    // A shard returns its count to the member that has divided the append.
+    boolean ofShard =
+        replica != null
+            && keyspaces.map().keyspace(keyspace) instanceof KeyspaceDescriptor found
+            && found.isSharded();
+    Work<AppendSeriesResponse> checked =
+        ofShard ? work : () -> SeriesAppends.requireStored(request, work.run());
+    DenialDetails.explain(call, keyspaces, keyspace, List.of(WRITE_ALL));
     if (replica == null) {
-      answer(call, requests, work);
+      answer(call, requests, checked);
     } else {
-      requireWrite(replica, call.handle(_ -> {}), () -> answer(call, requests, work));
+      requireWrite(replica, call.handle(_ -> {}), () -> answer(call, requests, checked));
     }
   }
 
@@ -343,6 +361,7 @@ public final class SeriesService implements ServerFeature {
     read(
         call,
         memory,
+        List.of(READ_NAMES, WRITE_ALL),
         (reader, answer) -> {
           var selector =
               new SeriesSelector(
@@ -365,8 +384,10 @@ public final class SeriesService implements ServerFeature {
   }
 
   /// Runs `reading` again with more memory as long as it lacks some.
-  private <A> void read(UnaryCall<A> call, KeyspaceMemory memory, Reading<A> reading) {
+  private <A> void read(
+      UnaryCall<A> call, KeyspaceMemory memory, List<NeededPermission> needed, Reading<A> reading) {
     var keyspace = memory.keyspace();
+    DenialDetails.explain(call, keyspaces, keyspace, needed);
     boolean partitioned =
         SeriesDeclarations.settings(keyspaces.map(), keyspace).getPartitions() > 0;
     var requests = new ShardedCalls(methods, keyspace).of(call);

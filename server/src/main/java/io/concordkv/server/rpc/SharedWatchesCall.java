@@ -9,8 +9,12 @@ import io.concordkv.edge.keyspace.KeyspaceMethods;
 import io.concordkv.edge.local.LocalCall;
 import io.concordkv.edge.local.LocalMethods;
 import io.concordkv.edge.local.ParsedRequest;
+import io.concordkv.edge.store.DenialDetails;
 import io.concordkv.edge.store.KeyspaceCalls;
+import io.concordkv.edge.store.NeededPermission;
+import io.concordkv.edge.store.StoreGateway;
 import io.concordkv.edge.wire.ErrorStatuses;
+import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.proto.etcdserverpb.WatchRequest;
 import io.concordkv.proto.etcdserverpb.WatchResponse;
@@ -25,6 +29,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -48,6 +53,7 @@ final class SharedWatchesCall extends LongCall<WatchesRequest, WatchesResponse> 
   private static final long STOP_MILLIS = 1000;
 
   private final Context context = Context.current();
+  private final StoreGateway gateway;
   private final KeyspaceMethods methods;
   private final KeyspaceCalls calls;
   private final String keyspace;
@@ -68,10 +74,11 @@ final class SharedWatchesCall extends LongCall<WatchesRequest, WatchesResponse> 
       ServerCall<ReceivedMessage<WatchesRequest>, WatchesResponse> call,
       Metadata headers,
       OpenStreams streams,
-      KeyspaceMethods methods,
+      StoreGateway gateway,
       String keyspace) {
     super(call, headers, streams);
-    this.methods = methods;
+    this.gateway = gateway;
+    methods = gateway.methods();
     this.keyspace = keyspace;
     calls = new KeyspaceCalls(methods, keyspace, headers, call.getAttributes(), _ -> {});
     open();
@@ -91,7 +98,7 @@ final class SharedWatchesCall extends LongCall<WatchesRequest, WatchesResponse> 
       // A local call would pass the exclusive port of a keyspace.
       end(OTHER_KEYSPACE);
     } else {
-      var part = new Part(request.getId());
+      var part = new Part(request.getId(), request.getKeys());
       parts.put(part.id, part);
       methods.find(
           keyspace,
@@ -162,10 +169,15 @@ final class SharedWatchesCall extends LongCall<WatchesRequest, WatchesResponse> 
   /// One watch.
   private final class Part implements LocalCall.Receiver {
     final long id;
+    private final NeededPermission needed;
     private volatile @Nullable LocalCall<?, ?> local;
 
-    Part(long id) {
+    /// Completes when a denial has been sent with its details. The end of the watch follows it.
+    private volatile CompletableFuture<?> denied = CompletableFuture.completedFuture(true);
+
+    Part(long id, WatchCreateRequest keys) {
       this.id = id;
+      needed = NeededPermission.read("", keys.getKey(), keys.getRangeEnd());
     }
 
     void start(LocalMethods found, WatchesRequest request) {
@@ -208,6 +220,25 @@ final class SharedWatchesCall extends LongCall<WatchesRequest, WatchesResponse> 
 
     @Override
     public void message(Object answer) {
+      if (answer instanceof WatchResponse keys
+          && DenialDetails.isPlainDenial(keys.getCancelReason())) {
+        var denial = ErrorStatuses.of(ErrorCode.PERMISSION_DENIED);
+        var start = keys.getCancelReason().replace(ErrorCode.PERMISSION_DENIED.message(), "");
+        context.run(() ->
+            denied =
+                gateway
+                    .explain(denial, () -> List.of(needed), calls)
+                    .thenAccept(why ->
+                        forward(
+                            keys.toBuilder()
+                                .setCancelReason(start + why.getDescription())
+                                .build())));
+      } else {
+        forward(answer);
+      }
+    }
+
+    private void forward(Object answer) {
       var response = WatchesResponse.newBuilder().setId(id);
       boolean _ =
           send(
@@ -230,6 +261,10 @@ final class SharedWatchesCall extends LongCall<WatchesRequest, WatchesResponse> 
 
     @Override
     public void closed(Status why, Runnable sent) {
+      var _ = denied.thenRun(() -> sendEnd(why, sent));
+    }
+
+    private void sendEnd(Status why, Runnable sent) {
       boolean stopped = stopping && why.getCode() == Status.Code.CANCELLED;
       var status = stopped ? ErrorStatuses.of(ErrorCode.STOPPED) : why;
       synchronized (waiting) {

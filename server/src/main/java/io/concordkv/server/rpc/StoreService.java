@@ -148,7 +148,7 @@ final class StoreService {
         .stream(
             WATCHES,
             (call, headers) ->
-                new SharedWatchesCall(call, headers, streams, gateway.methods(), keyspace).begin())
+                new SharedWatchesCall(call, headers, streams, gateway, keyspace).begin())
         .unary(KEYED_COMMIT, this::commit)
         .unary(SNAPSHOT, this::snapshot)
         .unary(LOCK, this::lock)

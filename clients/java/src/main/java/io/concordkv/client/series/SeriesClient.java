@@ -96,12 +96,15 @@ public final class SeriesClient {
   }
 
   /// Stores up to 100,000 points of up to 10,000 series. The call is sent once. A failed call may
-  /// have stored some points. It is safe to repeat: the last value for a time wins.
+  /// have stored some points. It is safe to repeat: the last value for a time wins. The call fails
+  /// if a point is older than the retention.
   public AppendSeriesResponse append(List<SeriesPoints> series) {
-    return calls.call(
-        SeriesGrpc.getAppendMethod(),
-        AppendSeriesRequest.newBuilder().addAllSeries(series).build(),
-        false);
+    return append(AppendSeriesRequest.newBuilder().addAllSeries(series).build());
+  }
+
+  /// Stores the points of a request. With `skip_expired`, old points are counted, and are no error.
+  public AppendSeriesResponse append(AppendSeriesRequest request) {
+    return calls.call(SeriesGrpc.getAppendMethod(), request, false);
   }
 
   /// Returns the points from `from` to before `to`.

@@ -141,7 +141,11 @@ final class CommitParts {
                     .setLease(put.lease()))
             .build();
       }
-      case CHANGE_NOT_SET -> throw new ConcordException(ErrorCode.KEY_NOT_FOUND);
+      case CHANGE_NOT_SET ->
+          throw new ConcordException(
+              ErrorCode.KEY_NOT_FOUND,
+              ErrorCode.KEY_NOT_FOUND.message()
+                  + ": a write is empty. Give it a put, a delete_range or an add");
     };
   }
 

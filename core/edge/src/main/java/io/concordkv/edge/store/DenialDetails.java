@@ -1,12 +1,17 @@
 package io.concordkv.edge.store;
 
+import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.edge.call.UnaryCall;
 import io.concordkv.edge.keyspace.HostedKeyspaces;
 import io.concordkv.mvcc.Span;
+import io.concordkv.node.api.Reply;
 import io.concordkv.node.auth.Principal;
 import io.grpc.Status;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// Names the user, the keys and the missing permission in `permission denied`.
@@ -16,7 +21,36 @@ import org.jspecify.annotations.Nullable;
 /// its request. Use this class on the node's loop.
 ///
 /// @param users the caller in each keyspace of the request
-record DenialDetails(HostedKeyspaces keyspaces, Map<String, Principal> users) {
+public record DenialDetails(HostedKeyspaces keyspaces, Map<String, Principal> users) {
+  /// Adds the details to a denial of `call`, whose request needs permissions in one keyspace.
+  public static void explain(
+      UnaryCall<?> call,
+      HostedKeyspaces keyspaces,
+      String keyspace,
+      List<NeededPermission> needed) {
+    call.explainDenial(denial -> {
+      if (!isPlainDenial(String.valueOf(denial.getDescription()))) {
+        return CompletableFuture.completedFuture(denial);
+      }
+      var named =
+          needed.stream()
+              .map(each -> new NeededPermission(keyspace, each.span(), each.write(), each.lease()))
+              .toList();
+      var explained = new CompletableFuture<Status>();
+      keyspaces.inspect(
+          () ->
+              new DenialDetails(keyspaces, Map.of(keyspace, call.principal())).addTo(denial, named),
+          Reply.from(explained::complete, _ -> explained.complete(denial)));
+      return explained.completeOnTimeout(
+          denial, StoreGateway.EXPLAIN_MILLIS, TimeUnit.MILLISECONDS);
+    });
+  }
+
+  /// Whether `text` is a `permission denied` without details.
+  public static boolean isPlainDenial(String text) {
+    return text.endsWith(ErrorCode.PERMISSION_DENIED.message());
+  }
+
   /// Returns `denial` with the details, or unchanged if this member finds no possible cause.
   ///
   /// @param needed has the full names of keyspaces
@@ -76,6 +110,8 @@ record DenialDetails(HostedKeyspaces keyspaces, Map<String, Principal> users) {
     var first = AddErrors.shown(span.key());
     if (span.single()) {
       return "key " + first;
+    } else if (span.equals(Span.prefix(Bytes.EMPTY))) {
+      return "all keys";
     } else if (span.equals(Span.prefix(span.key()))) {
       return "prefix " + first;
     }

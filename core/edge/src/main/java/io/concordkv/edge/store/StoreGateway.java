@@ -60,7 +60,7 @@ public final class StoreGateway {
   private static final long LOCK_MILLIS = 5000;
 
   /// Time limit for the details of `permission denied`.
-  private static final long EXPLAIN_MILLIS = 1000;
+  static final long EXPLAIN_MILLIS = 1000;
 
   private static final SecureRandom RANDOM = new SecureRandom();
 

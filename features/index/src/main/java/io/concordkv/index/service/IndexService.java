@@ -230,6 +230,7 @@ public final class IndexService implements ServerFeature {
         var call =
             new QueryCall(
                 client,
+                keyspace,
                 new ShardedCalls(methods, keyspace),
                 node.memory().account(MemoryUse.QUERIES, keyspace),
                 rights,
@@ -316,7 +317,7 @@ public final class IndexService implements ServerFeature {
       var index = LocalIndexes.parse(declared);
       // Errors name the fields.
       if (call.readable(IndexedKeys.spanOf(index)).isEmpty()) {
-        throw new ConcordException(ErrorCode.PERMISSION_DENIED);
+        throw call.denial();
       }
       return new KeyspaceQuery(
           new IndexSchema(index),

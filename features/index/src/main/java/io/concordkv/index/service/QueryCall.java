@@ -1,5 +1,7 @@
 package io.concordkv.index.service;
 
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryAccount;
 import io.concordkv.edge.call.UnaryCall;
 import io.concordkv.edge.local.CallGroup;
@@ -27,6 +29,7 @@ final class QueryCall {
   final CallGroup passed = new CallGroup(Context.current());
 
   final ShardRequests shards;
+  private final String keyspace;
   private final MemoryAccount account;
   private final ReadableKeys rights;
   private final Semaphore turns;
@@ -34,10 +37,12 @@ final class QueryCall {
 
   QueryCall(
       UnaryCall<?> client,
+      String keyspace,
       ShardedCalls calls,
       MemoryAccount account,
       ReadableKeys rights,
       Semaphore turns) {
+    this.keyspace = keyspace;
     this.turns = turns;
     this.client = client;
     this.account = account;
@@ -70,6 +75,15 @@ final class QueryCall {
     var allowance = allowance();
     client.whenSent(allowance::close);
     return allowance;
+  }
+
+  /// The error for a caller who may read no key of an index. It does not reveal the index's prefix.
+  ConcordException denial() {
+    var code = ErrorCode.PERMISSION_DENIED;
+    return new ConcordException(
+        code,
+        "%s: user %s lacks read permission for any key of this index in keyspace %s"
+            .formatted(code.message(), client.principal().name(), keyspace));
   }
 
   /// The parts of `span` that the caller may read. Blocks.

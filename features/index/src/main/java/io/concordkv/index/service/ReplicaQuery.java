@@ -140,7 +140,7 @@ record ReplicaQuery(LocalIndexes indexes, HostedShard replica, QueryCall call) {
   private @Nullable List<TermRange> readable(Span span) {
     var parts = call.readable(span);
     if (parts.isEmpty()) {
-      throw new ConcordException(ErrorCode.PERMISSION_DENIED);
+      throw call.denial();
     }
     return parts.equals(List.of(span))
         ? null

@@ -125,7 +125,7 @@ final class RemoteWrite {
           calls
               .call(
                   SeriesGrpc.getAppendMethod(),
-                  AppendSeriesRequest.newBuilder().addAllSeries(all).build())
+                  AppendSeriesRequest.newBuilder().addAllSeries(all).setSkipExpired(true).build())
               .getExpired();
     } catch (StatusException e) {
       if (all.isEmpty() || !ErrorStatuses.isTooLarge(e.getStatus())) {

@@ -13,6 +13,7 @@ import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.series.SeriesClient;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
+import io.concordkv.proto.v1.AppendSeriesRequest;
 import io.concordkv.proto.v1.CreateSeriesRequest;
 import io.concordkv.proto.v1.RangeSeriesRequest;
 import io.concordkv.proto.v1.RemoteReadRequest;
@@ -285,7 +286,11 @@ final class SeriesIT {
     assertThat(series.range("", Instant.EPOCH, END))
         .map(SeriesPoints::getName)
         .containsExactly("new");
-    assertThat(series.append("old", Map.of(), old, 2).getExpired()).isOne();
+    assertThatThrownBy(() -> series.append("old", Map.of(), old, 2))
+        .hasMessageContaining("older than the retention were not stored: 1");
+    var late = SeriesPoints.newBuilder().setName("old").addTimes(old.toEpochMilli()).addValues(2);
+    var skipping = AppendSeriesRequest.newBuilder().addSeries(late).setSkipExpired(true).build();
+    assertThat(series.append(skipping).getExpired()).isOne();
     awaitNoKeys("short", "s/old");
     Eventually.holds(
         "compaction",
@@ -579,14 +584,17 @@ final class SeriesIT {
       var writer = server.client(name, "write").series();
       var reader = server.client(name, "read").series();
       writer.append("a", Map.of(), Instant.EPOCH, 1);
-      for (var refused :
-          List.<Runnable>of(
-              () -> writer.list(""),
-              () -> writer.range("a", Instant.EPOCH, END),
-              () -> reader.delete("a"),
-              () -> reader.append("a", Map.of(), Instant.EPOCH, 2))) {
-        assertThatThrownBy(refused::run).hasMessageContaining("permission denied");
-      }
+      Map.<String, Runnable>of(
+              "write lacks read permission for prefix s/", () -> writer.list(""),
+              "write lacks read permission for all keys",
+                  () -> writer.range("a", Instant.EPOCH, END),
+              "read lacks write permission for all keys", () -> reader.delete("a"),
+              "user read lacks write permission for all keys",
+                  () -> reader.append("a", Map.of(), Instant.EPOCH, 2))
+          .forEach((text, refused) ->
+              assertThatThrownBy(refused::run)
+                  .hasMessageContainingAll(
+                      "permission denied: user ", text + " in keyspace " + name));
       assertThatThrownBy(() -> anonymous.append("a", Map.of(), Instant.EPOCH, 3))
           .hasMessageContaining("user name is empty");
       assertThat(reader.range("a", Instant.EPOCH, END).getFirst().getValuesList())

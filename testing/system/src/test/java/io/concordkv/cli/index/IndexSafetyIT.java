@@ -79,7 +79,8 @@ final class IndexSafetyIT {
         assertThat(root.index("docs").search(search).getCount()).isEqualTo(6);
         assertThat(reader.indexes()).map(IndexDeclaration::getName).containsExactly("docs");
         assertThatThrownBy(() -> reader.index("hidden").search(search))
-            .hasMessageContaining("permission denied");
+            .hasMessageContaining(
+                "lacks read permission for any key of this index in keyspace " + name);
         assertThatThrownBy(docs::drop).hasMessageContaining("permission denied");
         assertThat(server.concord("index search docs --keyspace=" + name).err())
             .contains("user name is empty");

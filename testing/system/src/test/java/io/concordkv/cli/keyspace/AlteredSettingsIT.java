@@ -7,8 +7,10 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.TestCluster;
+import io.concordkv.proto.v1.AppendSeriesRequest;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.ScheduleBackupRequest;
+import io.concordkv.proto.v1.SeriesPoints;
 import io.concordkv.proto.v1.SeriesSettings;
 import java.time.Duration;
 import java.time.Instant;
@@ -133,9 +135,11 @@ final class AlteredSettingsIT {
     NODES.ok("series alter live --pack-after=1s");
     Eventually.holds("the point is packed", TestCluster.READY, packed);
 
+    var late = SeriesPoints.newBuilder().setName("load").addTimes(old.toEpochMilli()).addValues(1);
+    var request = AppendSeriesRequest.newBuilder().addSeries(late).setSkipExpired(true).build();
     for (var retention : List.of("1d", "3d", "1d", "0")) {
       NODES.ok("series alter live --retention=" + retention);
-      assertThat(client.series().append("load", Map.of(), old, 1).getExpired())
+      assertThat(client.series().append(request).getExpired())
           .isEqualTo(retention.equals("1d") ? 1 : 0);
     }
   }
