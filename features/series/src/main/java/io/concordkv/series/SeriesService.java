@@ -299,13 +299,10 @@ public final class SeriesService implements ServerFeature {
           }
         };
     // A shard returns its count to the member that has divided the append.
-    boolean ofShard =
-        replica != null
-            && keyspaces.map().keyspace(keyspace) instanceof KeyspaceDescriptor found
-            && found.isSharded();
+    boolean ofShard = replica != null && isSharded(keyspace);
     Work<AppendSeriesResponse> checked =
         ofShard ? work : () -> SeriesAppends.requireStored(request, work.run());
-    DenialDetails.explain(call, keyspaces, keyspace, List.of(WRITE_ALL));
+    explainDenial(call, keyspace, List.of(WRITE_ALL));
     if (replica == null) {
       answer(call, requests, checked);
     } else {
@@ -387,7 +384,7 @@ public final class SeriesService implements ServerFeature {
   private <A> void read(
       UnaryCall<A> call, KeyspaceMemory memory, List<NeededPermission> needed, Reading<A> reading) {
     var keyspace = memory.keyspace();
-    DenialDetails.explain(call, keyspaces, keyspace, needed);
+    explainDenial(call, keyspace, needed);
     boolean partitioned =
         SeriesDeclarations.settings(keyspaces.map(), keyspace).getPartitions() > 0;
     var requests = new ShardedCalls(methods, keyspace).of(call);
@@ -422,6 +419,16 @@ public final class SeriesService implements ServerFeature {
         requests.end(Status.CANCELLED);
       }
     });
+  }
+
+  private boolean isSharded(String keyspace) {
+    return keyspaces.map().keyspace(keyspace) instanceof KeyspaceDescriptor found
+        && found.isSharded();
+  }
+
+  private void explainDenial(UnaryCall<?> call, String keyspace, List<NeededPermission> needed) {
+    var sharedUsers = isSharded(keyspace) ? node.defaultShard().access() : null;
+    DenialDetails.explain(call, sharedUsers, keyspaces, keyspace, needed);
   }
 
   private ShardRouter router(String keyspace) {

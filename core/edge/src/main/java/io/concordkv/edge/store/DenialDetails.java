@@ -5,6 +5,7 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.edge.call.UnaryCall;
 import io.concordkv.edge.keyspace.HostedKeyspaces;
 import io.concordkv.mvcc.Span;
+import io.concordkv.node.access.AccessControl;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.auth.Principal;
 import io.grpc.Status;
@@ -23,8 +24,12 @@ import org.jspecify.annotations.Nullable;
 /// @param users the caller in each keyspace of the request
 public record DenialDetails(HostedKeyspaces keyspaces, Map<String, Principal> users) {
   /// Adds the details to a denial of `call`, whose request needs permissions in one keyspace.
+  ///
+  /// @param sharedUsers identifies the caller, which a sharded keyspace leaves to its shards. It is
+  ///   null for an etcd keyspace
   public static void explain(
       UnaryCall<?> call,
+      @Nullable AccessControl sharedUsers,
       HostedKeyspaces keyspaces,
       String keyspace,
       List<NeededPermission> needed) {
@@ -37,10 +42,18 @@ public record DenialDetails(HostedKeyspaces keyspaces, Map<String, Principal> us
               .map(each -> new NeededPermission(keyspace, each.span(), each.write(), each.lease()))
               .toList();
       var explained = new CompletableFuture<Status>();
-      keyspaces.inspect(
+      Runnable inspect =
           () ->
-              new DenialDetails(keyspaces, Map.of(keyspace, call.principal())).addTo(denial, named),
-          Reply.from(explained::complete, _ -> explained.complete(denial)));
+              keyspaces.inspect(
+                  () ->
+                      new DenialDetails(keyspaces, Map.of(keyspace, call.principal()))
+                          .addTo(denial, named),
+                  Reply.from(explained::complete, _ -> explained.complete(denial)));
+      if (sharedUsers == null) {
+        inspect.run();
+      } else {
+        sharedUsers.requireUser(call.handle(_ -> {}, _ -> explained.complete(denial)), inspect);
+      }
       return explained.completeOnTimeout(
           denial, StoreGateway.EXPLAIN_MILLIS, TimeUnit.MILLISECONDS);
     });
