@@ -1,6 +1,6 @@
 package io.concordkv.cli.index;
 
-import io.concordkv.base.Utf8Text;
+import io.concordkv.base.FileText;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.client.index.FieldConditions;
@@ -157,7 +157,7 @@ final class QuerySyntax {
         throw new CommandFailure(
             ExitCode.INVALID_INPUT, "a polygon may have at most 512 KiB: simplify " + file);
       }
-      return Utf8Text.decode(bytes);
+      return FileText.decode(bytes);
     } catch (IOException e) {
       throw new CommandFailure(ExitCode.IO, "cannot read the polygon: " + e.getMessage());
     }

@@ -1,13 +1,13 @@
 package io.concordkv.member.config;
 
-import io.concordkv.base.Utf8Text;
+import io.concordkv.base.FileText;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
-/// Reads the text of a configuration file, as [Utf8Text].
+/// Reads the text of a configuration file, as [FileText].
 public final class ConfigText {
   /// Size limit, which protects against devices and wrong files.
   static final int MAX_BYTES = 1 << 20;
@@ -27,7 +27,7 @@ public final class ConfigText {
       if (bytes.length > MAX_BYTES) {
         throw unreadable(path, "it is larger than " + MAX_BYTES + " bytes");
       }
-      return Utf8Text.decode(bytes);
+      return FileText.decode(bytes);
     } catch (NoSuchFileException e) {
       throw unreadable(path, "there is no such file" + folder(file));
     } catch (AccessDeniedException e) {

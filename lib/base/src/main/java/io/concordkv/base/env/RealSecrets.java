@@ -2,7 +2,7 @@ package io.concordkv.base.env;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.base.Utf8Text;
+import io.concordkv.base.FileText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -95,7 +95,7 @@ public final class RealSecrets {
     if (bytes.length > MAX_BYTES) {
       throw bad(source + " has more than " + MAX_BYTES + " bytes");
     }
-    return Utf8Text.decode(bytes);
+    return FileText.decode(bytes);
   }
 
   private static ConcordException bad(String why) {

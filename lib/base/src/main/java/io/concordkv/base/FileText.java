@@ -6,8 +6,8 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 
 /// The text of a file that a user has saved: UTF-8, with or without a byte order mark.
-public final class Utf8Text {
-  private Utf8Text() {}
+public final class FileText {
+  private FileText() {}
 
   /// Returns the text without its byte order mark.
   ///
