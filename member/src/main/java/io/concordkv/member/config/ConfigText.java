@@ -1,6 +1,6 @@
 package io.concordkv.member.config;
 
-import io.concordkv.base.FileText;
+import io.concordkv.base.env.FileText;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;

@@ -1,4 +1,4 @@
-package io.concordkv.base;
+package io.concordkv.base.env;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
