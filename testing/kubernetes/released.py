@@ -1,14 +1,10 @@
-"""Released charts, and the image of the last release, from the Git history."""
+"""The chart and the image of the last release, from the Git history."""
 
 import functools
 import shutil
 
 from standin.control_plane import fresh
 from standin.support import RELEASED, ROOT, WORK, run
-
-# The last chart without the certificate hook. Its generated Secrets are part of the Helm release.
-WITHOUT_HOOK = "5f34d748"
-VERSION_1_0 = "a57910af"
 
 
 @functools.cache

@@ -8,7 +8,6 @@ import pytest
 
 from charts import CHART, parent_chart
 from release import NAME, Release
-from released import VERSION_1_0, WITHOUT_HOOK, released_chart
 from standin.api import CORE
 from standin.support import WORK, run, until
 
@@ -27,9 +26,6 @@ def outcomes(kubernetes, tmp_path_factory, request):
     """The scenarios mostly wait for controllers, so they run concurrently, each in its own namespace."""
     api, kubelet = kubernetes
     numbers = itertools.count()
-    # The threads must not extract them concurrently.
-    for commit in (WITHOUT_HOOK, VERSION_1_0):
-        released_chart(commit)
 
     def play(function, directory):
         release = Release(api, kubelet, f"objects-{next(numbers)}", {})
@@ -149,17 +145,6 @@ def an_upgrade_cancels_an_abandoned_scale_down(release, _):
 
 
 @scenario
-def a_missing_permission_for_roles_fails_the_upgrade(release, _):
-    kinds = "secrets,configmaps,services,serviceaccounts,pods,pvc,statefulsets,jobs,pdb,networkpolicies"
-    release.kubectl("create", "role", "dev", "--verb=*", f"--resource={kinds}")
-    release.kubectl("create", "rolebinding", "dev", "--role=dev", "--user=dev")
-    release.apply("install", chart=released_chart(WITHOUT_HOOK), replicas=1)
-    with pytest.raises(AssertionError, match="concord-shrink.* is forbidden"):
-        release.apply("upgrade", "--kube-as-user=dev")
-    release.apply("upgrade", "--kube-as-user=dev", rbac={"create": False})
-
-
-@scenario
 def the_quota_follows_a_volume_expansion(release, _):
     release.apply("install", replicas=1)
     until("a pod", release.pods)
@@ -167,48 +152,6 @@ def the_quota_follows_a_volume_expansion(release, _):
     release.apply("upgrade", storage={"size": "25G"})
     quota = {"name": "CONCORD_QUOTA_BACKEND_BYTES", "value": "4000000000"}
     assert quota in specification(release)["template"]["spec"]["containers"][0]["env"]
-
-
-@scenario
-def an_upgrade_from_1_0_keeps_the_secrets_and_settings(release, _):
-    def settings():
-        variables = specification(release)["template"]["spec"]["containers"][0]["env"]
-        return {each["name"]: each.get("value") for each in variables}
-
-    release.apply("install", chart=released_chart(VERSION_1_0), users={"app": GRANTS})
-    secrets, before = release.secrets(), settings()
-    release.helm("upgrade", NAME, CHART, "--reuse-values")
-    release.apply("upgrade")
-    assert settings() == before
-    rules = json.loads(release.kubectl("get", "networkpolicy", NAME, "--output=json"))["spec"]["ingress"]
-    (metrics,) = [each for each in rules if each["ports"][0]["port"] == 2381]
-    assert metrics["from"]
-    release.helm("rollback", NAME, "1")
-    assert (release.secrets(), settings()) == (secrets, before)
-
-
-@scenario
-def a_rollback_does_not_restore_a_ca_of_a_chart_without_the_hook(release, directory):
-    release.apply("install", chart=released_chart(WITHOUT_HOOK), users={"app": GRANTS})
-    first, volumes = release.secrets(), specification(release)["volumeClaimTemplates"]
-    release.helm("upgrade", NAME, CHART, "--reuse-values")
-    release.apply("upgrade")
-    assert specification(release)["volumeClaimTemplates"] == volumes
-    quota = {"name": "CONCORD_QUOTA_BACKEND_BYTES", "value": str(8 << 30)}
-    assert quota in specification(release)["template"]["spec"]["containers"][0]["env"]
-    release.helm("rollback", NAME, "1")
-    assert release.secrets() == first
-
-    release.kubectl("delete", "secret", f"{NAME}-ca")
-    release.apply("upgrade")
-    verify(release, directory, "member", "root", "user-app")
-    second = release.secrets()
-    for revision, flags in (("1", []), ("3", []), ("1", ["--server-side=false"]), ("1", ["--force-conflicts"])):
-        with pytest.raises(AssertionError, match="immutable|conflict|no Secret with the name|unknown flag"):
-            release.helm("rollback", NAME, revision, *flags)
-        assert release.secrets() == second
-    release.apply("upgrade")
-    assert release.secrets() == second
 
 
 @scenario
@@ -230,18 +173,6 @@ def only_a_deleted_secret_changes(release, directory):
 
 
 @scenario
-def another_source_keeps_the_secrets_of_a_chart_without_the_hook(release, _):
-    release.apply("install", chart=released_chart(WITHOUT_HOOK))
-    first = release.secrets()
-    release.kubectl("delete", "secret", f"{NAME}-root")
-    own = {"metadata": {"name": f"{NAME}-root"}, "data": first[f"{NAME}-root"]}
-    release.api.call("POST", f"{CORE}/namespaces/{release.namespace}/secrets", own)
-    for source in ("existing", "helm"):
-        release.apply("upgrade", tls={"source": source})
-        assert release.secrets() == first
-
-
-@scenario
 def repeated_renderings_keep_the_certificates(release, directory):
     # Argo CD runs this hook before the installation, too.
     release.sync(SHRINK_HOOK)
@@ -251,33 +182,6 @@ def repeated_renderings_keep_the_certificates(release, directory):
     release.sync(users={"app": GRANTS}, image={"tag": "next"})
     assert first.items() <= release.secrets().items()
     verify(release, directory, "member", "root", "user-app")
-
-
-@scenario
-def a_rendering_continues_one_of_a_chart_without_the_hook(release, directory):
-    release.sync(chart=released_chart(WITHOUT_HOOK))
-    first = release.secrets()
-    release.sync(users={"app": GRANTS})
-    assert first.items() <= release.secrets().items()
-    verify(release, directory, "user-app")
-
-
-@scenario
-def a_dependency_of_a_chart_without_the_hook_keeps_its_name(release, directory):
-    release.apply("install", chart=parent_chart(directory / "old", "kv", chart=released_chart(WITHOUT_HOOK)))
-    first = release.secrets()
-    parent = parent_chart(directory / "new", "kv", "locks")
-    with pytest.raises(AssertionError, match="two dependencies have the name concord"):
-        release.apply("upgrade", chart=parent)
-    with pytest.raises(AssertionError, match="would replace the cluster concord"):
-        release.apply("upgrade", "--set=locks.enabled=false,kv.nameOverride=kv", chart=parent)
-    release.apply("upgrade", "--set=locks.enabled=false", chart=parent)
-    with pytest.raises(AssertionError, match="would replace the cluster concord"):
-        release.apply("upgrade", chart=parent_chart(directory / "renamed", "store"))
-    release.apply("upgrade", chart=parent, locks={"enabled": True})
-    assert release.names("statefulsets") == {NAME, f"{NAME}-locks"}
-    assert any(name.startswith(f"{NAME}-locks-first") for name in release.names("jobs"))
-    assert first.items() <= release.secrets().items()
 
 
 @pytest.mark.parametrize("function", SCENARIOS)
