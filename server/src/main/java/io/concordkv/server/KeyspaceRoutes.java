@@ -11,7 +11,6 @@ import io.concordkv.edge.keyspace.HostedKeyspaces;
 import io.concordkv.edge.keyspace.KeyspaceLocation;
 import io.concordkv.edge.keyspace.KeyspaceMethods;
 import io.concordkv.edge.keyspace.KeyspaceSelector;
-import io.concordkv.edge.keyspace.OlderScans;
 import io.concordkv.edge.keyspace.SelectedKeyspace;
 import io.concordkv.edge.keyspace.ShardName;
 import io.concordkv.edge.local.LocalMethods;
@@ -144,12 +143,7 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
         && selector.namesDefault(null, listen, authority)) {
       SelectedKeyspace.select(headers, keyspace);
     }
-    var shard = SelectedKeyspace.shard(headers);
-    boolean older =
-        shard != null
-            && OlderScans.includes(method, headers)
-            && new OlderScans(keyspaces::map).knows(keyspace, shard);
-    var name = keyspaces.name(keyspace, older ? null : shard);
+    var name = keyspaces.name(keyspace, SelectedKeyspace.shard(headers));
     var found = handlers(name).methods().find(method);
     if (found == null) {
       return Objects.requireNonNull(unknownMethods.lookupMethod(method, authority));
@@ -158,7 +152,7 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
         name.equals(KeyspaceSelector.DEFAULT) || keyspaces.find(name) != null
             ? found
             : LateCalls.of(found, late -> search(name, method, late));
-    served = older ? OlderScans.lead(served) : served;
+
     served = history.addTo(served, name);
     var leader = keyspaces.localLeader(name);
     served = leader == null ? served : LeaderHint.addTo(served, leader);

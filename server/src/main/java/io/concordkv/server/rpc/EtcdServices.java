@@ -23,7 +23,6 @@ import io.concordkv.edge.feature.ServerFeature;
 import io.concordkv.edge.feature.ServiceScope;
 import io.concordkv.edge.health.StoreHealth;
 import io.concordkv.edge.keyspace.HostedKeyspaces;
-import io.concordkv.edge.keyspace.KeyspaceLocation;
 import io.concordkv.edge.keyspace.KeyspaceSelector;
 import io.concordkv.edge.keyspace.MemberHeader;
 import io.concordkv.edge.keyspace.ShardName;
@@ -115,8 +114,7 @@ public final class EtcdServices implements KeyspaceStreams {
       KnownValidators validators,
       ProcessLimits process,
       ClusterAuthentication protection,
-      StoreGateway gateway,
-      BlockReruns reruns) {}
+      StoreGateway gateway) {}
 
   /// The services of the default keyspace.
   ///
@@ -140,8 +138,7 @@ public final class EtcdServices implements KeyspaceStreams {
                 server.keyspaces(),
                 server.methods(),
                 protection,
-                server.limits()),
-            new BlockReruns(System::nanoTime)),
+                server.limits())),
         server.node().defaultShard(),
         auth,
         null,
@@ -198,8 +195,7 @@ public final class EtcdServices implements KeyspaceStreams {
     }
     var logins = new LoginCalls(store.accounts(), process.passwords(), auth, name);
     var validation = new WriteValidation(shared.validators, memory.keyspace(), store);
-    var foreign = new ForeignRevisions(name, () -> hasSiblings(name), shared.reruns);
-    var keys = new KvService(store, limits, streams, validation, foreign, binder(name));
+    var keys = new KvService(store, limits, streams, validation, binder(name));
     var data =
         List.of(
             keys.bind(service(KVGrpc.SERVICE_NAME)),
@@ -336,15 +332,6 @@ public final class EtcdServices implements KeyspaceStreams {
     var calls = shardAccess(ShardName.parse(name).keyspace());
     var lifetime = new Lifetime(node.env().loop());
     return ofKeyspace(lifetime, name, store, members, (_, service) -> calls.guard(service, range));
-  }
-
-  /// Whether `name` is that of a shard whose keyspace has further ones.
-  private boolean hasSiblings(String name) {
-    var shard = ShardName.parse(name);
-    return shard.shard() != null
-        && shared.server.keyspaces().find(shard.keyspace())
-            instanceof KeyspaceLocation.Sharded(var router)
-        && router.all().size() > 1;
   }
 
   /// Returns the services of a sharded keyspace, which find the shards of each call.

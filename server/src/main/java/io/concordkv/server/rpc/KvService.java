@@ -44,7 +44,7 @@ final class KvService {
   private final RequestLimits limits;
   private final OpenStreams streams;
   private final WriteValidation validation;
-  private final ForeignRevisions foreign;
+
   private final KeyBinder binder;
 
   /// Runs a write with a chosen key after its keyspace has bound that key.
@@ -66,10 +66,9 @@ final class KvService {
       RequestLimits limits,
       OpenStreams streams,
       WriteValidation validation,
-      ForeignRevisions foreign,
       KeyBinder binder) {
     this.binder = binder;
-    this.foreign = foreign;
+
     this.store = store;
     this.streams = streams;
     this.validation = validation;
@@ -114,21 +113,14 @@ final class KvService {
 
   private void range(RangeRequest request, UnaryCall<RangeResponse> call) {
     RequestChecks.check(request);
-    foreign.check(request, call);
-    boolean hidesRevision = foreign.asksForRevision(request, call);
     call.acceptStaleness();
     store.range(
         KvRequests.range(request),
         request.getSerializable(),
         reply(
             call,
-            (answer, deleted) -> {
-              var header = header(answer);
-              if (hidesRevision) {
-                header = header.toBuilder().setRevision(ForeignRevisions.NO_REVISION).build();
-              }
-              return withDeleted(request, KvAnswers.range(header, answer.value()), deleted);
-            }));
+            (answer, deleted) ->
+                withDeleted(request, KvAnswers.range(header(answer), answer.value()), deleted)));
   }
 
   private static RangeResponse withDeleted(
@@ -178,10 +170,6 @@ final class KvService {
 
   private void txn(TxnRequest request, UnaryCall<TxnResponse> call) {
     RequestChecks.check(request, limits.txnOperations(), limits.keyBytes());
-    if (foreign.isBlockRead(request, call)) {
-      foreign.serve(request, call, (reads, done, failed) -> read(reads, call, done, failed));
-      return;
-    }
     var commit = KvRequests.txn(request);
     var reply =
         this.<Result, TxnResponse>reply(
@@ -199,20 +187,6 @@ final class KvService {
       checkWrite(call);
     }
     validation.admit(request, call, () -> write(commit, call, reply));
-  }
-
-  private void read(
-      TxnRequest reads,
-      UnaryCall<?> call,
-      Consumer<TxnResponse> done,
-      Consumer<ConcordException> failed) {
-    store.write(
-        KvRequests.txn(reads),
-        call.handle(
-            answer ->
-                call.attemptAside(() ->
-                    done.accept(KvAnswers.txn(header(answer), (Result.Committed) answer.value()))),
-            failed));
   }
 
   private void compact(CompactionRequest request, UnaryCall<CompactionResponse> call) {

@@ -8,7 +8,6 @@ import io.concordkv.edge.call.PacedCall;
 import io.concordkv.edge.call.ReceivedMessage;
 import io.concordkv.edge.call.ServiceBuilder;
 import io.concordkv.edge.call.UnaryCall;
-import io.concordkv.edge.keyspace.OlderScans;
 import io.concordkv.edge.memory.AssembledAnswer;
 import io.concordkv.edge.memory.KeyspaceMemory;
 import io.concordkv.edge.spec.EtcdMethods;
@@ -104,19 +103,6 @@ public final class ShardedKvService {
 
   private void range(RangeRequest request, UnaryCall<RangeResponse> call) {
     RequestChecks.check(request);
-    long selected = OlderScans.shard(call.headers());
-    if (selected != 0) {
-      new RoutedCall<>(calls, call, request)
-          .to(
-              () -> new ScannedShards(rules, calls.methods(), selected).of(request),
-              (requests, shards, memory) -> {
-                if (shards.isEmpty()) {
-                  throw ScannedShards.FORGOTTEN.asException();
-                }
-                return MergedRange.read(requests, shards, request, memory);
-              });
-      return;
-    }
     new RoutedCall<>(calls, call, request)
         .to(
             () -> rules.shards(request.getKey(), request.getRangeEnd()),

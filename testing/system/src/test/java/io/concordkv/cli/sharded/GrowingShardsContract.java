@@ -16,12 +16,10 @@ import io.concordkv.client.coordination.Elections;
 import io.concordkv.client.kv.KeyScan;
 import io.concordkv.client.kv.KvBatch;
 import io.concordkv.client.kv.PrefixRange;
-import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.LeaseGrpc;
 import io.concordkv.proto.etcdserverpb.LeaseRevokeRequest;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
-import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.Partitioning;
 import io.concordkv.proto.v1.Shard;
@@ -337,53 +335,6 @@ abstract class GrowingShardsContract {
     assertThat(run("shard split 999").err()).contains("no such shard");
     assertThat(run("shard split one").err()).contains("is not a shard id");
     assertThat(run("shard split").err()).contains("one shard is needed");
-  }
-
-  @Test
-  final void a_scan_of_an_older_java_client_has_each_key_of_a_split_shard_once() {
-    var ann = create("older", 2);
-    IntStream.range(0, 200).forEach(i -> ann.kv().put("app/" + i, "old"));
-    var parent = shards("older").getFirst();
-    var direct = channel(Map.of("concord-keyspace", "older", "concord-shard", parent.toString()));
-    try {
-      var older = KVGrpc.newBlockingStub(direct);
-      var get = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("app/")).build();
-      var all = get.toBuilder().setRangeEnd(ByteString.copyFromUtf8("app0")).build();
-      var before = older.range(all);
-      assertThat(before.getKvsCount()).isBetween(60, 140);
-      succeed("shard split " + parent);
-      succeed("shard split " + shards("older").getFirst());
-      IntStream.range(0, 200).forEach(i -> ann.kv().put("app/" + i, "new"));
-
-      assertThat(pages(older, all, before.getHeader().getRevision()))
-          .as("a scan that began before the splits")
-          .isEqualTo(before.getKvsList());
-      var latest = pages(older, all, 0);
-      assertThat(latest.stream().map(KeyValue::getKey).toList())
-          .isEqualTo(before.getKvsList().stream().map(KeyValue::getKey).toList());
-      assertThat(latest).allMatch(pair -> pair.getValue().toStringUtf8().equals("new"));
-      assertThatThrownBy(() -> older.range(get)).hasMessageContaining("header concord-shard");
-    } finally {
-      direct.shutdownNow();
-    }
-  }
-
-  /// Reads a range as the scan of a Java client does that knows no splits.
-  private static List<KeyValue> pages(
-      KVGrpc.KVBlockingStub shard, RangeRequest range, long revision) {
-    var request = range.toBuilder().setLimit(55).setRevision(revision);
-    var page = shard.range(request.build());
-    request.setRevision(revision > 0 ? revision : page.getHeader().getRevision());
-    var pairs = new ArrayList<>(page.getKvsList());
-    while (page.getMore()) {
-      page =
-          shard.range(
-              request
-                  .setKey(pairs.getLast().getKey().concat(ByteString.copyFrom(new byte[1])))
-                  .build());
-      pairs.addAll(page.getKvsList());
-    }
-    return pairs;
   }
 
   /// A plain connection of `ann`, whose calls have these headers.

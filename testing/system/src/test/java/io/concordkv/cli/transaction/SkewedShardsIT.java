@@ -32,9 +32,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// The calls of the Java client that the contract has no command for, and those of older clients.
-/// In the keyspace `sharded`, the shard of [#AHEAD] has far higher revisions than that of
-/// [#behind].
+/// The calls of the Java client that the contract has no command for. In the keyspace `sharded`,
+/// the shard of [#AHEAD] has far higher revisions than that of [#behind].
 final class SkewedShardsIT {
   @RegisterExtension static final TestCluster NODE = TestCluster.of("skewed-shards", 1);
 
@@ -282,13 +281,8 @@ final class SkewedShardsIT {
     }
   }
 
-  private static ConcordClient olderClient(String agent) {
-    return ConcordClient.open(
-        NODE.options(0).withKeyspace("sharded"), channel -> channel.userAgent(agent));
-  }
-
   @Test
-  void a_current_client_reads_an_old_value_in_a_batch() {
+  void a_client_reads_an_old_value_in_a_batch() {
     var kv = client("sharded").kv();
     long revision = kv.put(AHEAD + "old", "1").getHeader().getRevision();
     kv.put(AHEAD + "old", "2");
@@ -296,17 +290,5 @@ final class SkewedShardsIT {
     var batch = TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestRange(read));
     assertThat(kv.txn(batch.build()).getResponses(0).getResponseRange().getKvs(0).getValue())
         .isEqualTo(bytes("1"));
-  }
-
-  @Test
-  void an_older_go_client_gets_no_revision_of_an_arbitrary_shard() {
-    var count = RangeRequest.newBuilder().setKey(bytes("\0")).setCountOnly(true).build();
-    try (var older = olderClient("grpc-go/1")) {
-      long revision = older.kv().range(count).getHeader().getRevision();
-      assertThat(revision + 1).as("the start of a watch").isNegative();
-      var read = RangeRequest.newBuilder().setKey(bytes(AHEAD)).setRevision(revision).build();
-      assertThatThrownBy(() -> older.kv().range(read)).hasMessageContaining("Use Snapshot");
-    }
-    assertThat(client("sharded").kv().range(count).getHeader().getRevision()).isPositive();
   }
 }
