@@ -29,11 +29,10 @@ final class ReleasedFeaturesIT {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "features.zip.base64",
-        "features-7.zip.base64",
-        "features-9.zip.base64",
-        "features-10.zip.base64",
-        "features-11.zip.base64"
+        "features-4.zip.base64", "features.zip.base64", "features-6.zip.base64",
+            "features-7.zip.base64", "features-8.zip.base64",
+        "features-9.zip.base64", "features-10.zip.base64", "features-11.zip.base64",
+            "features-12.zip.base64", "features-13.zip.base64"
       })
   void the_node_its_backup_and_a_further_backup_give_the_released_answers(String sample)
       throws IOException {
@@ -81,7 +80,7 @@ final class ReleasedFeaturesIT {
       assertThat(answers(node)).isEqualTo(Files.readAllLines(directory.resolve("expected.txt")));
       assertThat(node.ok("upgrade status"))
           .contains(
-              "A rollback to format 7 (before release 1.0.0) is possible",
+              "A rollback to format 13 (since release 1.2.0) is possible",
               "Next: Run `concord upgrade finalize`");
       assertThat(node.ok("upgrade status -w json"))
           .contains("\"state\":\"ready\",\"format\":7", "\"holds\":true");
