@@ -152,7 +152,6 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
         name.equals(KeyspaceSelector.DEFAULT) || keyspaces.find(name) != null
             ? found
             : LateCalls.of(found, late -> search(name, method, late));
-
     served = history.addTo(served, name);
     var leader = keyspaces.localLeader(name);
     served = leader == null ? served : LeaderHint.addTo(served, leader);

@@ -9,7 +9,6 @@ import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.backup.store.BackupException;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
-import io.concordkv.base.ErrorCode;
 import io.concordkv.base.wiring.Completion;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.member.copy.RemoteLink;
@@ -168,11 +167,7 @@ final class AccessPreview {
     if (errors.isEmpty()) {
       return unreadable == null ? lines : unknown(unreadable.reason());
     }
-    var error = errors.getFirst();
-    if (error.code() == ErrorCode.BAD_JOURNAL_CALL) {
-      return unknown("the member runs an older release, which matches the current users by name");
-    }
-    throw unreadable == null ? OfRepository.failure(error) : unreadable;
+    throw unreadable == null ? OfRepository.failure(errors.getFirst()) : unreadable;
   }
 
   private void askNext(

@@ -26,7 +26,7 @@ abstract class OfBackups extends ClientCommand {
       if (refused.isUnsupported()) {
         throw failure(
             refused.endpoint()
-                + " runs etcd or an older release, which has no backups of clusters; use `concord snapshot save`");
+                + " runs etcd, which has no backups of clusters; use `concord snapshot save`");
       }
       throw refused;
     }

@@ -150,9 +150,6 @@ final class RestoreBackupCommand extends OfRepository {
             ? RestoreDestination.Scope.EMPTY_CLUSTER
             : replace ? RestoreDestination.Scope.REPLACE : RestoreDestination.Scope.NEW_KEYSPACES;
     boolean bump = !keepRevision && (replace || name.equals(keyspace));
-    if (!dryRun) {
-      requireProtection(status);
-    }
     var access =
         access(
             reading(() -> new AccessPreview(repository, point, keyspace, scope, users)),
@@ -225,15 +222,6 @@ final class RestoreBackupCommand extends OfRepository {
       }
     }
     return preview.ask(cluster());
-  }
-
-  private void requireProtection(BackupStatusResponse status) {
-    if (!status.hasRestore()
-        && users != RestoreRequest.Users.SAVED
-        && (replace || as != null || cluster().auth().status().getEnabled())) {
-      throw failure(
-          "the cluster runs an older release, which restores the users of the backup and may turn authentication off. Upgrade it, or accept that with --users=saved");
-    }
   }
 
   /// Returns the notes of the cluster.

@@ -116,10 +116,6 @@ final class ScheduleCommands {
                   json()
                       ? JsonText.of(each)
                       : rules(each) + ". `concord backup status` shows the results");
-          if (prove != null && each.getProveMillis() != request.getProveMillis()) {
-            throw failure(
-                "the member runs an older release, which ignores --prove-every. Upgrade all members");
-          }
         }
       }
     }

@@ -163,7 +163,6 @@ public final class KeyspaceCommand {
       var created =
           tenant.create(
               session(), this::ofDefault, name(), shards != null, () -> create(settings()));
-      RateLimitOptions.check(settings(), created);
       RetentionOption.check(settings(), created);
       if (format() == OutputFormat.SIMPLE) {
         out().line("Keyspace " + created.getName() + " created");
@@ -171,7 +170,7 @@ public final class KeyspaceCommand {
         keyspacePrinter().details(List.of(created));
       }
       warnOfTooFewCopies(created);
-      SiteOptions.check(settings(), created, session().err());
+      SiteOptions.warn(created, session().err());
     }
   }
 
@@ -244,7 +243,6 @@ public final class KeyspaceCommand {
           changes
               ? keyspaces().alter(name(), settings)
               : moves ? keyspaces().place(name(), ids) : keyspaces().describe(name());
-      RateLimitOptions.check(settings, altered);
       RetentionOption.check(settings, altered);
       if (format() == OutputFormat.SIMPLE) {
         out().line("Keyspace " + altered.getName() + " altered");
@@ -252,7 +250,7 @@ public final class KeyspaceCommand {
         keyspacePrinter().details(List.of(altered));
       }
       warnOfTooFewCopies(altered);
-      SiteOptions.check(settings, altered, session().err());
+      SiteOptions.warn(altered, session().err());
     }
   }
 

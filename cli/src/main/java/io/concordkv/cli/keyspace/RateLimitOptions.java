@@ -3,7 +3,6 @@ package io.concordkv.cli.keyspace;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.node.cluster.RateLimit;
-import io.concordkv.proto.v1.Keyspace;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -45,18 +44,5 @@ final class RateLimitOptions {
 
   static String mode(KeyspaceSettings settings) {
     return settings.getRateLimitReportOnly() ? REPORT : ENFORCE;
-  }
-
-  /// Fails if an older release has ignored the options.
-  static void check(KeyspaceSettings wanted, Keyspace result) {
-    var stored = result.getSettings();
-    if ((wanted.getRateLimit() > 0 && !stored.hasRateLimit())
-        || (wanted.getRateLimitReportOnly() && !stored.getRateLimitReportOnly())) {
-      throw new CommandFailure(
-          ExitCode.ERROR,
-          "the server does not support rate limits, and has ignored that of "
-              + result.getName()
-              + ": upgrade all members, and set it with keyspace alter");
-    }
   }
 }

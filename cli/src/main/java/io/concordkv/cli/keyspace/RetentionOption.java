@@ -35,7 +35,7 @@ final class RetentionOption {
     settings.setIdempotencyRetentionSeconds(seconds);
   }
 
-  /// Fails if an older release has ignored the option.
+  /// Fails if a member of release 1.2 has ignored the option.
   static void check(KeyspaceSettings wanted, Keyspace result) {
     if (wanted.hasIdempotencyRetentionSeconds()
         && !result.getSettings().hasIdempotencyRetentionSeconds()) {

@@ -1,7 +1,5 @@
 package io.concordkv.cli.keyspace;
 
-import io.concordkv.cli.outcome.CommandFailure;
-import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.proto.v1.DatacenterNames;
 import io.concordkv.proto.v1.Keyspace;
 import io.concordkv.proto.v1.KeyspaceSettings;
@@ -39,17 +37,8 @@ final class SiteOptions {
         .build();
   }
 
-  /// Fails if an older release has ignored the options, and warns of critical datacenters.
-  static void check(KeyspaceSettings wanted, Keyspace result, PrintStream err) {
-    var stored = result.getSettings();
-    if ((wanted.getDatacenters().getNamesCount() > 0 && !stored.hasDatacenters())
-        || (wanted.getLeaderIn().getNamesCount() > 0 && !stored.hasLeaderIn())) {
-      throw new CommandFailure(
-          ExitCode.ERROR,
-          "the server does not support datacenters, and has ignored them for "
-              + result.getName()
-              + ": upgrade all members, and set them with keyspace alter");
-    }
+  /// Warns of the datacenters whose loss stops a keyspace.
+  static void warn(Keyspace result, PrintStream err) {
     if (result.getCriticalDatacentersCount() > 0) {
       err.printf(
           "warning: %s stops if the datacenter %s is lost. To survive this, it needs replicas in three datacenters, or equal numbers in two and a witness in a third%n",

@@ -94,7 +94,7 @@ public final class DoctorCommand extends ClientCommand {
         throw new CommandFailure(
             ExitCode.ERROR,
             refused.endpoint()
-                + " runs etcd or an older release, which has no diagnosis; try: concord status --all -w table");
+                + " runs etcd, which has no diagnosis; try: concord status --all -w table");
       }
       throw refused;
     }

@@ -10,7 +10,7 @@ import io.concordkv.client.inspection.InspectionClient;
 import io.concordkv.member.print.GoText;
 import io.concordkv.member.print.JsonText;
 import io.concordkv.member.print.ShownText;
-import io.concordkv.node.protocol.FormatReleases;
+import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.proto.v1.DescribeUpgradeResponse;
 import io.concordkv.proto.v1.DescribeUpgradeResponse.State;
 import io.concordkv.proto.v1.MemberFormat;
@@ -36,7 +36,7 @@ public final class UpgradeCommand {
           throw new CommandFailure(
               ExitCode.ERROR,
               refused.endpoint()
-                  + " runs etcd or a build before format 8, which has no `concord upgrade`: upgrade this member to release 1.0.0 or later, or name an upgraded one with --endpoints");
+                  + " runs etcd, which has no `concord upgrade`: name a ConcordKV member with --endpoints");
         }
         throw refused;
       }
@@ -82,10 +82,11 @@ public final class UpgradeCommand {
       return allowsRollback(upgrade)
           ? "The upgrade to %s is not finalized. A rollback to %s is possible."
               .formatted(
-                  FormatReleases.describe(upgrade.getNewestFormat()),
-                  FormatReleases.describe(upgrade.getFormat()))
+                  ClusterFeature.describeFormat(upgrade.getNewestFormat()),
+                  ClusterFeature.describeFormat(
+                      Math.max(upgrade.getFormat(), ClusterFeature.OLDEST_PEER.format())))
           : "The cluster is finalized at %s. No rollback is possible to older formats."
-              .formatted(FormatReleases.describe(upgrade.getFormat()));
+              .formatted(ClusterFeature.describeFormat(upgrade.getFormat()));
     }
 
     private static String nextStep(DescribeUpgradeResponse upgrade) {
@@ -100,7 +101,7 @@ public final class UpgradeCommand {
               : " No reachable member has --auto-finalize-upgrades=false, so the upgrade may then finalize itself.";
       return switch (upgrade.getState()) {
         case FINALIZED, UNRECOGNIZED -> "";
-        case FOUNDING -> "Start all initial members with this release.";
+        case FOUNDING -> "Start a majority of the initial members with this release.";
         case INCOMPLETE ->
             "Start %s with the new release. Stop each only after `concord member can-stop NAME` succeeds.%s"
                 .formatted(behind, automatic);
@@ -143,12 +144,12 @@ public final class UpgradeCommand {
         out()
             .line(
                 "Finalized the upgrade to %s. This cannot be undone: older releases cannot open the data."
-                    .formatted(FormatReleases.describe(result.getFormat())));
+                    .formatted(ClusterFeature.describeFormat(result.getFormat())));
       } else {
         out()
             .line(
                 "The cluster is already finalized at %s."
-                    .formatted(FormatReleases.describe(result.getFormat())));
+                    .formatted(ClusterFeature.describeFormat(result.getFormat())));
       }
     }
   }

@@ -9,7 +9,7 @@ import java.util.List;
 
 /// Finds the members that the cluster has no connection to. This class is internal.
 public record DisconnectedMembers(ConcordClient client) {
-  /// Returns none for etcd and older releases, which do not report their connections.
+  /// Returns none for etcd, which does not report its connections.
   public List<Member> among(List<Member> members) {
     var connected = new HashSet<Long>();
     try {

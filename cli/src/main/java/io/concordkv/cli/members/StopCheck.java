@@ -91,7 +91,7 @@ public record StopCheck(ConcordClient client) {
     }
   }
 
-  /// A shard without known voters may need any member. An older release reports none.
+  /// A shard without known voters may need any member.
   private static boolean keepsQuorum(ShardState shard, List<Long> stopped) {
     var voters = shard.getVotersList();
     long left = shard.getCurrentVotersList().stream().filter(id -> !stopped.contains(id)).count();

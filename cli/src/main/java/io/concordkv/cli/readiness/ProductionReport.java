@@ -58,7 +58,7 @@ public record ProductionReport(Map<ProductionCheck, CheckResult> results) {
     if (failure instanceof ClientException.Rejected refused) {
       if (refused.isUnsupported()) {
         return CheckResult.unknown(
-            refused.endpoint() + " runs etcd or an older release.", "Upgrade all members.");
+            refused.endpoint() + " runs etcd.", "Name a ConcordKV member with --endpoints.");
       } else if (needsRoot(refused)) {
         nextStep = "Log in as a user with the role root, as with --user=root.";
       }

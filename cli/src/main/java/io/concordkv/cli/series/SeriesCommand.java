@@ -12,7 +12,6 @@ import io.concordkv.proto.v1.SeriesSettings;
 import io.concordkv.series.points.SelectorText;
 import io.concordkv.series.points.SeriesName;
 import java.time.ZoneOffset;
-import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -101,13 +100,6 @@ public final class SeriesCommand {
                 return cluster().keyspaces().describe(name);
               });
       print(created.build(), describe(created.build()));
-      int made = created.getSettings().getPartitions();
-      if (made == 0 && !Objects.equals(partitions, made)) {
-        session()
-            .err()
-            .println(
-                "warning: a member runs an older release, so the keyspace has no partitions and can hold only a few series. Create it again after the upgrade");
-      }
     }
   }
 

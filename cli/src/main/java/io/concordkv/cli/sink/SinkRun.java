@@ -154,7 +154,7 @@ final class SinkRun {
     if (!expected.isEmpty() && present.isEmpty()) {
       // A new cluster gets its ids shortly after its start.
       throw new IllegalStateException(
-          "the cluster does not name its history. If it runs an older release, start once with --resync");
+          "the cluster does not name its history. If it holds an upgrade, run `concord upgrade finalize`");
     } else if (!expected.isEmpty() && !expected.equals(present)) {
       throw new CommandFailure(
           ExitCode.ERROR,

@@ -157,8 +157,7 @@ public final class DuCommand extends ClientCommand {
             "a compaction has removed the revision of the scan; run it again, or scan a longer prefix");
       } else if (refused.isUnsupported()) {
         throw new CommandFailure(
-            ExitCode.ERROR,
-            refused.endpoint() + " runs etcd or an older release, which cannot sum folders");
+            ExitCode.ERROR, refused.endpoint() + " runs etcd, which cannot sum folders");
       }
       throw refused;
     }

@@ -348,27 +348,22 @@ public final class HostedShard implements EtcdStore {
     context.reads().await(request, task);
   }
 
-  /// Sends `command` through the log as soon as all members know its feature. `settled` runs after
-  /// its application here. On the loop.
+  /// Sends `command` through the log if the cluster may use its feature. `settled` runs after its
+  /// application here. On the loop.
   public void submit(
       Command.TableChange command, Runnable settled, Consumer<ConcordException> failed) {
-    whenKnown(command, () -> context.writes().submit(command, settled, failed), failed);
+    whenAllowed(command, () -> context.writes().submit(command, settled, failed), failed);
   }
 
   /// As [#submit], but it fails unless this member leads, and never reaches a later leader.
   void submitAsLeader(
       Command.TableChange command, Runnable settled, Consumer<ConcordException> failed) {
-    whenKnown(command, () -> context.writes().submitAsLeader(command, settled, failed), failed);
+    whenAllowed(command, () -> context.writes().submitAsLeader(command, settled, failed), failed);
   }
 
-  private void whenKnown(
+  private void whenAllowed(
       Command.TableChange command, Runnable send, Consumer<ConcordException> failed) {
-    var feature = command.kind().feature();
-    if (stateMachine().tables().uses(feature)) {
-      send.run();
-    } else {
-      levels.await(feature, send, failed);
-    }
+    levels.await(command.kind().feature(), send, failed);
   }
 
   /// The steps of transactions that this node proposes as the leader. On the loop.

@@ -1,6 +1,5 @@
 package io.concordkv.node;
 
-import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.ScopedEnv;
@@ -20,10 +19,8 @@ import io.concordkv.node.members.FeatureLevels;
 import io.concordkv.node.members.LogEvidence;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.placement.LoadReport;
-import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.node.requests.NodeFrames;
-import io.concordkv.node.shard.ClusterGuards;
 import io.concordkv.node.sharded.LocalReplica;
 import io.concordkv.node.sharded.ShardedLeases;
 import io.concordkv.node.table.Member;
@@ -66,9 +63,6 @@ final class HostedShards {
   private final LateBound<Supplier<@Nullable ConcordException>> clusterRefusal =
       new LateBound<>("the guard of the cluster's role");
 
-  /// False while this member may have to roll back to format 5, which has no such tables.
-  private boolean valueHeads;
-
   private boolean followPosted;
   private boolean closed;
 
@@ -90,7 +84,7 @@ final class HostedShards {
         new FeatureLevels(
             env.clock(),
             identity.member(),
-            () -> defaultShard().stateMachine(),
+            () -> defaultShard().parts.context,
             transport,
             config.members().autoFinalize(),
             identity.isFounderSinceFinalization());
@@ -115,14 +109,11 @@ final class HostedShards {
             this::defaultShard,
             leases,
             admission,
-            new ClusterGuards(
-                () -> clusterRefusal.get().get(),
-                () -> defaultShard().stateMachine().tables().uses(ClusterFeature.HISTORIES)),
+            () -> clusterRefusal.get().get(),
             new ResultBudget(env.memory().totalBytes()));
     var site = ShardSite.ofDefault(identity);
-    valueHeads = config.members().autoFinalize() || identity.isFounderSinceFinalization();
     var scope = new ScopedEnv(env);
-    var engine = ShardEngines.ofDefault(scope, site, config.lsm(), valueHeads);
+    var engine = ShardEngines.ofDefault(scope, site, config.lsm());
     defaultShard = new HostedShard(node, scope, config, site, engine, new ClusterEvents(members));
     limits =
         new ShardLimits(
@@ -130,7 +121,6 @@ final class HostedShards {
     limits.add(defaultShard, ShardMap.EMPTY);
     shards.put(defaultShard.id(), defaultShard);
     wake(defaultShard.id());
-    defaultShard.stateMachine().tables().histories().observe(this::followIds);
     // This map is durable, so no restart can bring the dropped shards back.
     var durable = defaultShard.stateMachine().shardMap();
     purge = new DroppedShardPurge(host.log(), defaultShard);
@@ -161,24 +151,10 @@ final class HostedShards {
     }
   }
 
-  private void followIds(HistoryIds ids) {
-    if (ids.isKnown() && !valueHeads) {
-      valueHeads = true;
-      shards.values().forEach(shard -> shard.stateMachine().engine().allowValueHeads());
-    }
-  }
-
-  boolean allowsValueHeads() {
-    return valueHeads;
-  }
-
   /// Adds a replica that has just opened.
   void add(HostedShard shard) {
     soleVoters.opened(shard);
     connect(shard);
-    if (valueHeads) {
-      shard.stateMachine().engine().allowValueHeads();
-    }
     shards.put(shard.id(), shard);
     wake(shard.id());
   }
@@ -377,7 +353,7 @@ final class HostedShards {
     shards.values().forEach(HostedShard::close);
   }
 
-  /// Follows the map after all events that arrived together.
+  /// Follows the map and the finalization after all events that arrived together.
   private void followSoon() {
     if (!followPosted) {
       followPosted = true;
@@ -386,6 +362,7 @@ final class HostedShards {
             followPosted = false;
             if (!closed) {
               follower.follow();
+              levels.release();
             }
           });
     }

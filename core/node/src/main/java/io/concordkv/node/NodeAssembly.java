@@ -25,6 +25,7 @@ import io.concordkv.node.members.ClusterUpgrade;
 import io.concordkv.node.members.MemberCalls;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.members.MemberIntroductions;
+import io.concordkv.node.members.PeerFloor;
 import io.concordkv.node.members.UserReplication;
 import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.node.protocol.NodeComponent;
@@ -94,7 +95,7 @@ final class NodeAssembly {
     identity = MemberIdentity.settle(env, bootstrap);
     long self = identity.member();
     isNewSoleFounder = isNew && identity.founder() && identity.first().size() == 1;
-    transport = dialer.dial(self, identity.cluster(), identity.directoryId());
+    transport = new PeerFloor(dialer.dial(self, identity.cluster(), identity.directoryId()));
     host =
         ReplicaHost.open(env, transport, ShardSite.host(env.files(), config, self), this::receive);
     var disk = new DiskWatch(env, config, host);
@@ -200,12 +201,8 @@ final class NodeAssembly {
     introductions =
         new MemberIntroductions(env, self, defaultShard.stateMachine()::members, transport);
     calls =
-        new MemberCalls(
-            env,
-            transport,
-            defaultShard.stateMachine()::members,
-            () -> upgrade.isFinalized(ClusterFeature.CALL_FRAMES),
-            introductions::knows);
+        new MemberCalls(env, transport, defaultShard.stateMachine()::members, introductions::knows);
+
     components.add(List.of(disk, conditionLog, lossHorizon, introductions, calls, users));
     components.add(List.of(shards.admission(), sweeping(() -> due = shards.sweep())));
     components.add(

@@ -14,8 +14,8 @@ import java.util.function.Supplier;
 /// @param empty opens the engine after a damaged state was discarded
 record ShardEngines(Supplier<LsmEngine> stored, Supplier<LsmEngine> empty) {
   /// For the default shard, whose caches the others share.
-  static ShardEngines ofDefault(Env env, ShardSite site, LsmOptions options, boolean valueHeads) {
-    Supplier<LsmEngine> open = () -> LsmDirectory.open(env, site.state(), options, valueHeads);
+  static ShardEngines ofDefault(Env env, ShardSite site, LsmOptions options) {
+    Supplier<LsmEngine> open = () -> LsmDirectory.open(env, site.state(), options);
     return new ShardEngines(open, open);
   }
 
@@ -29,17 +29,15 @@ record ShardEngines(Supplier<LsmEngine> stored, Supplier<LsmEngine> empty) {
       LsmOptions options,
       TableCaches caches,
       boolean fresh,
-      boolean mayRenew,
-      boolean valueHeads) {
+      boolean mayRenew) {
     // Cached blocks of the damaged state must not serve the next one.
     Supplier<LsmEngine> empty =
-        () -> LsmDirectory.prepare(env, site.state(), options, caches.share(), valueHeads).get();
+        () -> LsmDirectory.prepare(env, site.state(), options, caches.share()).get();
     if (fresh) {
       LsmDirectory.discard(env.files(), site.state());
     }
     try {
-      return new ShardEngines(
-          LsmDirectory.prepare(env, site.state(), options, caches, valueHeads), empty);
+      return new ShardEngines(LsmDirectory.prepare(env, site.state(), options, caches), empty);
     } catch (CorruptionError damaged) {
       if (!mayRenew) {
         throw damaged;

@@ -259,13 +259,12 @@ final class ShardMapFollower {
     boolean fresh = !host.log().has(id);
     boolean mayRenew = host.log().mayRenew(id);
     var caches = defaultShard.stateMachine().engine().caches().share();
-    boolean heads = shards.allowsValueHeads();
     var scope = new ScopedEnv(env);
     opening.add(id);
     env.workers()
         .run(
             Lane.BACKGROUND,
-            () -> ShardEngines.prepare(scope, site, settings.lsm(), caches, fresh, mayRenew, heads),
+            () -> ShardEngines.prepare(scope, site, settings.lsm(), caches, fresh, mayRenew),
             env.loop(),
             engine -> opened(scope, site, settings, engine));
   }

@@ -67,7 +67,7 @@ record StoredShard(ShardStateMachine shard, LsmEngine engine, @Nullable String d
               config.electionTimeout(),
               start,
               listener,
-              node.guards());
+              node.clusterRefusal());
       return new StoredShard(shard, engine, discarded);
     } catch (CorruptionError damaged) {
       engine.close();

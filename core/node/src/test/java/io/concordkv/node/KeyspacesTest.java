@@ -15,21 +15,15 @@ import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.TestNodes.One;
 import io.concordkv.node.api.Header;
-import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.KeyspaceDescriptor.HashInput;
 import io.concordkv.node.cluster.KeyspaceDescriptor.Partitioning;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
-import io.concordkv.node.command.Command;
-import io.concordkv.node.members.FeatureLevels;
-import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.node.requests.NodeFrames;
 import io.concordkv.raft.Role;
 import io.concordkv.storage.engine.lsm.options.LsmOptions;
-import io.concordkv.testkit.Simulation;
-import io.concordkv.transport.SilentTransport;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -463,92 +457,15 @@ final class KeyspacesTest {
   }
 
   @Test
-  void a_member_without_an_answer_prevents_the_first_sharded_keyspace() {
-    // A finalized cluster needs no answers.
-    var rules = new MemberRules(true, 1, 0, MemberRules.REPLACE_AFTER, null, 0, false);
-    nodes = TestNodes.of(3, NodeConfig.builder().members(rules).build());
-    List.of("n0", "n1", "n2").forEach(nodes::startUpgraded);
-    nodes.settle();
-    create(nodes.one("n0"), "a");
+  void the_first_keyspace_of_each_kind_needs_only_a_quorum() {
     nodes.kill("n2");
-    // An earlier answer counts for two seconds.
-    nodes.simulation.runFor(Duration.ofSeconds(3));
+    var keyspaces = nodes.one("n0").node().keyspaces();
+    change(reply -> keyspaces.create("a", KeyspaceSettings.DEFAULT, reply));
     var by = Partitioning.hashed(HashInput.KEY, 0);
-    var keyspaces = nodes.one("n0").node().keyspaces();
-    assertThatThrownBy(
-            () -> change(reply -> keyspaces.create("s", KeyspaceSettings.DEFAULT, by, 2, reply)))
-        .hasMessage(ErrorCode.MEMBERS_TOO_OLD.message() + ": member n2 did not respond");
-    nodes.start("n2");
     change(reply -> keyspaces.create("s", KeyspaceSettings.DEFAULT, by, 2, reply));
-    nodes.kill("n2");
-    var map = change(reply -> keyspaces.create("t", KeyspaceSettings.DEFAULT, by, 2, reply));
-    assertThat(map.keyspaces()).hasSize(4);
-  }
-
-  @Test
-  void a_member_without_an_answer_prevents_the_first_closed_keyspace() {
-    create(nodes.one("n0"), "a");
-    nodes.kill("n2");
-    nodes.simulation.runFor(Duration.ofSeconds(3));
-    var keyspaces = nodes.one("n0").node().keyspaces();
-    refused(ErrorCode.MEMBERS_TOO_OLD, reply -> keyspaces.markClosed("a", reply));
-    nodes.start("n2");
     var map = change(reply -> keyspaces.markClosed("a", reply));
     assertThat(map.hasClosedKeyspaces()).isTrue();
-  }
-
-  @Test
-  void a_member_without_an_answer_prevents_the_first_keyspace() {
-    nodes.kill("n2");
-    refused(
-        ErrorCode.MEMBERS_TOO_OLD,
-        reply -> nodes.one("n0").node().keyspaces().create("a", KeyspaceSettings.DEFAULT, reply));
-    nodes.start("n2");
-    create(nodes.one("n0"), "a");
-    nodes.kill("n2");
-    change(
-        reply -> nodes.one("n0").node().keyspaces().create("b", KeyspaceSettings.DEFAULT, reply));
-  }
-
-  @Test
-  void a_command_for_a_table_waits_until_all_members_know_its_feature() {
-    nodes.kill("n2");
-    var shard = nodes.one("n0").node().defaultShard();
-    var update =
-        ShardMap.EMPTY.create("a", KeyspaceSettings.DEFAULT, List.of(nodes.one("n0").node().id()));
-    Consumer<Reply<ShardMap>> submit =
-        reply ->
-            shard.submit(
-                new Command.UpdateShardMap(update),
-                () -> reply.done(shard.stateMachine().shardMap()),
-                reply::failed);
-    refused(ErrorCode.MEMBERS_TOO_OLD, submit);
-    nodes.start("n2");
-    assertThat(change(submit).keyspace("a")).isNotNull();
-  }
-
-  @Test
-  void only_an_older_member_that_answers_holds_back_a_command_of_a_promotion() {
-    var node = nodes.one("n0").node();
-    for (var level : List.of(ClusterFeature.GROWING_SHARDS, ClusterFeature.EARLY_BUMPS)) {
-      var time = new Simulation(1);
-      var levels =
-          new FeatureLevels(
-              time.env("n0").clock(),
-              node.id(),
-              node.defaultShard()::stateMachine,
-              new SilentTransport(),
-              true,
-              false);
-      var answers = new ArrayList<Boolean>();
-
-      levels.checkAnswering(ClusterFeature.EARLY_BUMPS, answers::add);
-      levels.receive(nodes.one("n1").node().id(), new NodeFrames.FeatureLevel(level.level(), true));
-      time.runFor(Duration.ofMillis(1100));
-      levels.sweep();
-
-      assertThat(answers).containsExactly(level == ClusterFeature.EARLY_BUMPS);
-    }
+    assertThat(map.keyspaces()).hasSize(3);
   }
 
   @Test

@@ -141,9 +141,9 @@ final class ObstructedRestoreTest {
     nodes = TestNodes.of(1, NodeConfig.builder().members(rules).build());
     nodes.startUpgraded("n0");
     nodes.settle();
-    assertThatThrownBy(
-            () -> staged("default", RestoreRequest.Users.PRESENT, () -> enableUsers("default")))
-        .hasMessageContaining("only when all members are upgraded");
+    enableUsers("default");
+    assertThatThrownBy(() -> staged("default", RestoreRequest.Users.PRESENT, () -> {}))
+        .hasMessageContaining("concord upgrade finalize");
     assertThat(shard("default").stateMachine().auth().enabled()).isTrue();
   }
 

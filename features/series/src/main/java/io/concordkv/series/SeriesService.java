@@ -35,7 +35,6 @@ import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardRouter;
 import io.concordkv.node.cluster.SplitPlans;
-import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.proto.v1.AlterSeriesRequest;
 import io.concordkv.proto.v1.AppendSeriesRequest;
 import io.concordkv.proto.v1.AppendSeriesResponse;
@@ -59,7 +58,6 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// The service `Series` for all keyspaces of a member.
@@ -202,23 +200,13 @@ public final class SeriesService implements ServerFeature {
     var declaration = SeriesDeclarations.of(0, SeriesDeclarations.initial(wanted, shards), wanted);
     // The caller has a name exactly if the default keyspace has authentication.
     boolean closed = shards == 0 && !call.principal().name().isEmpty();
-    var reply = describe(name, call);
-    Consumer<Boolean> create =
-        known ->
-            node.keyspaces()
-                .createDeclared(
-                    name,
-                    KeyspaceSettings.DEFAULT.withClosed(closed),
-                    shards,
-                    known
-                        ? declaration
-                        : SeriesDeclarations.of(0, SeriesDeclarations.DEFAULTS, wanted),
-                    reply);
-    if (wanted.hasPartitions()) {
-      create.accept(true);
-    } else {
-      node.keyspaces().checkFeature(ClusterFeature.SERIES_PARTITIONS, create);
-    }
+    node.keyspaces()
+        .createDeclared(
+            name,
+            KeyspaceSettings.DEFAULT.withClosed(closed),
+            shards,
+            declaration,
+            describe(name, call));
   }
 
   private void alter(AlterSeriesRequest request, UnaryCall<SeriesKeyspace> call) {

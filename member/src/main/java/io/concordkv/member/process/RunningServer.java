@@ -249,6 +249,7 @@ public final class RunningServer implements AutoCloseable {
     node.observeDamage(problem -> LOG.error("data {}", problem));
     node.observeConditions(change -> LOG.warn("state of the member {}", change));
     node.watchClocks(LOG::warn);
+    node.upgrade().observeWarnings(LOG::warn);
     node.placement().observeShortages(ShortageLog::write);
     var backups = options.start().backups();
     var targets = new MemberTargets(env, backups.targets(), backups.keys(), fatal);

@@ -44,7 +44,6 @@ final class KvService {
   private final RequestLimits limits;
   private final OpenStreams streams;
   private final WriteValidation validation;
-
   private final KeyBinder binder;
 
   /// Runs a write with a chosen key after its keyspace has bound that key.
@@ -68,7 +67,6 @@ final class KvService {
       WriteValidation validation,
       KeyBinder binder) {
     this.binder = binder;
-
     this.store = store;
     this.streams = streams;
     this.validation = validation;

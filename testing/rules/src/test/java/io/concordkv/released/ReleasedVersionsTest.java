@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.node.protocol.ClusterFeature;
-import io.concordkv.node.protocol.FormatReleases;
 import java.io.IOException;
 import java.lang.module.ModuleDescriptor.Version;
 import java.nio.file.Files;
@@ -34,21 +33,23 @@ final class ReleasedVersionsTest {
     for (int format = 1; format <= ClusterFeature.FORMAT_VERSION; format++) {
       assertThat(page)
           .contains(
-              FormatReleases.describe(format)
+              ClusterFeature.describeFormat(format)
                   .replaceAll("format (\\d+) \\((\\w+) release (.*)\\)", "\n| $1 | $2 $3 |"));
     }
-    assertThat(FormatReleases.describe(ClusterFeature.FORMAT_VERSION + 1))
+    assertThat(ClusterFeature.describeFormat(ClusterFeature.FORMAT_VERSION + 1))
         .contains("(after release ");
   }
 
   @Test
   void the_newest_format_names_a_release_that_is_not_after_this_one() throws IOException {
-    assertThat(FormatReleases.newest()).as("add the format to FormatReleases").contains("(since ");
-    var first = FormatReleases.newest().replaceAll(".* (.*)\\)", "$1");
+    assertThat(ClusterFeature.describeNewestFormat())
+        .as("add the format to ClusterFeature")
+        .contains("(since ");
+    var first = ClusterFeature.describeNewestFormat().replaceAll(".* (.*)\\)", "$1");
     var own = Files.readString(ROOT.resolve("pom.xml")).split("</?version>", 3)[1];
     if (!own.endsWith("-SNAPSHOT")) {
       assertThat(Version.parse(first))
-          .as("the last entry of FormatReleases")
+          .as("the last entry of ClusterFeature")
           .isLessThanOrEqualTo(Version.parse(own));
     }
   }

@@ -23,7 +23,7 @@ public final class LeaderHint {
         method.getServerCallHandler().startCall(new HintedCall<>(call, leader), headers));
   }
 
-  /// Empty: the response has no valid hint, like those of older releases.
+  /// Returns the leader that a response names, or empty if it has no valid hint.
   static OptionalLong of(Metadata response) {
     var value = response.get(KEY);
     try {

@@ -22,8 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// Sends calls to the members that a [ReplicaChoice] names, sends its probes, and reports the
 /// responses to it. Internal. Any thread may call it.
 ///
-/// A probe is a health check of the shard that its receiver must not forward. It needs no user, and
-/// older releases respond to it, too.
+/// A probe is a health check of the shard that its receiver must not forward. It needs no user.
 public final class ReplicaCalls {
   final MemberLiveness liveness;
 

@@ -56,9 +56,6 @@ public final class ReplicaChoice {
     boolean responded;
     long respondedNanos;
 
-    /// Whether its last response had no hint, like those of older releases.
-    boolean hintless;
-
     boolean probing;
     long probedNanos;
 
@@ -166,7 +163,6 @@ public final class ReplicaChoice {
       return;
     }
     candidate.service = service;
-    candidate.hintless = service == Service.SERVING && hint == NOBODY;
     candidate.responded = true;
     candidate.respondedNanos = nowNanos;
     if (service == Service.ABSENT && !placement.contains(member)) {
@@ -280,10 +276,6 @@ public final class ReplicaChoice {
           candidate.service == Service.SERVING && responds(member, candidate, liveness, nowNanos);
       if (usable && (!needsProof || candidate.isFresh(nowNanos))) {
         liveness.track(member, nowNanos);
-        if (candidate.hintless) {
-          // Only the others can tell that the leader has changed.
-          order.forEach((other, state) -> probeIfDue(other, state, liveness, probes, nowNanos));
-        }
         return new Step(OptionalLong.of(member), probes);
       }
       probeIfDue(member, candidate, liveness, probes, nowNanos);

@@ -12,7 +12,6 @@ import java.util.function.Consumer;
 
 /// The health of a keyspace or shard, as the member with its replica reports it.
 public final class PassedHealth implements KeyspaceHealth {
-  private static final String UNKNOWN_SERVICE = "unknown service";
 
   private final SharedRuns<String> runs;
 
@@ -50,9 +49,7 @@ public final class PassedHealth implements KeyspaceHealth {
       var _ = answers.next(method);
       return "";
     } catch (StatusException e) {
-      // A member of an older release knows no checks. Its answer shows that it runs.
-      var text = String.valueOf(e.getStatus().getDescription());
-      return text.equals(UNKNOWN_SERVICE) ? "" : text;
+      return String.valueOf(e.getStatus().getDescription());
     }
   }
 }

@@ -34,7 +34,6 @@ final class ReplicaChoiceTest {
   private final Set<Long> stopped = new HashSet<>();
   private final List<Long> probed = new ArrayList<>();
   private long leader = 2;
-  private long older;
   private long now;
 
   private static ReplicaChoice shard(long id) {
@@ -61,11 +60,7 @@ final class ReplicaChoiceTest {
               } else {
                 var service = services.getOrDefault(member, Service.SERVING);
                 liveness.responded(member, now);
-                shard.responded(
-                    member,
-                    service,
-                    service == Service.SERVING && member != older ? leader : 0,
-                    now);
+                shard.responded(member, service, service == Service.SERVING ? leader : 0, now);
               }
               ended.run();
             }));
@@ -118,14 +113,6 @@ final class ReplicaChoiceTest {
     write();
     leader = 3;
     assertThat(writes(3)).containsExactly(2L, 3L, 3L);
-  }
-
-  @Test
-  void calls_leave_a_former_leader_of_an_older_release() {
-    older = 2;
-    assertThat(writes(5)).containsOnly(2L);
-    leader = 3;
-    assertThat(writes(110)).endsWith(3L);
   }
 
   @Test

@@ -12,7 +12,6 @@ import io.concordkv.node.api.Reply;
 import io.concordkv.node.auth.AuthStore;
 import io.concordkv.node.auth.KeyspaceRights;
 import io.concordkv.node.auth.Principal;
-import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.node.requests.LinearizableReads;
 import io.concordkv.node.requests.RequestDispatcher;
 import io.concordkv.node.shard.ShardStateMachine;
@@ -92,12 +91,6 @@ public final class AccessControl {
         histories.of(cluster.shard.shardMap(), keyspace),
         auth.revision(),
         cluster.historySince);
-  }
-
-  /// Whether all members know the changes for which
-  /// [io.concordkv.node.auth.AuthChange#needsHistories] is true.
-  boolean isUpgraded() {
-    return auth.hasExternalRows() || cluster.shard.tables().uses(ClusterFeature.HISTORIES);
   }
 
   /// Sets the time up to which the deletion of an external user revokes tokens, in all keyspaces.

@@ -31,8 +31,6 @@ import org.jspecify.annotations.Nullable;
 /// Users, roles and logins for administrators and the login service. Any thread may call it. All
 /// answers are linearizable.
 public final class UserAccounts {
-  /// Two logins of a user with different roles could undo each other's changes without end.
-  private static final int MAX_ENROLL_CHANGES = 256;
 
   private final RequestDispatcher requests;
   private final AccessControl access;
@@ -82,9 +80,7 @@ public final class UserAccounts {
 
   /// The name decides, since this member may not know an external user yet.
   private AuthChange dated(AuthChange change) {
-    return change instanceof AuthChange.DeleteUser(var name)
-            && name.contains("/")
-            && access.isUpgraded()
+    return change instanceof AuthChange.DeleteUser(var name) && name.contains("/")
         ? new AuthChange.DeleteExternal(name, access.revocationMillis())
         : change;
   }
@@ -258,16 +254,10 @@ public final class UserAccounts {
     boolean readOnly = shard.roleRefusal() != null;
     if (refused != null) {
       caller.failed(new ConcordException(refused));
-    } else if (!access.isUpgraded() || (readOnly && user != null && user.logins().isEmpty())) {
-      Runnable steps = () -> enrollInSteps(login.user(), login.roles(), MAX_ENROLL_CHANGES, caller);
-      if (user == null || user.roles().containsAll(login.roles())) {
-        steps.run();
-      } else {
-        // The older sessions would get the further roles, so they end.
-        submit(
-            new AuthChange.ChangePassword(login.user(), PasswordHash.EXTERNAL),
-            RequestStep.of(caller, _ -> requests.run(steps)));
-      }
+    } else if (readOnly && user != null && user.logins().isEmpty() && hasExactly(user, login)) {
+      // Stored by format 5 or earlier: all sessions have the user's roles. A standby cannot change
+      // that.
+      caller.done(new Login(user, auth.revision(), header.get(), access.scope()));
     } else if (known && (same || readOnly)) {
       enrolled(login, caller);
     } else {
@@ -293,53 +283,10 @@ public final class UserAccounts {
     }
   }
 
-  /// Beside older members, all sessions of a user have the same roles.
-  private void enrollInSteps(String name, List<String> wanted, int changes, Reply<Login> caller) {
-    var user = auth.user(name);
-    var roles = auth.existingRoles(wanted);
-    var change = nextChange(name, user, roles);
-    if (user != null && !user.isExternal()) {
-      caller.failed(new ConcordException(ErrorCode.USER_EXISTS));
-    } else if (changes == 0 || (user != null && !user.logins().isEmpty())) {
-      caller.failed(new ConcordException(ErrorCode.AUTH_REVISION_OLD));
-    } else if (change != null) {
-      Runnable again = () -> requests.run(() -> enrollInSteps(name, wanted, changes - 1, caller));
-      submit(
-          change,
-          new RequestStep<>(
-              caller,
-              _ -> again.run(),
-              error -> {
-                // Another login of the user may have made the same change.
-                switch (error.code()) {
-                  case USER_EXISTS, ROLE_NOT_GRANTED -> again.run();
-                  default -> caller.failed(error);
-                }
-              }));
-    } else if (user == null || roles.isEmpty()) {
-      caller.failed(new ConcordException(ErrorCode.PERMISSION_DENIED));
-    } else {
-      caller.done(new Login(user, auth.revision(), header.get(), access.scope()));
-    }
-  }
-
-  /// Revokes first, so that the user never has its old and its new roles together.
-  private static @Nullable AuthChange nextChange(
-      String name, @Nullable AuthUser user, List<String> roles) {
-    if (user == null) {
-      return roles.isEmpty() ? null : new AuthChange.AddUser(name, PasswordHash.EXTERNAL, false);
-    }
-    for (var role : user.roles()) {
-      if (!roles.contains(role)) {
-        return new AuthChange.RevokeRole(name, role);
-      }
-    }
-    for (var role : roles) {
-      if (!user.roles().contains(role)) {
-        return new AuthChange.GrantRole(name, role);
-      }
-    }
-    return null;
+  private static boolean hasExactly(AuthUser user, AuthChange.Enroll login) {
+    return !login.roles().isEmpty()
+        && user.roles().containsAll(login.roles())
+        && login.roles().containsAll(user.roles());
   }
 
   /// Opens a session on all members and returns its token. Fails with `AUTH_REVISION_OLD` if the
@@ -356,9 +303,7 @@ public final class UserAccounts {
             writes.submit(
                 new Command.Auth(
                     new AuthChange.Login(
-                        name,
-                        SessionToken.hash(secret),
-                        access.isUpgraded() ? auth.sessions().ttl().toMillis() : 0)),
+                        name, SessionToken.hash(secret), auth.sessions().ttl().toMillis())),
                 sent,
                 () -> {
                   // The login is the last applied entry: it has a batch of its own.
@@ -378,8 +323,6 @@ public final class UserAccounts {
       caller.failed(new ConcordException(ErrorCode.AUTH_NOT_ENABLED));
     } else if (token == null) {
       caller.failed(new ConcordException(ErrorCode.NO_SESSION));
-    } else if (!access.isUpgraded()) {
-      caller.failed(new ConcordException(ErrorCode.UPGRADE_NOT_FINALIZED));
     } else {
       var logout = AuthChange.Login.ending(caller.caller().principal().name(), token.secret());
       writes.submit(new Command.Auth(logout), caller, () -> caller.done(header.get()));

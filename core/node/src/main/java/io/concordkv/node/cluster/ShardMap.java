@@ -84,11 +84,6 @@ public final class ShardMap {
     return index.hasTransactions();
   }
 
-  /// Whether a keyspace is divided over shards.
-  public boolean hasShardedKeyspaces() {
-    return index.hasShardedKeyspaces();
-  }
-
   /// Whether a keyspace is [closed][KeyspaceSettings#closed].
   public boolean hasClosedKeyspaces() {
     return index.hasClosedKeyspaces();

@@ -44,7 +44,7 @@ final class ShardMapFormat {
   /// Added to the number of path parts in a sharded keyspace.
   private static final int PINNED_SHARDS = 0x80;
 
-  /// Marks a forced drain. No user can set a label without a name, and older releases keep it.
+  /// Marks a forced drain, as stored by format 3. No user can set a label without a name.
   private static final NodeDescriptor.Label FORCED = new NodeDescriptor.Label("", "forced");
 
   private ShardMapFormat() {}

@@ -31,9 +31,6 @@ final class ShardMapIndex {
   /// The number of keyspaces that take part in transactions.
   private int transactional;
 
-  /// The number of keyspaces that are divided over shards.
-  private int sharded;
-
   /// The number of closed keyspaces.
   private int closed;
 
@@ -65,7 +62,6 @@ final class ShardMapIndex {
     declarations.putAll(other.declarations);
     byKeyspace = new TreeMap<>(other.byKeyspace);
     transactional = other.transactional;
-    sharded = other.sharded;
     closed = other.closed;
     ranked = other.ranked;
     rateLimited = other.rateLimited;
@@ -74,10 +70,6 @@ final class ShardMapIndex {
 
   boolean hasTransactions() {
     return transactional > 0;
-  }
-
-  boolean hasShardedKeyspaces() {
-    return sharded > 0;
   }
 
   boolean hasClosedKeyspaces() {
@@ -115,7 +107,6 @@ final class ShardMapIndex {
 
   private void count(KeyspaceDescriptor keyspace, int change) {
     transactional += keyspace.settings().transactions() ? change : 0;
-    sharded += keyspace.isSharded() ? change : 0;
     closed += keyspace.settings().closed() ? change : 0;
     ranked += keyspace.ranked() ? change : 0;
     rateLimited += keyspace.settings().hasRateLimit() ? change : 0;

@@ -31,7 +31,7 @@ public enum CommandKind {
   RECLAIM(65, ClusterFeature.HISTORIES),
   AUTH(14, ClusterFeature.USERS),
 
-  /// As [#AUTH], for changes that an older release would take for damage.
+  /// As [#AUTH], for the changes that are stored by format 6 or later.
   LOGIN_AUTH(50, ClusterFeature.HISTORIES),
   NOTICE(15, ClusterFeature.BASE),
   UPDATE_SHARD_MAP(16, ClusterFeature.KEYSPACES),

@@ -9,7 +9,7 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.node.auth.AuthChangeCodec;
 import io.concordkv.node.cluster.ShardMapUpdate;
-import io.concordkv.node.protocol.FormatReleases;
+import io.concordkv.node.protocol.ClusterFeature;
 import org.jspecify.annotations.Nullable;
 
 /// The one codec of log payloads. The format is docs/formats/command.md.
@@ -221,7 +221,7 @@ public final class EnvelopeCodec {
         ErrorCode.UNKNOWN_COMMAND,
         what
             + ", which this release does not know: a newer node wrote it. This node reads data up to "
-            + FormatReleases.newest()
+            + ClusterFeature.describeNewestFormat()
             + ". Nothing is lost; start this node with the newer release");
   }
 }

@@ -151,26 +151,19 @@ public final class KeyspaceChanges {
         reply);
   }
 
-  /// A keyspace with transactions and fewer copies than members is ranked, if all members know
-  /// that. Otherwise they would send the same commit to different coordinators.
+  /// A keyspace with transactions and fewer copies than members is ranked, so that it rarely
+  /// decides the commits of other keyspaces.
   private void create(
       KeyspaceSettings settings,
       Function<ShardMap, ShardMapUpdate> creation,
       Reply<ShardMap> reply) {
-    if (!settings.transactions() || settings.replicas() == 0) {
-      change(creation, reply);
-      return;
-    }
-    env.loop()
-        .post(() -> {
-          if (settings.replicas() >= survey.voters().size()) {
-            change(creation, reply);
-          } else {
-            levels.check(
-                ClusterFeature.CLOSED_KEYSPACES,
-                known -> change(known ? creation.andThen(ShardMap::ranked) : creation, reply));
-          }
-        });
+    change(
+        map -> {
+          var update = creation.apply(map);
+          boolean fewer = settings.replicas() > 0 && settings.replicas() < survey.voters().size();
+          return settings.transactions() && fewer ? ShardMap.ranked(update) : update;
+        },
+        reply);
   }
 
   /// Changes the settings of a keyspace, and places its replicas on the present members.
@@ -254,8 +247,7 @@ public final class KeyspaceChanges {
     removal.drop(name, true, reply);
   }
 
-  /// Runs `task` on the loop when sharded keyspaces may have permissions, leases and splits. The
-  /// first call needs all members.
+  /// Runs `task` on the loop when sharded keyspaces may have permissions, leases and splits.
   public void whenGrowthEnabled(Runnable task, Consumer<ConcordException> failed) {
     env.loop()
         .post(() -> {
@@ -329,48 +321,8 @@ public final class KeyspaceChanges {
 
   /// As [#change], for the restore or standby copy that the guard protects.
   public void changeUnguarded(Function<ShardMap, ShardMapUpdate> edit, Reply<ShardMap> reply) {
-    Runnable task =
-        () -> changes.add(map -> survey.capacity().checked(map, edit.apply(map)), reply);
     env.loop()
-        .post(() -> {
-          var next = next(edit);
-          Runnable last =
-              next.hasShardedKeyspaces()
-                  ? () -> levels.await(ClusterFeature.SHARDING, task, reply::failed)
-                  : task;
-          if (next.hasRetentions()) {
-            levels.await(ClusterFeature.RESULT_ARCHIVE, task, reply::failed);
-          } else if (!next.bindings().isEmpty() || next.hasRateLimits()) {
-            levels.await(ClusterFeature.TENANT_CERTIFICATES, task, reply::failed);
-          } else if (next.declarations().hasPartitionedSeries()) {
-            levels.await(ClusterFeature.SERIES_PARTITIONS, task, reply::failed);
-          } else if (!next.declarations().isEmpty()) {
-            levels.await(ClusterFeature.DECLARATIONS, task, reply::failed);
-          } else if (next.hasClosedOrRankedKeyspaces()) {
-            levels.await(ClusterFeature.CLOSED_KEYSPACES, task, reply::failed);
-          } else if (next.hasTransactions()) {
-            levels.await(ClusterFeature.TRANSACTIONS, last, reply::failed);
-          } else {
-            levels.await(ClusterFeature.KEYSPACES, last, reply::failed);
-          }
-        });
-  }
-
-  /// The map after the change, if it were applied now.
-  private ShardMap next(Function<ShardMap, ShardMapUpdate> edit) {
-    var map = shards.cluster().shardMap();
-    try {
-      var update = edit.apply(map);
-      return map.refusal(update) == null ? map.with(update) : ShardMap.EMPTY;
-    } catch (ConcordException _) {
-      // The change reports its error itself.
-      return ShardMap.EMPTY;
-    }
-  }
-
-  /// As [FeatureLevels#checkAnswering], from any thread.
-  public void checkFeature(ClusterFeature feature, Consumer<Boolean> then) {
-    env.loop().post(() -> levels.checkAnswering(feature, then));
+        .post(() -> changes.add(map -> survey.capacity().checked(map, edit.apply(map)), reply));
   }
 
   /// The gate for upgrades.

@@ -22,7 +22,7 @@ import java.util.function.Consumer;
 final class LoadSurvey implements NodeComponent {
   static final Duration RETRY = Duration.ofMillis(50);
 
-  /// Time for which [#gather] waits for a connected node. One of an older release never answers.
+  /// Time for which [#gather] waits for a connected node.
   private static final Duration PATIENCE = Duration.ofSeconds(2);
 
   private final Env env;
@@ -192,7 +192,7 @@ final class LoadSurvey implements NodeComponent {
     }
   }
 
-  /// Whether all connected nodes have reported. One of an older release does not.
+  /// Whether all connected nodes have reported.
   boolean isComplete() {
     return voters().stream().allMatch(node -> !isAlive(node) || reports.hasReported(node));
   }

@@ -10,7 +10,6 @@ import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
-import io.concordkv.base.ErrorCode;
 import io.concordkv.base.wiring.Completion;
 import io.concordkv.mvcc.store.MvccStore;
 import io.concordkv.node.journal.JournalReader;
@@ -77,9 +76,8 @@ public final class ClusterSource implements JournalSource {
 
   @Override
   public void catalog(Completion<ClusterCatalog> reply) {
-    Runnable plain = () -> call(ClusterCall.CATALOG, _ -> {}, ClusterCatalog::read, reply);
     if (pass != 0) {
-      plain.run();
+      call(ClusterCall.CATALOG, _ -> {}, ClusterCatalog::read, reply);
       return;
     }
     call(
@@ -87,16 +85,7 @@ public final class ClusterSource implements JournalSource {
         out -> out.flag(allowsStale),
         in ->
             ClusterCatalog.read(in).of(SourceIdentity.read(in).changedAt(in.list(ByteReader::u64))),
-        Completion.of(
-            reply::done,
-            error -> {
-              // An older release lacks the call.
-              if (error.code() == ErrorCode.BAD_JOURNAL_CALL) {
-                plain.run();
-              } else {
-                reply.failed(error);
-              }
-            }));
+        reply);
   }
 
   @Override

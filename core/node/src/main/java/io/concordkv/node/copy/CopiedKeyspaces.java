@@ -18,7 +18,6 @@ import io.concordkv.node.journal.ClusterCopies;
 import io.concordkv.node.journal.CopyErrors;
 import io.concordkv.node.journal.DestinationShard;
 import io.concordkv.node.protocol.ClusterFeature;
-import io.concordkv.node.protocol.FormatReleases;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -101,19 +100,18 @@ final class CopiedKeyspaces {
     if (catalog.featureLevel() > ClusterFeature.NEWEST.level()) {
       throw refusal(
           "the data is from a newer release. Upgrade this cluster first: it reads data up to "
-              + FormatReleases.newest());
+              + ClusterFeature.describeNewestFormat());
     }
     // Replayed records pass no gate of features.
     if (catalog.featureLevel() > context.shards().cluster().tables().baseline().level()) {
       if (context.keyspaces().levels().isFounding()) {
         // The cluster stores its level by itself, and the sender repeats the call until then.
         throw CopyErrors.of(
-            ErrorCode.UNHEALTHY,
-            "the cluster is new, and waits for its initial members. Start all of them");
+            ErrorCode.UNHEALTHY, "the cluster is new, and has not stored its format yet");
       }
       throw refusal(
           "the data has a newer format than this cluster. Upgrade all members to "
-              + FormatReleases.describe(ClusterFeature.upTo(catalog.featureLevel()).format())
+              + ClusterFeature.describeFormat(ClusterFeature.upTo(catalog.featureLevel()).format())
               + " or later, and run `concord upgrade finalize`");
     }
     if (draft.map().version() == 0 && copies.destination().plan() == null) {

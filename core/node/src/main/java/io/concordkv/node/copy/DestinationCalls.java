@@ -105,19 +105,17 @@ final class DestinationCalls {
     if (plan == null) {
       return open;
     }
-    // A new cluster is about to store the level that the trial and the protection need.
+    // A new cluster is about to store the ids that the trial and the protection need.
     return () ->
         context
             .keyspaces()
             .levels()
-            .check(
+            .await(
                 ClusterFeature.HISTORIES,
-                known ->
+                () ->
                     context.when(
-                        () -> !known || context.ids().isKnown(),
-                        ClusterCall.OPEN.timeout(),
-                        reply,
-                        open));
+                        () -> context.ids().isKnown(), ClusterCall.OPEN.timeout(), reply, open),
+                reply::failed);
   }
 
   private void open(

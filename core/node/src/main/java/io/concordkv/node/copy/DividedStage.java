@@ -56,14 +56,7 @@ final class DividedStage implements ClusterJournals.Handler {
         part.finish(),
         Completion.of(
             to == request.length() ? reply::done : _ -> send(link, id, request, to, reply),
-            error -> {
-              if (from == 0 && error.code() == ErrorCode.BAD_JOURNAL_CALL) {
-                // An older release lacks the call.
-                link.send(ClusterCall.STAGE, request, reply);
-              } else {
-                reply.failed(error);
-              }
-            }));
+            reply::failed));
   }
 
   @Override

@@ -7,7 +7,8 @@ import io.concordkv.node.command.HistoryChange;
 import io.concordkv.node.protocol.NodeComponent;
 import java.time.Duration;
 
-/// Gives a cluster its [HistoryIds], as soon as all members know them. On the loop.
+/// Gives a cluster its [HistoryIds], at its founding or after the finalization of data from before
+/// format 6. On the loop.
 public final class IdAssignment implements NodeComponent {
   private static final long PAUSE_NANOS = Duration.ofSeconds(1).toNanos();
 

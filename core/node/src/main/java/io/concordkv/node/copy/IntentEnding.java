@@ -4,7 +4,6 @@ import io.concordkv.base.wiring.Completion;
 import io.concordkv.node.api.FanOut;
 import io.concordkv.node.command.JournalCommand;
 import io.concordkv.node.journal.DestinationShard;
-import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.txn.TransactionId;
 import java.util.List;
 import java.util.Map;
@@ -37,13 +36,7 @@ record IntentEnding(
       return;
     }
     var bump = new JournalCommand.Bump(stamp, floor);
-    context
-        .keyspaces()
-        .levels()
-        .checkAnswering(
-            ClusterFeature.EARLY_BUMPS,
-            known ->
-                shards.submit(known ? open : List.of(), bump, reply.after(_ -> end(open, reply))));
+    shards.submit(open, bump, reply.after(_ -> end(open, reply)));
   }
 
   private void end(List<Long> open, Completion<Boolean> reply) {

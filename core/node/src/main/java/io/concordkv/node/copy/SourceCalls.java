@@ -154,11 +154,10 @@ public final class SourceCalls {
         context
             .keyspaces()
             .levels()
-            .check(
+            .await(
                 ClusterFeature.HISTORIES,
-                known ->
-                    context.when(
-                        () -> !known || context.ids().isKnown(), ID_PATIENCE, reply, answer));
+                () -> context.when(() -> context.ids().isKnown(), ID_PATIENCE, reply, answer),
+                reply::failed);
   }
 
   private Runnable contentHash(ByteReader in, Completion<Bytes> reply) {

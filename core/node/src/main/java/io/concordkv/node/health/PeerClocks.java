@@ -11,8 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.TreeMap;
 
-/// Reads the clocks of the other members (Cristian, 1989). Older releases never answer. On the
-/// loop.
+/// Reads the clocks of the other members (Cristian, 1989). On the loop.
 final class PeerClocks {
   private static final long PERIOD_NANOS = Duration.ofSeconds(5).toNanos();
   private static final long EXPIRY_NANOS = 3 * PERIOD_NANOS;

@@ -11,9 +11,8 @@ import java.util.List;
 /// - A *copy* proves that a transaction of another shard has committed.
 /// - A *fence* names the version of the shard map that a leader needs for work on transactions.
 ///
-/// A `decide` entry without a part stores them, so every release can apply it. Their only
-/// participant is shard 0. A leader of an older release takes it for dropped and deletes the
-/// record.
+/// A `decide` entry without a part stores them. Their only participant is shard 0, as stored by
+/// format 3.
 public final class KeptRecords {
   private static final long NO_SHARD = 0;
   private static final List<Long> PARTICIPANTS = List.of(NO_SHARD);

@@ -74,7 +74,7 @@ public record DestinationState(
     return new DestinationState(Phase.CANCELLING, task, job, plan, floor, committed, reason);
   }
 
-  /// Null: the copy is no restore, or an older release has asked for it.
+  /// Returns null if the copy is no restore, or if its plan was stored by format 5 or earlier.
   public @Nullable RestoreRequest request() {
     return plan == null ? null : RestoreRequest.ofPlanId(plan.id());
   }

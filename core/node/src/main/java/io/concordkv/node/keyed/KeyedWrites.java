@@ -24,7 +24,6 @@ import io.concordkv.node.requests.RequestAdmission;
 import io.concordkv.node.requests.RequestGuard;
 import io.concordkv.node.requests.ShardContext;
 import io.concordkv.node.shard.StateReads;
-import io.concordkv.node.table.Member;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
@@ -48,14 +47,11 @@ import org.jspecify.annotations.Nullable;
 /// - A repeated response needs the same user, the same request, and its permissions.
 /// - Only the log decides about a [HeldBinding], because this replica may lack its latest holders.
 ///
-/// Until the upgrade is finalized, a member ignores a generated key, and rejects a resent write.
-/// The finalization counts as a gap in the results of all shards.
+/// A cluster with data from before format 13 refuses all keyed writes until its finalization, which
+/// counts as a gap in the results of all shards.
 public final class KeyedWrites implements KeyedSubmission {
   /// The age of a request lacks its waits in proxies and queues.
   static final Duration AGE_MARGIN = Duration.ofSeconds(15);
-
-  /// The time for which a member ignores keys after the finalization. The margin covers it.
-  private static final long LEVEL_AGE_NANOS = Duration.ofSeconds(1).toNanos();
 
   /// Errors that do not deny the write.
   private static final Set<ErrorCode> UNDECIDED =
@@ -104,41 +100,18 @@ public final class KeyedWrites implements KeyedSubmission {
 
   @Override
   public void submit(Mutation write, IdempotencyKey key, Reply<Result> reply) {
-    if (levels.isFinalized(ClusterFeature.KEYED_WRITES)) {
-      execute(write, key, reply);
-    } else {
-      // A member that restarts, joins or lags may not have applied the finalization.
-      var state = cluster.get().shard.reads();
-      state.awaitWithin(LEVEL_AGE_NANOS, reply, () -> submitAtLevel(write, key, reply));
-    }
-  }
-
-  private void submitAtLevel(Mutation write, IdempotencyKey key, Reply<Result> reply) {
-    var feature = ClusterFeature.KEYED_WRITES;
-    if (levels.isFinalized(feature) || isStored(write, key, reply)) {
-      execute(write, key, reply);
-    } else if (key.ageMillis() != IdempotencyKey.FIRST) {
-      reply.failed(forgotten("the upgrade is not finalized"));
-    } else if (key.isChosen()) {
-      levels.await(feature, () -> execute(write, key, reply), reply::failed);
-    } else if (isAboutToFinalize()) {
-      levels.await(feature, () -> execute(write, key, reply), _ -> admission.submit(write, reply));
-    } else {
-      admission.submit(write, reply);
-    }
-  }
-
-  /// A new cluster stores results just before its finalization.
-  private boolean isStored(Mutation write, IdempotencyKey named, Reply<Result> reply) {
-    return results().size() > 0
-        && results().refusal(key(write, named, reply.caller().principal().name()))
-            == ErrorCode.ALREADY_COMMITTED;
-  }
-
-  /// A new cluster without data has no gap, so it must not ignore a key in its last moment.
-  private boolean isAboutToFinalize() {
-    return levels.isFounding()
-        && cluster.get().shard.state().members().stream().allMatch(Member::started);
+    levels.await(
+        ClusterFeature.KEYED_WRITES,
+        () -> execute(write, key, reply),
+        why -> {
+          // Another member may still apply an earlier copy, so a resent write gets no definite
+          // error.
+          boolean refused =
+              why.code() == ErrorCode.UPGRADE_NOT_FINALIZED
+                  || why.code() == ErrorCode.MEMBERS_TOO_OLD;
+          boolean resent = key.ageMillis() != IdempotencyKey.FIRST;
+          reply.failed(refused && resent ? forgotten("the upgrade is not finalized") : why);
+        });
   }
 
   private void execute(Mutation write, IdempotencyKey named, Reply<Result> reply) {

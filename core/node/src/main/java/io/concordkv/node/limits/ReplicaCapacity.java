@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 /// Knows how many replicas each member can hold, and refuses placements beyond that. On the loop.
 ///
 /// Heaps and data differ, so each member tells its number to the others. A member that has told
-/// nothing, such as one of an older release, counts as equal to this one.
+/// nothing counts as equal to this one.
 public final class ReplicaCapacity implements NodeComponent {
 
   private static final Duration PERIOD = Duration.ofSeconds(30);

@@ -127,8 +127,7 @@ public final class SpaceReclaimer implements ShardComponent {
     boolean thorough = urgent || !waiting.isEmpty();
     urgent = false;
     var threshold = thorough ? THOROUGH : busy ? BUSY : QUIET;
-    if (!waiting.isEmpty()
-        || (!input(threshold).equals(surveyed) && (thorough || shard.state().areAllUpgraded()))) {
+    if (!waiting.isEmpty() || !input(threshold).equals(surveyed)) {
       var next = new Run(threshold, List.copyOf(waiting));
       waiting.clear();
       run = next;
@@ -205,8 +204,8 @@ public final class SpaceReclaimer implements ShardComponent {
       fruitless = finding.bytes() < leastBytes ? 0 : fruitless + 1;
       leastBytes = Math.min(leastBytes, finding.bytes());
       if (finding.bytes() == 0 || fruitless == FRUITLESS_ROUNDS) {
-        // Without plans, further flush points would be in vain.
-        surveyed = finding.bytes() == 0 || !shard.state().areAllUpgraded() ? input : null;
+
+        surveyed = finding.bytes() == 0 ? input : null;
         gaveWay = false;
         trimLog();
         answer(LOG_POLLS);
@@ -218,14 +217,11 @@ public final class SpaceReclaimer implements ShardComponent {
       }
     }
 
-    /// An older member knows no plans. Plain flush points run the merges that are due anyway.
     private void propose(ReclaimPlan plan) {
-      Command command =
-          shard.state().areAllUpgraded() ? new Command.Reclaim(plan) : new Command.SetFlushPoint();
       shard
           .writes()
           .submit(
-              command,
+              new Command.Reclaim(plan),
               () -> engine.whenDurable(() -> shard.env().loop().post(this::survey)),
               this::fail);
     }

@@ -6,7 +6,6 @@ import io.concordkv.base.env.Env;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.command.FinalizeUpgrade;
 import io.concordkv.node.protocol.ClusterFeature;
-import io.concordkv.node.protocol.FormatReleases;
 import io.concordkv.node.protocol.NodeComponent;
 import io.concordkv.node.requests.PendingWrites;
 import io.concordkv.node.shard.ShardStateMachine;
@@ -14,21 +13,29 @@ import io.concordkv.node.table.Member;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /// Reports the state of an upgrade, and finalizes it. On the loop.
 ///
 /// Until the finalization, [FeatureLevels] keeps the data readable for the previous release. The
 /// leader finalizes as soon as all members run this release, unless one of them holds the upgrade.
-/// The founders of a new cluster hold nothing, so it needs no operator.
+///
+/// A new cluster needs no operator: its founders hold nothing, and its leader stores the level
+/// without the founders that are down.
 public final class ClusterUpgrade implements NodeComponent {
   /// Time limit for the answers of the members.
   private static final Duration PATIENCE = Duration.ofSeconds(3);
 
   private static final Duration POLL = Duration.ofMillis(100);
   private static final Duration RETRY = Duration.ofSeconds(1);
+
+  /// Time for which the leader of a new cluster waits for silent founders.
+  private static final Duration FOUNDER_PATIENCE = Duration.ofSeconds(1);
 
   private final Env env;
   private final FeatureLevels levels;
@@ -37,6 +44,19 @@ public final class ClusterUpgrade implements NodeComponent {
   private final BooleanSupplier leads;
   private boolean busy;
   private long dueNanos;
+
+  /// The last time at which this member did not lead.
+  private long followedNanos;
+
+  /// Null until the server observes the warnings.
+  private @Nullable Consumer<String> warnings;
+
+  /// The members for whose old release a warning was logged.
+  private final Set<Long> reportedMembers = new TreeSet<>();
+
+  /// Whether the check for a hold below the floor is running, or has led to its warning.
+  private boolean holdChecked;
+
   private boolean closed;
 
   /// The release of a member.
@@ -86,6 +106,7 @@ public final class ClusterUpgrade implements NodeComponent {
     this.shard = shard;
     this.writes = writes;
     dueNanos = env.clock().nanos();
+    followedNanos = dueNanos;
   }
 
   /// As [FeatureLevels#isFinalized].
@@ -93,7 +114,7 @@ public final class ClusterUpgrade implements NodeComponent {
     return levels.isFinalized(feature);
   }
 
-  /// The format to which the cluster can roll back; 0: none.
+  /// The format of the data before an unfinalized upgrade, or 0 if there is no such upgrade.
   public int rollbackFormat() {
     return levels.isFounding() || isFinalized(ClusterFeature.NEWEST)
         ? 0
@@ -114,7 +135,8 @@ public final class ClusterUpgrade implements NodeComponent {
           if (status.isFinalized()) {
             reply.done(false);
           } else if (status.behind().isEmpty()) {
-            submit(() -> reply.done(true), reply::failed);
+            writes.submit(
+                new FinalizeUpgrade(ClusterFeature.NEWEST), () -> reply.done(true), reply::failed);
           } else {
             reply.failed(refusal(status.behind()));
           }
@@ -132,7 +154,7 @@ public final class ClusterUpgrade implements NodeComponent {
                 each.name
                     + (each.level == 0
                         ? " does not respond"
-                        : " runs " + FormatReleases.describe(each.format)))
+                        : " runs " + ClusterFeature.describeFormat(each.format)))
             .collect(Collectors.joining(", ", reason, "")));
   }
 
@@ -141,6 +163,7 @@ public final class ClusterUpgrade implements NodeComponent {
       failed.accept(new ConcordException(ErrorCode.STOPPED));
       return;
     }
+    levels.askSince(startNanos);
     var members =
         shard.members().stream()
             .map(member -> release(member, startNanos))
@@ -159,36 +182,98 @@ public final class ClusterUpgrade implements NodeComponent {
   }
 
   private MemberRelease release(Member member, long sinceNanos) {
-    var name = member.started() ? member.name() : Long.toHexString(member.id());
+    var name = FeatureLevels.name(member);
     var told = levels.toldSince(member.id(), sinceNanos);
     return told == null
         ? new MemberRelease(member.id(), name, 0, 0, false)
         : new MemberRelease(member.id(), name, told.level(), told.format(), told.holds());
   }
 
+  /// Reports to `observer` the members below the floor, and a hold that keeps clients from writing.
+  /// Any thread may call it.
+  public void observeWarnings(Consumer<String> observer) {
+    env.loop().post(() -> warnings = observer);
+  }
+
   /// Tries the automatic finalization, if this member leads.
   @Override
   public void sweep() {
+    if (isFinalized(ClusterFeature.NEWEST) || shard.members().isEmpty()) {
+      return;
+    }
+    if (warnings != null) {
+      warnOfOldMembers(warnings);
+      warnOfHold(warnings);
+    }
     var clock = env.clock();
-    // Members publish themselves first, because only one configuration entry is in progress.
-    if (!busy
-        && !isFinalized(ClusterFeature.NEWEST)
-        && clock.nanos() - dueNanos >= 0
-        && leads.getAsBoolean()
-        && !shard.members().isEmpty()
-        && shard.members().stream().allMatch(Member::started)) {
+    if (!leads.getAsBoolean()) {
+      followedNanos = clock.nanos();
+      return;
+    }
+    var level = busy || clock.nanos() - dueNanos < 0 ? null : automaticLevel();
+    if (level != null) {
       busy = true;
       Runnable ended =
           () -> {
             busy = false;
             dueNanos = clock.nanos() + RETRY.toNanos();
           };
-      levels.await(ClusterFeature.NEWEST, () -> submit(ended, _ -> ended.run()), _ -> ended.run());
+      writes.submitAsLeader(new FinalizeUpgrade(level), ended, _ -> ended.run());
     }
   }
 
-  private void submit(Runnable settled, Consumer<ConcordException> failed) {
-    writes.submit(new FinalizeUpgrade(ClusterFeature.NEWEST), settled, failed);
+  /// Returns the level that the cluster may store without an operator, or null.
+  private @Nullable ClusterFeature automaticLevel() {
+    int least = ClusterFeature.NEWEST.level();
+    // Members publish themselves first, because only one configuration entry is in progress.
+    boolean complete = true;
+    for (var member : shard.members()) {
+      var told = levels.told(member);
+      complete &= told != null && member.started();
+      least = told == null ? least : Math.min(least, told.level());
+    }
+    boolean founding = levels.isFounding();
+    boolean waited = founding && env.clock().nanos() - followedNanos >= FOUNDER_PATIENCE.toNanos();
+    // Founders with different releases start at the older one, like a cluster during an upgrade.
+    var needed = founding ? ClusterFeature.OLDEST_PEER : ClusterFeature.NEWEST;
+    return (complete || waited) && least >= needed.level() && !levels.isHeld()
+        ? ClusterFeature.upTo(least)
+        : null;
+  }
+
+  private void warnOfOldMembers(Consumer<String> log) {
+    var floor = ClusterFeature.OLDEST_PEER;
+    for (var member : shard.members()) {
+      var told = levels.told(member);
+      if (told != null && told.level() < floor.level() && reportedMembers.add(member.id())) {
+        log.accept(
+            ("member %s is refused, because it runs %s, and a rolling upgrade starts from release %s. "
+                    + "Upgrade all members to that release and finalize first, or restart all of them with this one")
+                .formatted(
+                    FeatureLevels.name(member),
+                    ClusterFeature.describeFormat(told.format()),
+                    floor.release()));
+      }
+    }
+  }
+
+  /// The gate decides, because the finalization may still be in the log.
+  private void warnOfHold(Consumer<String> log) {
+    if (holdChecked || isFinalized(ClusterFeature.OLDEST_PEER) || !levels.isHeld()) {
+      return;
+    }
+    holdChecked = true;
+    levels.await(
+        ClusterFeature.OLDEST_PEER,
+        () -> {},
+        why -> {
+          holdChecked = why.code() == ErrorCode.UPGRADE_NOT_FINALIZED;
+          if (holdChecked) {
+            log.accept(
+                "the data is from before release %s, so writes with idempotency keys fail until the upgrade is finalized: run `concord upgrade finalize`"
+                    .formatted(ClusterFeature.OLDEST_PEER.release()));
+          }
+        });
   }
 
   /// Ends the open questions, because this node stops.

@@ -3,49 +3,52 @@ package io.concordkv.node.members;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Clock;
+import io.concordkv.node.api.Reply;
 import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.node.requests.NodeFrames;
+import io.concordkv.node.requests.ShardContext;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.node.table.Member;
 import io.concordkv.transport.Transport;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Holds back the commands of a [ClusterFeature] until every member has confirmed that it knows the
-/// feature. An older member would stop at such a command.
+/// The gate for upgrades: refuses a [ClusterFeature] until the cluster is finalized at its level.
+/// It also collects the levels of the other members, for [ClusterUpgrade] and for its errors. On
+/// the loop.
 ///
-/// The node that sends the command asks all members, since the leader may itself run an older
-/// release. After the first such command, the stored state keeps older releases away.
-///
-/// A member can also hold an upgrade. Features that the previous release does not know are then
-/// refused, until [ClusterUpgrade] has finalized the upgrade. One such member is enough.
+/// A request for a feature above the baseline takes these steps:
+/// 1. This member catches up with shard 1, because it may not have applied the finalization.
+/// 2. If a member holds the upgrade, the request fails with `UPGRADE_NOT_FINALIZED`.
+/// 3. Otherwise it waits for the automatic finalization. If none comes, it fails with
+///    `MEMBERS_TOO_OLD`, which names the members that are older or silent.
 public final class FeatureLevels {
-  /// A confirmation is valid for this time: the member may restart with another release.
+  /// A member's response is valid for this time: the member may restart with another release.
   private static final Duration VALID = Duration.ofSeconds(2);
 
-  /// Time limit for the confirmations. The error must arrive before a client's default deadline of
-  /// 5 s.
+  /// Time limit for the automatic finalization. The error must arrive before a client's default
+  /// deadline of 5 s.
   private static final Duration PATIENCE = Duration.ofSeconds(3);
 
-  /// Time for which a change waits that can do without the level.
-  private static final Duration SHORT_PATIENCE = Duration.ofSeconds(1);
-
-  private static final int MAX_WAITING = 1000;
+  private static final int MAX_WAITING = 10_000;
 
   private final Clock clock;
   private final long self;
-  private final Supplier<ShardStateMachine> shard;
+  private final Supplier<ShardContext> cluster;
   private final Transport transport;
   private final boolean autoFinalize;
   private final boolean founder;
+
+  /// The last response of each other member. Entries older than [#VALID] do not count.
   private final TreeMap<Long, Confirmed> confirmed = new TreeMap<>();
+
+  /// The requests in step 3, the oldest first.
   private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
 
   private record Confirmed(NodeFrames.FeatureLevel told, long nanos) {}
@@ -53,13 +56,13 @@ public final class FeatureLevels {
   private record Waiting(
       ClusterFeature feature, long endNanos, Runnable task, Consumer<ConcordException> failed) {}
 
-  /// @param shard the default shard, whose members are all nodes
-  /// @param autoFinalize false: this member holds upgrades
+  /// @param cluster the default shard, whose members are all nodes
+  /// @param autoFinalize whether this member lets the cluster finalize an upgrade by itself
   /// @param founder see [MemberIdentity#isFounderSinceFinalization]
   public FeatureLevels(
       Clock clock,
       long self,
-      Supplier<ShardStateMachine> shard,
+      Supplier<ShardContext> cluster,
       Transport transport,
       boolean autoFinalize,
       boolean founder) {
@@ -67,21 +70,19 @@ public final class FeatureLevels {
     this.founder = founder;
     this.clock = clock;
     this.self = self;
-    this.shard = shard;
+    this.cluster = cluster;
     this.transport = transport;
   }
 
-  /// Whether the cluster has finalized an upgrade to a release with `feature`. Until then, code
-  /// outside the log must write the previous format. A true answer stays valid, so it may be passed
-  /// to other threads. After a start, it can be false until the log is replayed. On the loop.
-  public boolean isFinalized(ClusterFeature feature) {
-    var baseline = shard.get().tables().baseline();
-    return baseline.level() >= feature.max(ClusterFeature.FINALIZATION).level();
+  private ShardStateMachine state() {
+    return cluster.get().state();
   }
 
-  /// Whether a command with `feature` can be sent now, and takes no rollback away.
-  public boolean isAvailable(ClusterFeature feature) {
-    return isFinalized(feature) || (isFounding() && unconfirmed(feature).isEmpty());
+  /// Whether the cluster has finalized an upgrade to a release with `feature`. Until then, code
+  /// outside the log must write the previous format. A true result stays valid, so it may be passed
+  /// to other threads. After a start, it can be false until the log is replayed.
+  public boolean isFinalized(ClusterFeature feature) {
+    return state().tables().baseline().level() >= feature.max(ClusterFeature.FINALIZATION).level();
   }
 
   /// Whether this member belongs to a new cluster, which has yet to store its first level.
@@ -89,114 +90,72 @@ public final class FeatureLevels {
     // An older release can run on directories that this one has restored or created.
     return founder
         && !isFinalized(ClusterFeature.FINALIZATION)
-        && !shard.get().tables().histories().ids().isFromBeforeFinalization();
+        && !state().tables().histories().ids().isFromBeforeFinalization();
   }
 
-  /// Whether this member keeps the cluster from finalizing the present upgrade by itself.
-  boolean holds() {
+  /// A new cluster gets its ids before its first level, so that no client sees it without them.
+  private boolean allows(ClusterFeature feature) {
+    return feature.level() <= state().tables().baseline().level()
+        || (feature == ClusterFeature.HISTORIES && isFounding());
+  }
+
+  /// Whether this member keeps the cluster from finalizing the current upgrade by itself.
+  private boolean holds() {
     return !autoFinalize && !isFounding() && !isFinalized(ClusterFeature.NEWEST);
   }
 
-  /// Whether `feature` would prevent a rollback, and a member is known to hold the upgrade.
-  private boolean isHeld(ClusterFeature feature) {
-    if (feature.level() <= shard.get().tables().baseline().level()) {
-      return false;
-    }
-    expire();
-    return holds() || confirmed.values().stream().anyMatch(each -> each.told.holds());
+  /// Whether any member is known to hold the upgrade.
+  boolean isHeld() {
+    return holds()
+        || state().members().stream()
+            .map(this::told)
+            .anyMatch(told -> told != null && told.holds());
   }
 
-  /// Runs `task` when all members know `feature`, or `failed` if one holds the upgrade or does not
-  /// confirm the feature in time. On the loop.
+  /// Runs `task` if the cluster may use `feature`, and otherwise `failed`.
   public void await(ClusterFeature feature, Runnable task, Consumer<ConcordException> failed) {
-    await(feature, PATIENCE, task, failed);
-  }
-
-  /// Tells `then` whether all members know `feature`; false if one holds the upgrade or does not
-  /// confirm it soon. For changes that can do without it. On the loop.
-  public void check(ClusterFeature feature, Consumer<Boolean> then) {
-    await(feature, SHORT_PATIENCE, () -> then.accept(true), _ -> then.accept(false));
-  }
-
-  /// As [#check], but silent members do not count. For a command that must work without them. An
-  /// older one stops at it after its return, until it is upgraded.
-  ///
-  /// A held feature counts as known. Its command is then refused with the remedy, whereas a
-  /// fallback would outlast the upgrade.
-  public void checkAnswering(ClusterFeature feature, Consumer<Boolean> then) {
-    check(
-        feature,
-        all ->
-            then.accept(
-                all
-                    || isHeld(feature)
-                    || unconfirmed(feature).stream().noneMatch(confirmed::containsKey)));
-  }
-
-  private void await(
-      ClusterFeature feature, Duration patience, Runnable task, Consumer<ConcordException> failed) {
-    if (isHeld(feature)) {
-      failed.accept(new ConcordException(ErrorCode.UPGRADE_NOT_FINALIZED));
-    } else if (unconfirmed(feature).isEmpty()) {
+    if (allows(feature)) {
       task.run();
+    } else {
+      cluster
+          .get()
+          .reads()
+          .await(Reply.from(_ -> {}, failed), () -> enqueue(feature, task, failed));
+    }
+  }
+
+  private void enqueue(ClusterFeature feature, Runnable task, Consumer<ConcordException> failed) {
+    if (allows(feature)) {
+      task.run();
+    } else if (isHeld()) {
+      failed.accept(new ConcordException(ErrorCode.UPGRADE_NOT_FINALIZED));
     } else if (waiting.size() == MAX_WAITING) {
       failed.accept(new ConcordException(ErrorCode.TOO_MANY_REQUESTS));
     } else {
-      waiting.add(new Waiting(feature, clock.nanos() + patience.toNanos(), task, failed));
-      ask();
+      waiting.add(new Waiting(feature, clock.nanos() + PATIENCE.toNanos(), task, failed));
     }
   }
 
-  /// The members that have not confirmed `feature`. None if the cluster uses it already.
-  private List<Long> unconfirmed(ClusterFeature feature) {
-    // Both came with one release. So a standby can grant leases after a failover without all
-    // members.
-    boolean implied =
-        feature == ClusterFeature.GROWING_SHARDS
-            && shard.get().tables().uses(ClusterFeature.JOURNALS);
-    // The trial copy of a restore may be the first keyspace, and must not need all members.
-    implied |=
-        feature.level() < ClusterFeature.HISTORIES.level()
-            && shard.get().copies().destination().isRestoring()
-            && shard.get().tables().uses(ClusterFeature.HISTORIES);
-    if (implied || !feature.needsConfirmation() || shard.get().tables().uses(feature)) {
-      return List.of();
-    }
-    expire();
-    return shard.get().members().stream()
-        .map(Member::id)
-        .filter(member -> member != self && !knows(member, feature.level()))
-        .toList();
+  /// Returns the valid response of `member`, or null if it is silent.
+  NodeFrames.@Nullable FeatureLevel told(Member member) {
+    return toldSince(member.id(), clock.nanos() - VALID.toNanos());
   }
 
-  private void expire() {
-    long now = clock.nanos();
-    confirmed.values().removeIf(each -> now - each.nanos > VALID.toNanos());
-  }
-
-  private boolean knows(long member, int level) {
-    var answer = confirmed.get(member);
-    return answer != null && answer.told.level() >= level;
-  }
-
-  /// Asks `member` for its level, and returns its last answer; null if none came since `nanos`.
+  /// Returns the last response of `member`, or null if none came since `nanos`.
   NodeFrames.@Nullable FeatureLevel toldSince(long member, long nanos) {
     if (member == self) {
       return new NodeFrames.FeatureLevel(
           ClusterFeature.NEWEST.level(), true, ClusterFeature.FORMAT_VERSION, holds());
     }
-    transport.send(member, NodeFrames.featureLevel(false));
-    var answer = confirmed.get(member);
-    return answer == null || answer.nanos - nanos < 0 ? null : answer.told;
+    var response = confirmed.get(member);
+    return response == null || response.nanos - nanos < 0 ? null : response.told;
   }
 
-  private void ask() {
-    waiting.stream()
-        .map(Waiting::feature)
-        .reduce(ClusterFeature::max)
-        .ifPresent(feature ->
-            unconfirmed(feature)
-                .forEach(member -> transport.send(member, NodeFrames.featureLevel(false))));
+  /// Asks the members whose last response is older than `nanos` for their levels.
+  void askSince(long nanos) {
+    state().members().stream()
+        .filter(member -> toldSince(member.id(), nanos) == null)
+        .forEach(member -> transport.send(member.id(), NodeFrames.featureLevel(false, holds())));
   }
 
   public void receive(long from, NodeFrames.FeatureLevel told) {
@@ -208,48 +167,55 @@ public final class FeatureLevels {
     }
   }
 
+  /// Keeps the levels of the members current during an upgrade, and fails the late requests.
   public void sweep() {
+    long now = clock.nanos();
+    if (!isFinalized(ClusterFeature.NEWEST)) {
+      askSince(now - VALID.toNanos() / 2);
+    }
+    release();
+    while (!waiting.isEmpty() && now - waiting.getFirst().endNanos > 0) {
+      waiting.remove().failed.accept(refusal());
+    }
+  }
+
+  /// Returns the error that names the members which prevent the finalization.
+  private ConcordException refusal() {
+    var code = ErrorCode.MEMBERS_TOO_OLD;
+    var text = new StringJoiner(", and ", code.message() + ": ", "").setEmptyValue(code.message());
+    for (var member : state().members()) {
+      var told = told(member);
+      if (told == null || told.level() < ClusterFeature.NEWEST.level()) {
+        text.add(
+            "member "
+                + name(member)
+                + (told == null ? " did not respond" : " runs an older release"));
+      }
+    }
+    return new ConcordException(code, text.toString());
+  }
+
+  /// The name of a member, or its id in hexadecimal digits if it has never run.
+  static String name(Member member) {
+    return member.started() ? member.name() : Long.toHexString(member.id());
+  }
+
+  /// Ends the waiting requests that a finalization or a hold has decided.
+  public void release() {
     if (waiting.isEmpty()) {
       return;
     }
-    release();
-    ask();
-    long now = clock.nanos();
-    var late = waiting.stream().filter(each -> now - each.endNanos > 0).toList();
-    waiting.removeAll(late);
-    late.forEach(each -> each.failed.accept(refusal(each.feature)));
+    boolean held = isHeld();
+    Predicate<Waiting> isDecided = each -> held || allows(each.feature);
+    var decided = waiting.stream().filter(isDecided).toList();
+    waiting.removeIf(isDecided);
+    decided.forEach(each -> enqueue(each.feature, each.task, each.failed));
   }
 
-  /// Returns the error that names the members which have not confirmed `feature`.
-  private ConcordException refusal(ClusterFeature feature) {
-    var missing = unconfirmed(feature);
-    var names =
-        shard.get().members().stream()
-            .filter(member -> missing.contains(member.id()))
-            .map(member ->
-                "member "
-                    + (member.started() ? member.name() : Long.toHexString(member.id()))
-                    + (confirmed.containsKey(member.id())
-                        ? " runs an older release"
-                        : " did not respond"))
-            .collect(Collectors.joining(", and "));
-    var code = ErrorCode.MEMBERS_TOO_OLD;
-    return new ConcordException(code, code.message() + (names.isEmpty() ? "" : ": " + names));
-  }
-
-  /// Fails everything that waits, because this node stops.
+  /// Fails all waiting requests, because this node stops.
   public void close() {
-    var all = new ArrayList<>(waiting);
-    waiting.clear();
-    all.forEach(each -> each.failed.accept(new ConcordException(ErrorCode.STOPPED)));
-  }
-
-  private void release() {
-    var held = waiting.stream().filter(each -> isHeld(each.feature)).toList();
-    waiting.removeAll(held);
-    held.forEach(each -> each.failed.accept(new ConcordException(ErrorCode.UPGRADE_NOT_FINALIZED)));
-    var ready = waiting.stream().filter(each -> unconfirmed(each.feature).isEmpty()).toList();
-    waiting.removeAll(ready);
-    ready.forEach(each -> each.task.run());
+    while (!waiting.isEmpty()) {
+      waiting.remove().failed.accept(new ConcordException(ErrorCode.STOPPED));
+    }
   }
 }

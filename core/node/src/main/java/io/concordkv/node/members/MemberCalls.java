@@ -15,7 +15,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
@@ -108,7 +107,6 @@ public final class MemberCalls implements NodeComponent {
   private final Env env;
   private final Transport transport;
   private final Supplier<List<Member>> members;
-  private final BooleanSupplier finalized;
   private final LongPredicate trusted;
   private final Map<CallId, SentCall> sent = new LinkedHashMap<>();
   private final Map<CallId, ServedCall> served = new LinkedHashMap<>();
@@ -119,18 +117,13 @@ public final class MemberCalls implements NodeComponent {
   private @Nullable Runnable drained;
   private long number;
 
-  /// @param finalized whether all members know these frames, and none can be rolled back
   /// @param trusted whether a member may call this one
   public MemberCalls(
-      Env env,
-      Transport transport,
-      Supplier<List<Member>> members,
-      BooleanSupplier finalized,
-      LongPredicate trusted) {
+      Env env, Transport transport, Supplier<List<Member>> members, LongPredicate trusted) {
+
     this.members = members;
     this.env = env;
     this.transport = transport;
-    this.finalized = finalized;
     this.trusted = trusted;
   }
 
@@ -300,7 +293,7 @@ public final class MemberCalls implements NodeComponent {
   /// Does the periodic work.
   @Override
   public void sweep() {
-    enabled = finalized.getAsBoolean() && keepsSecrets(members.get());
+    enabled = keepsSecrets(members.get());
     observer.accept(enabled);
     long now = env.clock().nanos();
     for (var call : List.copyOf(sent.entrySet())) {

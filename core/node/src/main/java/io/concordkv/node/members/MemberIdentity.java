@@ -104,7 +104,7 @@ public record MemberIdentity(
     return new MemberIdentity(cluster, self, directoryId, true, founders);
   }
 
-  /// A random id for a new directory. It is even, and those of releases before format 8 are odd.
+  /// A random id for a new directory. It is even, and those stored by format 7 or earlier are odd.
   public static long newDirectoryId(Env env) {
     return (new ByteReader(Bytes.wrap(env.entropy(8))).u64() | 2) & ~1L;
   }

@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 /// for clients.
 ///
 /// A member sends its card until the receiver has answered with its own one. So a member that
-/// restarts gets all cards again. Older releases never answer.
+/// restarts gets all cards again.
 public final class MemberIntroductions implements NodeComponent {
 
   private static final Duration RETRY = Duration.ofMillis(200);

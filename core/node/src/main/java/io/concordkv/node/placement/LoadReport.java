@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
 ///
 /// @param version the version of the shard map that the node follows
 /// @param priority the priority of the node in elections
-/// @param unreached the members to which it has no connection; an older release names none
+/// @param unreached the members to which it has no connection
 public record LoadReport(long version, List<Replica> replicas, int priority, List<Long> unreached) {
 
   /// A replica on the node that reports.
@@ -25,7 +25,7 @@ public record LoadReport(long version, List<Replica> replicas, int priority, Lis
   /// @param entries the number of applied log entries since the start of the shard
   /// @param commits the number of committed transactions that other shards have still to apply
   /// @param voters the nodes whose votes the group may need, as far as the replica knows
-  /// @param reads the number of reads since the replica started; 0 from an older release
+  /// @param reads the number of reads since the replica started
   public record Replica(
       long shard,
       long term,
@@ -130,23 +130,14 @@ public record LoadReport(long version, List<Replica> replicas, int priority, Lis
                 each.varint(),
                 each.varint(),
                 each.list(ByteReader::u64)));
-    // The report of an older release ends here, and that release ignores the rest.
-    int priority = in.remaining() == 0 ? RaftConfig.HIGHEST_PRIORITY : in.u8();
-    var quotas =
-        in.remaining() == 0
-            ? List.<ShardQuota>of()
-            : in.list(each -> new ShardQuota(each.varint(), each.list(ByteReader::u32)));
-    List<Long> unreached = in.remaining() == 0 ? List.of() : in.list(ByteReader::u64);
-    List<Long> reads = in.remaining() == 0 ? List.of() : in.list(ByteReader::varint);
+    int priority = in.u8();
+    var quotas = in.list(each -> new ShardQuota(each.varint(), each.list(ByteReader::u32)));
+    var unreached = in.list(ByteReader::u64);
+    var reads = in.list(ByteReader::varint);
     return new LoadReport(
         version,
         IntStream.range(0, replicas.size())
-            .mapToObj(i ->
-                replicas
-                    .get(i)
-                    .with(
-                        i < quotas.size() ? quotas.get(i) : ShardQuota.NONE,
-                        i < reads.size() ? reads.get(i) : 0))
+            .mapToObj(i -> replicas.get(i).with(quotas.get(i), reads.get(i)))
             .toList(),
         priority,
         unreached);

@@ -1,12 +1,26 @@
 package io.concordkv.node.protocol;
 
-/// The features that an older release does not know, in the order of their release. A release that
-/// knows one knows all before it.
+import java.util.NavigableMap;
+import java.util.TreeMap;
+
+/// The feature levels, with their format versions, releases and migrations. A release that knows a
+/// level knows all before it, and a level is never reused.
 ///
-/// A level is never reused. It keeps older releases away in two ways:
-/// - `FeatureLevels` holds back the commands of a feature until all members have confirmed it, and
-///   while a member holds the upgrade.
-/// - A shard stores the highest level of its tables. An older release refuses to open it.
+/// - **The gate.** `FeatureLevels` refuses a feature until the upgrade is finalized. A new feature
+///   has no second behavior for that time.
+/// - **The floor.** All running members know [#OLDEST_PEER], so no code falls back below it.
+/// - **Stored data.** A shard stores the highest level of its tables, and an older release refuses
+///   to open it. Data and log entries of all levels stay readable.
+///
+/// No format needs an offline migration. Members run these by themselves:
+///
+/// | stored by format | migration | place |
+/// |---|---|---|
+/// | 1 to 5 | the cluster gets its ids after the finalization | `IdAssignment` |
+/// | 1 to 5 | compactions add the heads of values to tables | `Compaction` |
+/// | 4 to 6 | index files are built again | the index feature |
+/// | 1 to 7 | the last finalized level is inferred from the ids | `ShardTables.baseline` |
+/// | 1 to 12 | the finalization counts as a gap in the results of writes | `ChangesHandler` |
 public enum ClusterFeature {
   /// Keys, leases, members and alarms.
   BASE(1, 1),
@@ -87,8 +101,24 @@ public enum ClusterFeature {
   /// The newest feature that this release knows.
   public static final ClusterFeature NEWEST = values()[values().length - 1];
 
+  /// The level that every running member knows: that of the oldest release from which a rolling
+  /// upgrade works. `PeerFloor` cuts off older members.
+  public static final ClusterFeature OLDEST_PEER = CALL_FRAMES;
+
   /// The newest version in docs/formats/versions.md. It tells apart builds with the same name.
   public static final int FORMAT_VERSION = 15;
+
+  /// The first release of each format, as in docs/formats/versions.md.
+  private static final NavigableMap<Integer, String> FIRST_RELEASES = new TreeMap<>();
+
+  static {
+    FIRST_RELEASES.put(10, "1.0.0");
+    FIRST_RELEASES.put(11, "1.1.0");
+    FIRST_RELEASES.put(12, "1.2.0");
+    FIRST_RELEASES.put(13, "1.2.0");
+    FIRST_RELEASES.put(14, "2.0.0");
+    FIRST_RELEASES.put(15, "2.0.0");
+  }
 
   private final int level;
   private final int format;
@@ -122,8 +152,24 @@ public enum ClusterFeature {
     return other.level > level ? other : this;
   }
 
-  /// Whether members can be asked for it. Releases before keyspaces answer no such question.
-  public boolean needsConfirmation() {
-    return level >= KEYSPACES.level;
+  /// The first release with this feature, such as `1.2.0`.
+  public String release() {
+    return FIRST_RELEASES.ceilingEntry(format).getValue();
+  }
+
+  /// Returns a text such as `format 10 (since release 1.0.0)`. A format without a known release is
+  /// placed before the next release, or after the last one.
+  public static String describeFormat(int format) {
+    var next = FIRST_RELEASES.ceilingEntry(format);
+    var release =
+        next == null
+            ? "after release " + FIRST_RELEASES.lastEntry().getValue()
+            : (next.getKey() == format ? "since release " : "before release ") + next.getValue();
+    return "format " + format + " (" + release + ")";
+  }
+
+  /// Describes the newest format that this build knows.
+  public static String describeNewestFormat() {
+    return describeFormat(FORMAT_VERSION);
   }
 }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /// The kinds of frames between nodes beside replication, which has the numbers below 64. A number
 /// is never reused. The format is docs/formats/node-frames.md.
 public enum FrameKind {
-  /// A command for the leader to propose.
+  /// A command for the leader to propose in any term. Only release 1.2 sends it.
   FORWARD(64),
 
   /// The command was not proposed, with the reason.
@@ -24,9 +24,9 @@ public enum FrameKind {
   ASK_HASH(68),
   HASH(69),
 
-  // Earlier releases send the kinds 70 and 71, and need no response.
+  // Release 1.2 sends the kinds 70 and 71, and needs no response.
 
-  /// As [#FORWARD], for a leader of one term only.
+  /// A command for the leader of one term to propose.
   FORWARD_IN_TERM(72),
 
   /// Tells the sender of a [#FORWARD] that this node also knows [#FORWARD_IN_TERM].

@@ -9,7 +9,6 @@ import io.concordkv.node.requests.NodeFrames.ForwardedInTerm;
 import io.concordkv.node.requests.NodeFrames.Refused;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
-import java.util.TreeSet;
 
 /// Sends commands to a leader on another node, and proposes the commands of other nodes.
 ///
@@ -17,21 +16,18 @@ import java.util.TreeSet;
 /// command is for one term, and the leader refuses it in any other. Its sender can then tell from
 /// the log that it was lost.
 ///
-/// A leader of an older release does not know such frames. So the first commands to a node have no
-/// term, until it says that it checks terms.
+/// A member of release 1.2 sends its first commands without a term, until it learns that the leader
+/// checks terms.
 final class LeaderForwarding {
   /// Nothing was sent.
   static final long NOT_SENT = -1;
 
   /// The term of a command that its receiver may propose in any term.
-  static final long ANY_TERM = 0;
+  private static final long ANY_TERM = 0;
 
   private final long group;
   private final Transport transport;
   private final LeaderProposals proposals;
-
-  /// The nodes that check terms.
-  private final TreeSet<Long> checking = new TreeSet<>();
 
   LeaderForwarding(long group, Transport transport, LeaderProposals proposals) {
     this.group = group;
@@ -39,24 +35,15 @@ final class LeaderForwarding {
     this.proposals = proposals;
   }
 
-  /// Returns the only term in which `leader` may propose `command`, [#ANY_TERM], or [#NOT_SENT] if
-  /// there is no connection.
+  /// Returns the only term in which `leader` may propose `command`, or [#NOT_SENT] if there is no
+  /// connection.
   long send(KnownLeader leader, Bytes command) {
     if (!transport.connected(leader.leader())) {
       return NOT_SENT;
     }
-    boolean checks = checking.contains(leader.leader());
     transport.send(
-        leader.leader(),
-        checks
-            ? NodeFrames.forward(group, new ForwardedInTerm(leader.term(), command))
-            : NodeFrames.forward(group, command));
-    return checks ? leader.term() : ANY_TERM;
-  }
-
-  /// A command had no result in time: `leader` may run an older release since its last start.
-  void unanswered(long leader) {
-    checking.remove(leader);
+        leader.leader(), NodeFrames.forward(group, new ForwardedInTerm(leader.term(), command)));
+    return leader.term();
   }
 
   /// Handles a frame with a command of another node. The sender of a refused command gets the
@@ -71,7 +58,6 @@ final class LeaderForwarding {
         var forwarded = NodeFrames.readForwardedInTerm(frame.payload());
         propose(from, forwarded.command(), forwarded.term());
       }
-      case CHECKS_TERMS -> checking.add(from);
       case null, default -> {}
     }
   }

@@ -18,12 +18,7 @@ public final class NodeFrames {
   /// @param reply whether this answers a question
   /// @param format the format version of the sender's release
   /// @param holds whether the sender keeps the cluster from finalizing an upgrade by itself
-  public record FeatureLevel(int level, boolean reply, int format, boolean holds) {
-    /// The frame of a release before format 8.
-    public FeatureLevel(int level, boolean reply) {
-      this(level, reply, ClusterFeature.upTo(level).format(), false);
-    }
-  }
+  public record FeatureLevel(int level, boolean reply, int format, boolean holds) {}
 
   /// @param remove whether to delete the replica; otherwise this is a question
   public record RemoveReplica(long term, boolean remove) {}
@@ -51,10 +46,6 @@ public final class NodeFrames {
 
   private NodeFrames() {}
 
-  static Frame forward(long group, Bytes command) {
-    return FrameKind.FORWARD.frame(group, command);
-  }
-
   static Frame forward(long group, ForwardedInTerm forwarded) {
     var command = forwarded.command;
     var out = new ByteWriter(command.length() + 10).varint(forwarded.term).raw(command);
@@ -69,11 +60,6 @@ public final class NodeFrames {
   /// Not on the lane of the log: there it could take the place of a large entry.
   static Frame checksTerms(long group) {
     return new Frame(Lane.CONTROL, group, FrameKind.CHECKS_TERMS.number(), Bytes.EMPTY);
-  }
-
-  /// The answer to a command without a term.
-  public static Frame refused(long group, long sequence, ErrorCode why) {
-    return refused(group, new Refused(sequence, why, 0));
   }
 
   static Frame refused(long group, Refused refused) {
@@ -144,22 +130,18 @@ public final class NodeFrames {
     return new Hash(in.u64(), in.u32(), in.u64());
   }
 
-  public static Frame featureLevel(boolean reply) {
-    return featureLevel(reply, false);
-  }
-
-  /// Older releases ignore the fields after `reply`.
   public static Frame featureLevel(boolean reply, boolean holds) {
     var out = new ByteWriter().u32(ClusterFeature.NEWEST.level()).flag(reply);
     return frame(1, FrameKind.LEVEL, out.u8(ClusterFeature.FORMAT_VERSION).flag(holds));
   }
 
+  /// A release before format 8 sends only the first two fields. It is refused, but must be named.
   public static FeatureLevel readFeatureLevel(Bytes payload) {
     var in = new ByteReader(payload);
     int level = in.u32();
     boolean reply = in.flag();
     return in.remaining() == 0
-        ? new FeatureLevel(level, reply)
+        ? new FeatureLevel(level, reply, ClusterFeature.upTo(level).format(), false)
         : new FeatureLevel(level, reply, in.u8(), in.flag());
   }
 

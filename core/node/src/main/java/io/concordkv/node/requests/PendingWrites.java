@@ -90,8 +90,8 @@ public final class PendingWrites implements ShardComponent {
     /// Only for the log of this node while it leads.
     final boolean here;
 
-    /// The only term in which the command may be proposed; [LeaderForwarding#ANY_TERM];
-    /// [LeaderForwarding#NOT_SENT] while no leader has it.
+    /// The only term in which the command may be proposed, or [LeaderForwarding#NOT_SENT] while no
+    /// leader has it.
     long term = LeaderForwarding.NOT_SENT;
 
     /// Whether its result may be in a snapshot that was installed here.
@@ -288,8 +288,7 @@ public final class PendingWrites implements ShardComponent {
 
   @Override
   public List<FrameKind> frameKinds() {
-    return List.of(
-        FrameKind.FORWARD, FrameKind.FORWARD_IN_TERM, FrameKind.CHECKS_TERMS, FrameKind.REFUSED);
+    return List.of(FrameKind.FORWARD, FrameKind.FORWARD_IN_TERM, FrameKind.REFUSED);
   }
 
   @Override
@@ -423,10 +422,7 @@ public final class PendingWrites implements ShardComponent {
       }
       late.add(waiter);
     }
-    late.forEach(waiter -> {
-      forwarding.unanswered(leadership.leader());
-      fail(waiter, timeout(waiter));
-    });
+    late.forEach(waiter -> fail(waiter, timeout(waiter)));
     reclaimLost();
     retry();
   }

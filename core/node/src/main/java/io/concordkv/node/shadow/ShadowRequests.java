@@ -89,8 +89,6 @@ public final class ShadowRequests {
     var refusal = refusal(command);
     if (refusal != null) {
       reply.failed(refusal);
-    } else if (state.tables().uses(ClusterFeature.SHADOWS)) {
-      submit(command, added, reply);
     } else {
       levels.await(ClusterFeature.SHADOWS, () -> submit(command, added, reply), reply::failed);
     }

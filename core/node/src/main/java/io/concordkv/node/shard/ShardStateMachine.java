@@ -38,7 +38,6 @@ import io.concordkv.replica.SnapshotSink;
 import io.concordkv.replica.SnapshotSource;
 import io.concordkv.replica.StateMachine;
 import io.concordkv.storage.engine.lsm.LsmEngine;
-import io.concordkv.storage.engine.lsm.LsmFootprint;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -73,7 +72,10 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
   private final Duration leaseGrace;
   private final ShardListener listener;
   private final ShardJournal journal = new ShardJournal();
-  private final ClusterGuards guards;
+
+  /// Returns the reason why this member serves no shard as a primary, or null.
+  private final Supplier<@Nullable ConcordException> clusterRefusal;
+
   private boolean installing;
 
   /// Whether the shadow was closed less than [#REDIRECT_TIME] ago.
@@ -96,8 +98,8 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
       Duration leaseGrace,
       SnapshotMark start,
       ShardListener listener,
-      ClusterGuards guards) {
-    this.guards = guards;
+      Supplier<@Nullable ConcordException> clusterRefusal) {
+    this.clusterRefusal = clusterRefusal;
     this.env = env;
     this.engine = engine;
     this.snapshotChunkBytes = snapshotChunkBytes;
@@ -213,14 +215,9 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     return tables.copies();
   }
 
-  /// Whether all members know [ClusterFeature#HISTORIES].
-  public boolean areAllUpgraded() {
-    return guards.allUpgraded().getAsBoolean();
-  }
-
   /// The reason why this member serves no shard as a primary; null: there is none.
   public @Nullable ConcordException clusterRefusal() {
-    return guards.refusal().get();
+    return clusterRefusal.get();
   }
 
   /// The error for writes, linearizable reads and renewals of leases; null: the shard serves them.
@@ -379,11 +376,6 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
   @Override
   public @Nullable SnapshotMark durable() {
     return applier.durable();
-  }
-
-  @Override
-  public boolean hasPortableFiles() {
-    return areAllUpgraded() || new LsmFootprint(engine).valueFileBytes() == 0;
   }
 
   @Override

@@ -34,9 +34,6 @@ final class StateSource implements SnapshotSource {
     /// The last durable flush point; null if the files of this replica are not deterministic.
     @Nullable SnapshotMark durable();
 
-    /// False if an older member may be unable to read the references to values.
-    boolean hasPortableFiles();
-
     SnapshotMark applied();
 
     /// Requests a flush point.
@@ -95,11 +92,8 @@ final class StateSource implements SnapshotSource {
       return true;
     }
     var durable = shard.durable();
-    if (bare
-        || durable == null
-        || !shard.hasPortableFiles()
-        || hasWaited()
-        || env.fault("snapshot/pairs")) {
+    if (bare || durable == null || hasWaited() || env.fault("snapshot/pairs")) {
+
       mark = shard.applied();
       var view = shard.engine().view();
       var range = bare ? ShardKeys.GROUP : KeyRange.ALL;

@@ -35,12 +35,6 @@ record AuthTable(AuthStore store) implements ReplicatedTable<Command.Auth> {
     return store.used() ? ClusterFeature.USERS : ClusterFeature.BASE;
   }
 
-  /// Restored rows do not prove that the cluster has its ids.
-  @Override
-  public boolean uses(ClusterFeature feature) {
-    return feature == ClusterFeature.USERS && store.used();
-  }
-
   /// The users protect the keys in the new cluster, too.
   @Override
   public void reset(WriteBatch batch) {}

@@ -32,7 +32,7 @@ interface ReplicatedTable<C extends Command> {
   /// batch.
   ClusterFeature feature();
 
-  /// Whether the present rows prove that all members have confirmed `feature`.
+  /// Whether the current rows use `feature`.
   default boolean uses(ClusterFeature feature) {
     return feature() == feature;
   }

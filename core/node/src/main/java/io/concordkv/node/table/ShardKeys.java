@@ -9,7 +9,6 @@ import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Alarm;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.protocol.ClusterFeature;
-import io.concordkv.node.protocol.FormatReleases;
 import io.concordkv.raft.Configuration;
 import io.concordkv.raft.LogPosition;
 import io.concordkv.raft.SnapshotMark;
@@ -146,7 +145,7 @@ public final class ShardKeys {
               + ", this release knows "
               + ClusterFeature.NEWEST.level()
               + " and reads data up to "
-              + FormatReleases.newest()
+              + ClusterFeature.describeNewestFormat()
               + ". Nothing is lost; start this node with the newer release");
     }
     var last = new LogPosition(in.u64(), in.u64());

@@ -58,11 +58,7 @@ public final class ShardMapTable implements ReplicatedTable<Command.UpdateShardM
   @Override
   public boolean uses(ClusterFeature feature) {
     return switch (feature) {
-      case KEYSPACES -> current.version() > 0;
-      case TRANSACTIONS -> current.hasTransactions();
       case DATACENTERS -> current.sites().hasRows();
-      case SHARDING -> current.hasShardedKeyspaces();
-      case CLOSED_KEYSPACES -> current.hasClosedOrRankedKeyspaces();
       case DECLARATIONS -> !current.declarations().isEmpty();
       case SERIES_PARTITIONS -> current.declarations().hasPartitionedSeries();
       case TENANT_CERTIFICATES -> !current.bindings().isEmpty() || current.hasRateLimits();

@@ -215,7 +215,7 @@ public final class ShardTables {
   /// The newest feature that the release before an unfinalized upgrade knows. After the
   /// finalization, that of the present release. Only in shard 1.
   public ClusterFeature baseline() {
-    // Releases before format 8 store no finalization. That of format 7 stores ids by itself.
+    // Data stored by format 7 or earlier has no finalization. Formats 6 and 7 store ids.
     return upgrade
         .feature()
         .max(
@@ -224,7 +224,7 @@ public final class ShardTables {
                 : ClusterFeature.EARLY_BUMPS);
   }
 
-  /// Whether a table proves that all members have confirmed `feature`.
+  /// Whether a table uses `feature`, or the cluster is finalized at its level.
   public boolean uses(ClusterFeature feature) {
     return all.stream().anyMatch(table -> table.uses(feature));
   }

@@ -123,15 +123,10 @@ public record CommitRequest(
     return CommitKey.of(idempotencyKey).claim();
   }
 
-  /// The same commit for members that know no fingerprints.
-  CommitRequest withoutFingerprint() {
-    var key = CommitKey.of(idempotencyKey).request();
-    return new CommitRequest(parts, priority, rank, key, resent, timeoutMillis, ageMillis);
-  }
-
-  /// The feature that all members must know, apart from transactions themselves.
+  /// The newest feature that this commit needs.
   ClusterFeature feature() {
-    var feature = claim() == null ? ClusterFeature.BASE : ClusterFeature.KEYED_WRITES;
+    var feature =
+        CommitKey.isExtended(idempotencyKey) ? ClusterFeature.KEYED_WRITES : ClusterFeature.BASE;
     feature = CommitKey.hasResult(idempotencyKey) ? ClusterFeature.RESULT_ARCHIVE : feature;
     for (var part : parts) {
       if (Addition.isAmong(part.compares)) {

@@ -20,7 +20,6 @@ import io.concordkv.txn.TransactionMessage;
 import io.concordkv.txn.TransactionPart;
 import java.util.List;
 import java.util.function.BiConsumer;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -37,7 +36,6 @@ final class ShardRoutes
   private final LongFunction<@Nullable LocalShard> shards;
   private final Transport transport;
   private final long roundTripNanos;
-  private final BooleanSupplier format11;
   private final BiConsumer<Long, Envelope> receiver;
 
   /// The last known leaders of shards without a replica here.
@@ -45,7 +43,6 @@ final class ShardRoutes
 
   private int nextNode;
 
-  /// @param format11 whether all members can read the frames of this format
   /// @param receiver gets the messages to this node, with their shards
   ShardRoutes(
       Scheduler loop,
@@ -54,9 +51,7 @@ final class ShardRoutes
       LongFunction<@Nullable LocalShard> shards,
       Transport transport,
       long roundTripNanos,
-      BooleanSupplier format11,
       BiConsumer<Long, Envelope> receiver) {
-    this.format11 = format11;
     this.loop = loop;
     this.self = self;
     this.map = map;
@@ -199,12 +194,8 @@ final class ShardRoutes
     learned.remove(shard);
     long leader = leader(shard);
     if (!envelope.forwarded() && leader != 0 && leader != self) {
-      var content =
-          format11.getAsBoolean()
-              ? envelope.content()
-              : TransactionFrames.inFormat10(envelope.content());
-      transport.send(
-          leader, TransactionFrames.encode(shard, new Envelope(envelope.sender(), true, content)));
+      var forwarded = new Envelope(envelope.sender(), true, envelope.content());
+      transport.send(leader, TransactionFrames.encode(shard, forwarded));
     } else if (envelope.content() instanceof Attempt(var number, _)) {
       sendToNode(envelope.sender(), shard, new Result(number, new AttemptResult.Interrupted()));
     } else if (envelope.content() instanceof OfLocks(LockMessage.Request(var lock))) {
@@ -223,9 +214,7 @@ final class ShardRoutes
   }
 
   void sendToNode(long node, long shard, Content content) {
-    boolean readable = node == self || format11.getAsBoolean();
-    var envelope =
-        new Envelope(self, false, readable ? content : TransactionFrames.inFormat10(content));
+    var envelope = new Envelope(self, false, content);
     if (node == self) {
       loop.post(() -> receiver.accept(shard, envelope));
     } else {

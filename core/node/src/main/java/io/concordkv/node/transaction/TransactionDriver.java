@@ -70,7 +70,7 @@ public final class TransactionDriver implements Transactions, NodeComponent {
   private final ShardPolls polls;
   private final BlockedKeys blocked;
   private final LeaderRules rules;
-  private final @Nullable FeatureLevels levels;
+  private final FeatureLevels levels;
 
   /// The shards that this node leads and that have transactions.
   private final TreeMap<Long, LedShard> led = new TreeMap<>();
@@ -89,7 +89,7 @@ public final class TransactionDriver implements Transactions, NodeComponent {
       LongFunction<@Nullable LocalShard> shards,
       Transport transport,
       LeaderRules rules,
-      @Nullable FeatureLevels levels) {
+      FeatureLevels levels) {
     this.levels = levels;
     this.rules = rules;
     long roundTripNanos = rules.maxRoundTrip().toNanos();
@@ -98,15 +98,8 @@ public final class TransactionDriver implements Transactions, NodeComponent {
     this.map = map;
     this.shards = shards;
     routes =
-        new ShardRoutes(
-            env.loop(),
-            self,
-            map,
-            shards,
-            transport,
-            roundTripNanos,
-            () -> levels != null && levels.isFinalized(ClusterFeature.ADDS),
-            this::receive);
+        new ShardRoutes(env.loop(), self, map, shards, transport, roundTripNanos, this::receive);
+
     gateway =
         new CommitGateway(
             env.clock(), self, env.random("transactions"), map, routes, roundTripNanos);
@@ -126,18 +119,7 @@ public final class TransactionDriver implements Transactions, NodeComponent {
           // An earlier request may have committed.
           Consumer<ConcordException> failed =
               why -> reply.failed(request.resent() ? new ConcordException(ErrorCode.TIMEOUT) : why);
-          var feature = request.feature();
-          boolean keepsKey =
-              request.claim() != null
-                  || (levels != null && levels.isAvailable(ClusterFeature.KEYED_WRITES));
-          var sent = keepsKey ? request : request.withoutFingerprint();
-          if (feature == ClusterFeature.BASE) {
-            admit(sent, reply);
-          } else if (levels == null) {
-            failed.accept(new ConcordException(ErrorCode.MEMBERS_TOO_OLD));
-          } else {
-            levels.await(feature, () -> admit(sent, reply), failed);
-          }
+          levels.await(request.feature(), () -> admit(request, reply), failed);
         });
   }
 
@@ -334,7 +316,7 @@ public final class TransactionDriver implements Transactions, NodeComponent {
             routes,
             map,
             polls,
-            () -> levels != null && levels.isAvailable(ClusterFeature.RESENT_OUTCOMES));
+            () -> levels.isFinalized(ClusterFeature.RESENT_OUTCOMES));
     led.put(shard, started);
     return started.isPassive() ? null : started;
   }

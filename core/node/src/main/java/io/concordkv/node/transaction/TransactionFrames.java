@@ -50,7 +50,7 @@ final class TransactionFrames {
   /// The time limit of the next attempt with this number. Without it, the usual one applies.
   record AttemptLimit(long number, long millis) implements Content {}
 
-  /// The revisions that the next result with this number has. An earlier release ignores them.
+  /// The revisions that the next result with this number has.
   record Revisions(long number, List<ShardRevision> revisions) implements Content {}
 
   /// The result for the gateway.
@@ -60,23 +60,6 @@ final class TransactionFrames {
   record Barrier(ReadBarrier barrier) implements Content {}
 
   record OfLocks(LockMessage message) implements Content {}
-
-  /// Returns `content` without the additions of format 11, which an older member takes for damage.
-  static Content inFormat10(Content content) {
-    if (content instanceof Result(var number, AttemptResult.Interrupted _)) {
-      return new Result(number, new AttemptResult.Again());
-    }
-    return content instanceof Attempt(var number, var attempt)
-        ? new Attempt(
-            number,
-            new CommitAttempt(
-                attempt.rank(),
-                attempt.idempotencyKey(),
-                attempt.resent(),
-                attempt.waits(),
-                attempt.parts()))
-        : content;
-  }
 
   static Frame encode(long shard, Envelope envelope) {
     var out = new ByteWriter().u64(envelope.sender()).flag(envelope.forwarded());

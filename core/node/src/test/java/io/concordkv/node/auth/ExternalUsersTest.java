@@ -17,7 +17,6 @@ import io.concordkv.node.access.UserAccounts;
 import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.Header;
-import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.protocol.ClusterFeature;
@@ -125,30 +124,6 @@ final class ExternalUsersTest {
     change(new AuthChange.RevokeRole(JOB, "root"));
     put(login(1, "root"), "secret");
     assertThatThrownBy(() -> put(root, "secret")).hasMessageContaining("permission denied");
-  }
-
-  /// Older releases store one set of roles for each user, so other roles must end its sessions.
-  @Test
-  void before_an_upgrade_is_finalized_no_session_gets_the_roles_of_a_later_login() {
-    var held = new MemberRules(true, 1, 0, MemberRules.REPLACE_AFTER, null, 0, false);
-    nodes = TestNodes.of(3, NodeConfig.builder().members(held).build());
-    List.of("n0", "n1", "n2").forEach(nodes::startUpgraded);
-    nodes.settle();
-    addRoles();
-    assertThatThrownBy(() -> login(1, "absent")).hasMessageContaining("permission denied");
-
-    var dev = login(1, "dev");
-    var again = login(1, "dev");
-    put(dev, "own");
-    var root = login(1, "root");
-    put(root, "secret");
-    for (var earlier : List.of(dev, again)) {
-      assertThatThrownBy(() -> put(earlier, "secret")).hasMessageContaining("invalid auth token");
-    }
-    var reduced = login(1, "dev");
-    put(reduced, "own");
-    assertThatThrownBy(() -> put(reduced, "secret")).hasMessageContaining("permission denied");
-    assertThat(leader().stateMachine().auth().hasExternalRows()).isFalse();
   }
 
   @Test

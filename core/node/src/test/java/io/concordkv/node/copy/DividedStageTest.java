@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
-import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.base.wiring.Completion;
@@ -18,7 +17,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// A large request arrives whole or not at all, and leaves no memory behind.
@@ -114,22 +112,5 @@ final class DividedStageTest {
   void a_part_outside_its_request_is_invalid(int total, int from) {
     deliver(new ByteWriter().bytes(Bytes.EMPTY).u32(total).u32(from).u8(0).finish());
     assertThat(errors).containsExactly(ErrorCode.BAD_JOURNAL_CALL);
-  }
-
-  @ParameterizedTest
-  @EnumSource(names = {"BAD_JOURNAL_CALL", "TIMEOUT"})
-  void only_an_older_release_gets_the_request_in_one_call(ErrorCode code) {
-    var request = Bytes.wrap(new byte[2 * PART_BYTES]);
-    DividedStage.dividing(
-            (call, bytes, sent) -> {
-              if (call == ClusterCall.STAGE) {
-                staged.add(bytes);
-              } else {
-                sent.failed(new ConcordException(code));
-              }
-            })
-        .send(ClusterCall.STAGE, request, reply);
-    assertThat(staged).isEqualTo(code == ErrorCode.TIMEOUT ? List.of() : List.of(request));
-    assertThat(errors).isEqualTo(code == ErrorCode.TIMEOUT ? List.of(code) : List.of());
   }
 }

@@ -29,14 +29,12 @@ final class HeldSinkTest {
   }
 
   @Test
-  void a_new_cluster_asks_for_a_retry_until_its_founders_have_started() {
+  void a_new_cluster_asks_for_a_retry_until_it_has_stored_its_level() {
     var nodes = TestNodes.of(3, NodeConfig.builder().build());
     var context = nodes.start("n0").node().journals().context();
-    nodes.start("n1");
-    nodes.settle();
 
     assertThatThrownBy(() -> adopt(context, ClusterFeature.NEWEST))
-        .hasMessageContaining("initial members")
+        .hasMessageContaining("the cluster is new")
         .extracting(error -> ((ConcordException) error).code().kind())
         .isEqualTo(ErrorCode.Kind.UNAVAILABLE);
   }

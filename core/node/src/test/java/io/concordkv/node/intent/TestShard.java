@@ -13,7 +13,6 @@ import io.concordkv.node.command.Command;
 import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.node.command.RequestId;
-import io.concordkv.node.shard.ClusterGuards;
 import io.concordkv.node.shard.FlushSchedule;
 import io.concordkv.node.shard.ShardListener;
 import io.concordkv.node.shard.ShardStateMachine;
@@ -72,7 +71,7 @@ final class TestShard implements ShardListener {
         Duration.ofSeconds(1),
         new SnapshotMark(LogPosition.START, Configuration.of(List.of(1L))),
         this,
-        new ClusterGuards(() -> null, () -> true));
+        () -> null);
   }
 
   ShardStateMachine state() {

@@ -259,7 +259,7 @@ final class KeyedWritesTest {
   }
 
   @Test
-  void a_member_that_has_yet_to_apply_the_finalization_does_not_ignore_a_key() {
+  void a_member_that_has_yet_to_apply_the_finalization_does_not_refuse_a_key() {
     holdUpgrade();
     var leader = nodes.leader();
     var late = nodes.follower().node();
@@ -275,8 +275,8 @@ final class KeyedWritesTest {
   @Test
   void keys_start_with_the_finalization_of_an_upgrade() {
     holdUpgrade();
-    assertThat(send(generated(1, 1), put("k", "1"))).isEqualTo(at(2));
-    assertThat(results("n0").size()).isZero();
+    nodes.<Result>ask(reply -> nodes.one("n0").node().defaultShard().write(put("k", "1"), reply));
+    assertThat(send(generated(1, 1), put("k", "1"))).isEqualTo(ErrorCode.UPGRADE_NOT_FINALIZED);
     assertThat(resend(generated(1, 1), 10, put("k", "1"))).isEqualTo(ErrorCode.OUTCOME_FORGOTTEN);
     assertThat(send("chosen", put("k", "1"))).isEqualTo(ErrorCode.UPGRADE_NOT_FINALIZED);
 

@@ -9,7 +9,6 @@ import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.base.env.FileSystem;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Result;
 import io.concordkv.node.TestNodes;
@@ -17,10 +16,14 @@ import io.concordkv.node.TestNodes.One;
 import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.auth.Principal;
 import io.concordkv.node.cluster.Declaration;
+import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.RateLimit;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.command.CommitKey;
+import io.concordkv.node.command.FinalizeUpgrade;
 import io.concordkv.node.command.HistoryChange;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.command.ShadowCommand;
@@ -29,7 +32,9 @@ import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.node.shadow.ShadowState;
 import io.concordkv.node.table.ShardKeys;
-import java.nio.ByteBuffer;
+import io.concordkv.node.transaction.CommitOutcome;
+import io.concordkv.node.transaction.CommitRequest;
+import io.concordkv.txn.Priority;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,9 +53,6 @@ final class UpgradeTest {
   private static final List<String> ALL = List.of("n0", "n1", "n2");
   private static final int NEWEST = ClusterFeature.NEWEST.level();
   private static final int OF_FORMAT_7 = ClusterFeature.HISTORIES.level();
-
-  /// The footer of a table ends with its version, a checksum, four zeros and its magic.
-  private static final int VERSION_FROM_END = 4 + 4 + 4 + 8;
 
   private TestNodes nodes = TestNodes.of(3, HOLDING);
 
@@ -80,6 +82,42 @@ final class UpgradeTest {
                 ? FrameKind.LEVEL.frame(
                     1, new ByteWriter().u32(14).raw(frame.payload().slice(4, 5)).finish())
                 : frame;
+  }
+
+  private void speakRelease12(String name) {
+    nodes.one(name).rewrites =
+        frame ->
+            FrameKind.LEVEL.matches(frame)
+                ? FrameKind.LEVEL.frame(
+                    1,
+                    new ByteWriter()
+                        .u32(22)
+                        .raw(frame.payload().slice(4, 5))
+                        .u8(13)
+                        .flag(false)
+                        .finish())
+                : frame;
+  }
+
+  private List<String> warnings(String name) {
+    var lines = new ArrayList<String>();
+    upgrade(nodes.one(name)).observeWarnings(lines::add);
+    return lines;
+  }
+
+  private void put(String name) {
+    var put = new Operation.Put(Bytes.of("k"), Bytes.of("v"), 0, false, false, false);
+    nodes.<Result>ask(reply -> nodes.one(name).node().defaultShard().write(put, reply));
+  }
+
+  private long revision(String name) {
+    return nodes.one(name).node().defaultShard().stateMachine().store().revision();
+  }
+
+  private void pass(ClusterFeature feature, String name) {
+    var levels = nodes.one(name).node().keyspaces().levels();
+    var _ =
+        this.<Boolean>ask(reply -> levels.await(feature, () -> reply.done(true), reply::failed));
   }
 
   private int storedLevel(String name) {
@@ -229,7 +267,6 @@ final class UpgradeTest {
   @Test
   void the_features_of_the_previous_release_work_during_the_hold() {
     upgradeFromFormat7();
-    speakFormat7("n1");
 
     assertThat(createSeries(nodes.one("n0")).keyspace("m")).isNotNull();
     assertThat(storedLevels()).containsOnly(ClusterFeature.SERIES_PARTITIONS.level());
@@ -252,7 +289,7 @@ final class UpgradeTest {
   }
 
   @Test
-  void a_held_feature_is_refused_with_the_command_and_gets_no_fallback() {
+  void a_held_feature_is_refused_with_the_command() {
     nodes.configs.put("n0", NodeConfig.DEFAULT);
     upgradeFromFormat5();
     assertThat(storedLevels()).containsOnly(ClusterFeature.BASE.level());
@@ -261,12 +298,6 @@ final class UpgradeTest {
       assertThatThrownBy(() -> createSeries(at))
           .hasMessage(ErrorCode.UPGRADE_NOT_FINALIZED.message())
           .hasMessageContaining("concord upgrade finalize");
-      assertThat(
-              this.<Boolean>ask(reply ->
-                  at.node()
-                      .keyspaces()
-                      .checkFeature(ClusterFeature.SERIES_PARTITIONS, reply::done)))
-          .isTrue();
     }
 
     assertThat(finalizeAt(nodes.one("n1"))).isTrue();
@@ -276,76 +307,136 @@ final class UpgradeTest {
   }
 
   @Test
-  void a_hold_is_no_reason_for_a_fallback_beside_an_older_member() {
-    upgradeFromFormat5();
-    var at = nodes.one("n0");
-    nodes.one("n1").rewrites =
-        frame ->
-            FrameKind.LEVEL.matches(frame)
-                ? FrameKind.LEVEL.frame(1, new ByteWriter().u32(12).flag(true).finish())
-                : frame;
-    assertThat(this.<ClusterUpgrade.Status>ask(upgrade(at)::status).behind()).hasSize(1);
-
-    assertThat(
-            this.<Boolean>ask(reply ->
-                at.node().keyspaces().checkFeature(ClusterFeature.SERIES_PARTITIONS, reply::done)))
-        .isTrue();
-  }
-
-  @Test
-  void tables_get_the_heads_of_values_only_after_the_finalization() {
-    upgradeFromFormat5();
-    assertThat(tableVersionsAfterLargePut("a")).containsOnly(3);
-
-    assertThat(finalizeAt(nodes.one("n0"))).isTrue();
-    nodes.settle();
-
-    assertThat(tableVersionsAfterLargePut("b")).contains(4);
-  }
-
-  private List<Integer> tableVersionsAfterLargePut(String key) {
-    var at = nodes.one("n0");
-    var put = new Operation.Put(Bytes.of(key), Bytes.of("v".repeat(4096)), 0, false, false, false);
-    nodes.<Result>ask(reply -> at.node().defaultShard().write(put, reply));
-    at.node().defaultShard().stateMachine().flushAlone();
-    nodes.settle();
-    var files = at.env().files();
-    var versions = new ArrayList<Integer>();
-    for (var name : files.list("state").stream().filter(each -> each.endsWith(".sst")).toList()) {
-      try (var file = files.open("state/" + name, FileSystem.Mode.READ)) {
-        var version = ByteBuffer.allocate(Integer.BYTES);
-        file.read(file.size() - VERSION_FROM_END, version);
-        versions.add(new ByteReader(Bytes.copyOf(version.flip())).u32());
-      }
-    }
-    return versions;
-  }
-
-  @Test
-  void a_new_cluster_needs_no_finalization_even_after_a_restart_of_its_founders() {
+  void a_new_cluster_stores_its_level_without_an_operator_and_without_its_last_founder() {
     nodes.start("n0");
     nodes.start("n1");
-    nodes.settle();
-    restart("n0", HOLDING);
-    restart("n1", HOLDING);
-    assertThat(upgrade(nodes.one("n0")).rollbackFormat()).isZero();
 
-    nodes.start("n2");
+    pass(ClusterFeature.NEWEST, "n0");
 
     assertThat(storedLevels()).containsOnly(NEWEST);
     assertThat(nodes.leader().node().journals().context().ids().isKnown()).isTrue();
+    nodes.start("n2");
+    assertThat(storedLevels()).hasSize(3).containsOnly(NEWEST);
+  }
+
+  @Test
+  void a_founder_of_the_previous_release_keeps_a_new_cluster_at_its_level() {
+    // Each one sees the others as members of 1.2, so the leader does, too.
+    ALL.forEach(nodes::start);
+    ALL.forEach(this::speakRelease12);
+
+    assertThat(storedLevels()).containsOnly(ClusterFeature.OLDEST_PEER.level());
+    pass(ClusterFeature.KEYED_WRITES, "n0");
+  }
+
+  @Test
+  void a_member_below_the_floor_is_cut_off_and_named_until_it_is_upgraded() {
+    upgradeFromFormat7();
+    var warnings = warnings("n0");
+    speakFormat7("n1");
+    nodes.simulation.runFor(Duration.ofSeconds(10));
+
+    put("n0");
+    nodes.simulation.runFor(Duration.ofSeconds(1));
+
+    assertThat(revision("n1")).isLessThan(revision("n0"));
+    assertThat(nodes.one("n0").node().isConnected(nodes.one("n1").node().id())).isFalse();
+    assertThat(warnings)
+        .filteredOn(line -> line.contains("is refused"))
+        .singleElement()
+        .asString()
+        .contains("member n1", "format 7", "starts from release 1.2.0");
+
+    restart("n1", HOLDING);
+    nodes.until("it catches up", () -> revision("n1") == revision("n0"));
+  }
+
+  @Test
+  void a_commit_with_a_fingerprint_needs_the_finalization() {
+    upgradeFromFormat7();
+    var at = nodes.follower();
+    var put = new Operation.Put(Bytes.of("k"), Bytes.of("v"), 0, false, false, false);
+    var part =
+        new CommitRequest.Part(
+            KeyspaceDescriptor.DEFAULT.id(), Principal.CLUSTER, List.of(), List.of(), List.of(put));
+    var key = new CommitKey(Bytes.wrap(new byte[CommitRequest.KEY_BYTES]), CommitKey.BLOCK, null);
+    var request =
+        new CommitRequest(List.of(part), Priority.NORMAL, null, key.encode(), false, 5000);
+    Consumer<Reply<CommitOutcome>> commit =
+        reply -> at.node().transactions().commit(request, reply);
+
+    assertThatThrownBy(() -> ask(commit)).hasMessage(ErrorCode.UPGRADE_NOT_FINALIZED.message());
+    assertThat(finalizeAt(at)).isTrue();
+    assertThat(ask(commit)).isInstanceOf(CommitOutcome.Committed.class);
+  }
+
+  @Test
+  void a_hold_below_the_floor_is_logged_once() {
+    upgradeFromFormat7();
+    var warnings = warnings("n0");
+    nodes.simulation.runFor(Duration.ofSeconds(10));
+    assertThat(warnings).singleElement().asString().contains("concord upgrade finalize");
+  }
+
+  @Test
+  void a_rolling_upgrade_from_the_floor_serves_its_features_and_refuses_newer_ones() {
+    upgradeFromFormat7();
+    nodes.leader().submitWithoutGate(new FinalizeUpgrade(ClusterFeature.OLDEST_PEER));
+    nodes.settle();
+    restart("n0", NodeConfig.DEFAULT);
+    restart("n2", NodeConfig.DEFAULT);
+    speakRelease12("n1");
+    var warnings = warnings("n0");
+    nodes.simulation.runFor(Duration.ofSeconds(10));
+
+    pass(ClusterFeature.KEYED_WRITES, "n0");
+    put("n1");
+    assertThatThrownBy(() -> pass(ClusterFeature.NEWEST, "n0"))
+        .hasMessage(ErrorCode.MEMBERS_TOO_OLD.message() + ": member n1 runs an older release");
+    nodes.stop("n1");
+    assertThatThrownBy(() -> pass(ClusterFeature.NEWEST, "n0"))
+        .hasMessage(ErrorCode.MEMBERS_TOO_OLD.message() + ": member n1 did not respond");
+    assertThat(storedLevels()).containsOnly(ClusterFeature.OLDEST_PEER.level());
+    assertThat(warnings).isEmpty();
+  }
+
+  @Test
+  void a_command_of_release_1_2_without_a_term_is_proposed() {
+    upgradeFromFormat7();
+    var at = nodes.follower();
+    var responses = new ArrayList<FrameKind>();
+    nodes.leader().delays =
+        (_, frame) -> {
+          responses.add(FrameKind.of(frame));
+          return Duration.ZERO;
+        };
+    at.rewrites =
+        frame -> {
+          if (!FrameKind.FORWARD_IN_TERM.matches(frame)) {
+            return frame;
+          }
+          var in = new ByteReader(frame.payload());
+          var _ = in.varint();
+          return FrameKind.FORWARD.frame(frame.group(), in.rest());
+        };
+
+    put(ALL.stream().filter(name -> nodes.one(name) == at).findAny().orElseThrow());
+
+    assertThat(responses).contains(FrameKind.CHECKS_TERMS);
   }
 
   /// As after a `snapshot restore` of this release for servers of the previous one.
   @Test
   void a_cluster_that_an_older_release_has_run_is_not_new_whoever_created_its_directories() {
-    nodes.start("n0");
-    nodes.start("n1");
-    nodes.settle();
-    nodes.leader().submitWithoutGate(new HistoryChange.Assign(new HistoryIds(1, 2, 1, false)));
-    nodes.settle();
-
-    nodes.start("n2");
+    upgradeFromFormat7();
+    for (var name : ALL) {
+      nodes.stop(name);
+      var files = nodes.simulation.env(name).files();
+      var old = MemberIdentity.read(files);
+      new MemberIdentity(old.cluster(), old.member(), 2, true, old.first()).write(files);
+      nodes.simulation.kill(name);
+      nodes.start(name);
+    }
 
     assertThat(storedLevels()).containsOnly(OF_FORMAT_7);
     assertThat(upgrade(nodes.one("n0")).rollbackFormat()).isEqualTo(7);

@@ -30,20 +30,19 @@ final class LoadReportTest {
   }
 
   @Test
-  void quotas_follow_the_report_of_an_older_release() {
+  void quotas_follow_the_replicas() {
     var report = report(new ShardQuota(9, List.of(1, -2)));
     var payload = report.frame().payload();
     assertThat(payload.startsWith(WITHOUT_QUOTAS)).isTrue();
     assertThat(LoadReport.read(payload)).isEqualTo(report);
-    assertThat(LoadReport.read(WITHOUT_QUOTAS)).isEqualTo(report(ShardQuota.NONE));
   }
 
   @Test
-  void reads_follow_all_fields_of_an_older_release() {
+  void reads_follow_all_other_fields() {
     var replica = new LoadReport.Replica(2, 4, true, 5, 6, 7, List.of(8L), ShardQuota.NONE, 99);
     for (var unreached : List.of(List.<Long>of(), List.of(9L))) {
       var report = new LoadReport(3, List.of(replica)).withUnreached(unreached);
-      var older =
+      var others =
           new ByteWriter()
               .raw(WITHOUT_QUOTAS)
               .u8(10)
@@ -52,10 +51,8 @@ final class LoadReportTest {
               .varint(0)
               .list(unreached, ByteWriter::u64)
               .finish();
-      assertThat(report.frame().payload().startsWith(older)).isTrue();
+      assertThat(report.frame().payload().startsWith(others)).isTrue();
       assertThat(LoadReport.read(report.frame().payload())).isEqualTo(report);
-      assertThat(LoadReport.read(older))
-          .isEqualTo(report(ShardQuota.NONE).withUnreached(unreached));
     }
   }
 

@@ -24,7 +24,8 @@ import org.junit.jupiter.api.Test;
 /// Damaged frames of other nodes, and damaged identity files.
 final class NodeDecodingProperty {
   private static final int CASES = 3000;
-  private static final Bytes REFUSED = NodeFrames.refused(7, 9, ErrorCode.NO_SPACE).payload();
+  private static final Bytes REFUSED =
+      NodeFrames.refused(7, new NodeFrames.Refused(9, ErrorCode.NO_SPACE, 0)).payload();
   private static final Bytes ASK =
       NodeFrames.ask(7, new Ask(9, Question.TIME_TO_LIVE, 44)).payload();
   private static final AnswerTo ANSWER =

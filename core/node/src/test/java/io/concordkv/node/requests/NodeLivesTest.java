@@ -115,8 +115,8 @@ class NodeLivesTest {
 
   private List<Frame> forwarded() {
     return wire().sent.stream()
-        .filter(frame -> FrameKind.FORWARD.matches(frame))
-        .filter(frame -> isPut(frame.payload()))
+        .filter(frame -> FrameKind.FORWARD_IN_TERM.matches(frame))
+        .filter(frame -> isPut(NodeFrames.readForwardedInTerm(frame.payload()).command()))
         .toList();
   }
 
@@ -125,8 +125,11 @@ class NodeLivesTest {
   }
 
   private void refuse(Frame forward) {
-    long sequence = EnvelopeCodec.request(forward.payload()).sequence();
-    deliver(NodeFrames.refused(Node.GROUP, sequence, ErrorCode.NOT_LEADER));
+    var sent = NodeFrames.readForwardedInTerm(forward.payload());
+    long sequence = EnvelopeCodec.request(sent.command()).sequence();
+    deliver(
+        NodeFrames.refused(
+            Node.GROUP, new NodeFrames.Refused(sequence, ErrorCode.NOT_LEADER, sent.term())));
   }
 
   private void deliver(Frame frame) {

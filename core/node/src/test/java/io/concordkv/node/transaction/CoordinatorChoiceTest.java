@@ -86,17 +86,14 @@ final class CoordinatorChoiceTest {
     assertThat(revision(cache)).isEqualTo(2);
   }
 
-  /// The member may run an older release, which lets the newest keyspace decide.
   @Test
-  void the_order_of_older_releases_holds_if_a_member_does_not_confirm_the_new_one() {
+  void a_keyspace_is_ranked_while_a_member_is_down() {
     var a = create("a", 0);
     var silent = cluster.nodes.name(cluster.nodes.leader()).equals("n1") ? "n2" : "n1";
     cluster.nodes.kill(silent);
     cluster.nodes.simulation.runFor(Duration.ofSeconds(5));
     var cache = create("cache", 1);
 
-    assertThat(coordinator(a, cache)).isEqualTo(cache.shard());
-    assertThat(node().defaultShard().stateMachine().shardMap().hasClosedOrRankedKeyspaces())
-        .isFalse();
+    assertThat(coordinator(a, cache)).isEqualTo(a.shard());
   }
 }

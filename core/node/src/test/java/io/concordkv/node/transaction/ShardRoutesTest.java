@@ -23,6 +23,7 @@ import io.concordkv.txn.TransactionPart;
 import io.concordkv.txn.TransactionRank;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -63,8 +64,7 @@ final class ShardRoutesTest {
             ShardMap.EMPTY.create("moved", KeyspaceSettings.DEFAULT, List.of(HOLDER)));
     long shard = List.copyOf(map.shards()).getLast().id();
     var loop = new Simulation(1).env("n").loop();
-    var routes =
-        new ShardRoutes(loop, SELF, () -> map, _ -> null, transport, 0, () -> true, (_, _) -> {});
+    var routes = new ShardRoutes(loop, SELF, () -> map, _ -> null, transport, 0, (_, _) -> {});
     routes.learn(shard, outdated);
     var query = new TransactionMessage.StatusQuery(new TransactionId(shard, 1, 1), 1);
 
@@ -73,21 +73,13 @@ final class ShardRoutesTest {
     assertThat(receivers).containsExactly(HOLDER);
   }
 
-  /// A member before format 11 would take `Interrupted` for damage.
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void a_request_that_misses_the_leader_twice_returns_to_its_gateway(boolean format11) {
+  @Test
+  void a_request_that_misses_the_leader_twice_returns_to_its_gateway() {
     var world = new GatewayWorld();
     var routes =
         new ShardRoutes(
-            world.env.loop(),
-            HOLDER,
-            () -> world.map,
-            _ -> null,
-            transport,
-            0,
-            () -> format11,
-            (_, _) -> {});
+            world.env.loop(), HOLDER, () -> world.map, _ -> null, transport, 0, (_, _) -> {});
+
     var rank = new TransactionRank(Priority.NORMAL, 1, SENDER, 1);
     var part =
         new TransactionPart(
@@ -103,7 +95,6 @@ final class ShardRoutesTest {
     assertThat(sent)
         .containsExactly(
             new TransactionFrames.OfLocks(new LockMessage.Answer(5, new LockAnswer.Moved())),
-            new TransactionFrames.Result(
-                6, format11 ? new AttemptResult.Interrupted() : new AttemptResult.Again()));
+            new TransactionFrames.Result(6, new AttemptResult.Interrupted()));
   }
 }

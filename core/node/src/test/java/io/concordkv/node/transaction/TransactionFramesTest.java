@@ -77,12 +77,6 @@ final class TransactionFramesTest {
         each -> new OfLocks(new LockMessage.Answer(7, each)));
   }
 
-  @Test
-  void an_older_member_gets_a_result_that_it_knows() {
-    assertThat(TransactionFrames.inFormat10(new Result(7, new AttemptResult.Interrupted())))
-        .isEqualTo(new Result(7, new AttemptResult.Again()));
-  }
-
   /// @param bare a result without fields, whose frame ends with its code
   private static <T> void check(Class<T> type, List<T> all, T bare, Function<T, Content> content) {
     assertThat(all.stream().<Class<?>>map(Object::getClass))

@@ -10,7 +10,7 @@ import static io.concordkv.proto.v1.Finding.Severity.NOTICE;
 import static io.concordkv.proto.v1.Finding.Severity.WARNING;
 
 import io.concordkv.node.api.MemberCondition;
-import io.concordkv.node.protocol.FormatReleases;
+import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.proto.v1.Finding;
 import io.concordkv.proto.v1.MemberDescription;
 import io.concordkv.proto.v1.ShardDescription;
@@ -154,12 +154,23 @@ final class MemberChecks {
     int format = facts.description().getRollbackFormat();
     if (format == 0) {
       return Stream.empty();
+    } else if (format < ClusterFeature.OLDEST_PEER.format()) {
+      return Stream.of(
+          finding("upgrade-not-finalized", WARNING, "The upgrade is not finalized")
+              .setCause(
+                  "The data has %s, so writes with idempotency keys are rejected. ConcordKV's clients send a key with each write."
+                      .formatted(ClusterFeature.describeFormat(format)))
+              .setRemedy(
+                  "Start all members with this release, and run concord upgrade finalize. This cannot be undone.")
+              .setCommand("concord upgrade status"));
     }
     return Stream.of(
         finding("upgrade-not-finalized", NOTICE, "The upgrade is not finalized")
             .setCause(
                 "The cluster still writes data %s, so a rollback is possible. Features that need %s are rejected."
-                    .formatted(FormatReleases.describe(format), FormatReleases.newest()))
+                    .formatted(
+                        ClusterFeature.describeFormat(format),
+                        ClusterFeature.describeNewestFormat()))
             .setRemedy(
                 "When all members run the new release and you want to keep it, run concord upgrade finalize. This cannot be undone.")
             .setCommand("concord upgrade status"));

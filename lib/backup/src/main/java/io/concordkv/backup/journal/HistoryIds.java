@@ -9,7 +9,7 @@ import java.util.HexFormat;
 /// A *history* is one sequence of changes of a keyspace. Within it, a revision has one meaning.
 ///
 /// @param founding differs for each founding of a cluster, and never changes; 0: the cluster has no
-///   ids yet, because a member runs an older release or has never started
+///   ids yet, because it is new, or was stored by format 5 or earlier and is not finalized
 /// @param lineage the seed of the histories of all keyspaces beside `default`. Primary and standby
 ///   have the same one
 /// @param defaultHistory the history of `default`. It equals `founding` until its first change
@@ -21,8 +21,8 @@ public record HistoryIds(long founding, long lineage, long defaultHistory, boole
     return founding != 0;
   }
 
-  /// Whether a release before format 8 has assigned these ids. Its founding ids are odd, and later
-  /// ones are even.
+  /// Whether these ids were stored by format 6 or 7. Their founding ids are odd, and later ones are
+  /// even.
   public boolean isFromBeforeFinalization() {
     return (founding & 1) == 1;
   }

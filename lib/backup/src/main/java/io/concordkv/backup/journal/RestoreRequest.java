@@ -33,7 +33,7 @@ public record RestoreRequest(
     SAVED
   }
 
-  /// Null: the plan is from an older release.
+  /// Returns null for a plan that was stored by format 5 or earlier.
   public static @Nullable RestoreRequest ofPlanId(String id) {
     var parts = ID.matcher(id);
     return parts.matches()
@@ -53,7 +53,7 @@ public record RestoreRequest(
     return found.find() ? Long.parseLong(found.group(1)) : 0;
   }
 
-  /// This request with a [#floor]. Older releases ignore it as a part of the digest.
+  /// This request with a [#floor]. Stored plans have it as a part of the digest.
   public RestoreRequest withFloor(long floor) {
     return floor == 0
         ? this

@@ -12,7 +12,7 @@ import java.util.List;
 ///   are no part of [#write]
 public record SourceIdentity(
     HistoryIds ids, List<String> backups, int droppedKeyspaces, List<Long> changeMillis) {
-  /// That of an older release.
+  /// The identity in a backup that was stored by format 5 or earlier.
   public static final SourceIdentity UNKNOWN = new SourceIdentity(HistoryIds.NONE, List.of(), -1);
 
   public SourceIdentity(HistoryIds ids, List<String> backups, int droppedKeyspaces) {

@@ -42,7 +42,7 @@ public final class RepositoryClaim {
 
   private @Nullable Clock clock;
 
-  /// @param founding 0: an older release has created the repository
+  /// @param founding 0 for a repository that was stored by format 5 or earlier
   /// @param id random for each repository; 0: none yet
   private record Owner(long cluster, long founding, long id) {}
 

@@ -7,8 +7,8 @@ import io.concordkv.base.Bytes;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// An index with the trailer that ties it to its predecessor and its repository. Older releases
-/// neither write nor read the trailer.
+/// An index with the trailer that ties it to its predecessor and its repository. An index that was
+/// stored by format 7 or earlier has no trailer.
 ///
 /// @param digest the SHA-256 of its content, with the trailer
 /// @param previous the digest of its predecessor; empty: the first index, or no trailer

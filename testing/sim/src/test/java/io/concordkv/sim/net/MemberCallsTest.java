@@ -37,7 +37,6 @@ final class MemberCallsTest {
   private MemberCalls server;
   private String peerScheme = "http";
   private String clientScheme = "http";
-  private boolean finalized = true;
   private boolean trusted = true;
   private final List<String> ran = new ArrayList<>();
   private final Map<String, Consumer<Bytes>> running = new HashMap<>();
@@ -55,9 +54,7 @@ final class MemberCallsTest {
     simulation.kill("n" + id);
     var env = simulation.env("n" + id);
     var transport = network.attach(env, id);
-    var calls =
-        new MemberCalls(
-            env, transport, () -> List.of(member(1), member(2)), () -> finalized, _ -> trusted);
+    var calls = new MemberCalls(env, transport, () -> List.of(member(1), member(2)), _ -> trusted);
     transport.onFrame(calls::receive);
     calls.serve((request, respond) -> {
       ran.add(request.toUtf8());
@@ -212,16 +209,9 @@ final class MemberCallsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "true, http, http, 1",
-    "true, https, https, 1",
-    "true, https, http, 1",
-    "true, http, https, 0",
-    "false, http, http, 0"
-  })
-  void calls_need_the_finalization_and_never_lose_their_encryption(
-      boolean isFinalized, String peers, String clients, int runs) {
-    finalized = isFinalized;
+  @CsvSource({"http, http, 1", "https, https, 1", "https, http, 1", "http, https, 0"})
+  void calls_never_lose_their_encryption(String peers, String clients, int runs) {
+
     peerScheme = peers;
     clientScheme = clients;
     start(1);

@@ -14,14 +14,13 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Upgrades three members under writes, rolls them back, upgrades them again, and finalizes.
 ///
-/// `-Dconcord.old=DIRECTORY` names a build of the older release, of format 5 or later.
+/// `-Dconcord.old=DIRECTORY` names a build of the older release, of format 13 or later.
 /// `testing/build-release.sh` makes one. If it has the current format, there is nothing to
 /// finalize, and a rollback stays possible.
 @Tag("upgrade")
@@ -34,16 +33,11 @@ final class RollingUpgradeIT {
   private final Path older = launcher("older", olderRelease().resolve("bin/concord"));
   private final Path newer = launcher("newer", ServerUnderTest.LAUNCHER);
 
-  /// The format of the older release, or 0 if it prints none.
-  private final int olderFormat =
-      Pattern.compile("Format Version: (\\d+)")
-          .matcher(
-              Ran.program(Map.of(), "", List.of(older.toString(), "server", "--version"))
-                  .succeeded())
-          .results()
-          .mapToInt(found -> Integer.parseInt(found.group(1)))
-          .findFirst()
-          .orElse(0);
+  private final boolean sameFormat =
+      Ran.program(Map.of(), "", List.of(older.toString(), "server", "--version"))
+          .succeeded()
+          .lines()
+          .anyMatch(("Format Version: " + ClusterFeature.FORMAT_VERSION)::equals);
 
   /// The members flush often and keep a short log. So each release reads the tables of the other
   /// one, and a restarted member may need a snapshot.
@@ -92,7 +86,6 @@ final class RollingUpgradeIT {
   void a_cluster_is_upgraded_rolled_back_upgraded_and_finalized_without_a_loss()
       throws IOException {
     Files.writeString(keys, ServerUnderTest.run("encryption", "new-key", "first").succeeded());
-    boolean sameFormat = olderFormat == ClusterFeature.FORMAT_VERSION;
     try (cluster) {
       cluster.found();
       var lease = createFeatures();
@@ -111,10 +104,8 @@ final class RollingUpgradeIT {
         }
         replaceAll(older, load);
         awaitBackup();
-        if (olderFormat >= 13) {
-          cluster.ok("keyspace create carts --shards=2 --by=hash:tag");
-          addWithKeys();
-        }
+        cluster.ok("keyspace create carts --shards=2 --by=hash:tag");
+        addWithKeys();
         replaceAll(newer, load);
         if (!sameFormat) {
           finalizeUpgrade();
@@ -184,7 +175,7 @@ final class RollingUpgradeIT {
   private void checkMixedCluster() {
     await(0, "upgrade status", "Next: Start n2, n3 with the new release.");
     await(0, "upgrade finalize", ", n3 runs format");
-    await(1, "upgrade finalize", olderFormat < 8 ? "upgrade this member" : "n3 runs format");
+    await(1, "upgrade finalize", "n3 runs format");
   }
 
   /// Uses a feature of the current format, which the older release must read after the rollback.
@@ -218,35 +209,18 @@ final class RollingUpgradeIT {
         ran -> ran.exit() == 0);
   }
 
-  /// Uses features of formats 7, 9 and 11 to 14, which are held back if the older release lacks
-  /// them.
+  /// The features of the older release work, and newer ones are refused.
   private void useHeldCluster() {
     var status = await(1, "upgrade status -w json", "\"state\":\"ready\"");
     assertThat(status).contains("\"rollback_possible\":true");
     await(1, "doctor", "The upgrade is not finalized");
-    if (olderFormat < 9) {
-      await(1, "keyspace alter default --rate-limit=1000", "concord upgrade finalize");
-    } else {
-      limitRate();
-    }
-    if (olderFormat < 11) {
-      await(1, "add counter 1", "concord upgrade finalize");
-    } else {
-      addOnce();
-    }
-    if (olderFormat < 13) {
-      await(1, "add --ttl=60 window 1", "concord upgrade finalize");
-      await(1, "put --idempotency-key=order keyed 1", "concord upgrade finalize");
-    }
+    limitRate();
+    addOnce();
     await(1, "keyspace alter default --idempotency-retention=1h", "concord upgrade finalize");
     await(1, "upgrade finalize --user=app:app", "permission denied");
-    if (status.contains("\"format\":5,\"newest")) {
-      await(1, "series create held", "concord upgrade finalize");
-    } else {
-      Eventually.until(
-          () -> cluster.runAt(1, "series create held"),
-          ran -> ran.exit() == 0 || ran.err().contains("exists"));
-    }
+    Eventually.until(
+        () -> cluster.runAt(1, "series create held"),
+        ran -> ran.exit() == 0 || ran.err().contains("exists"));
     awaitBackup();
   }
 
@@ -264,9 +238,7 @@ final class RollingUpgradeIT {
           .startsWith("7");
     }
     addOnce();
-    if (olderFormat >= 13) {
-      addWithKeys();
-    }
+    addWithKeys();
     assertThat(
             Ran.program(
                     Map.of(),

@@ -22,27 +22,17 @@ public final class LsmDirectory {
   /// @param caches for this engine alone, or shared with other ones
   public static Supplier<LsmEngine> prepare(
       Env env, String directory, LsmOptions options, TableCaches caches) {
-    return prepare(env, directory, options, caches, true);
-  }
-
-  /// @param valueHeads false: tables keep version 3 until [LsmEngine#allowValueHeads]
-  public static Supplier<LsmEngine> prepare(
-      Env env, String directory, LsmOptions options, TableCaches caches, boolean valueHeads) {
     var found = LsmRecovery.deferred(env, directory, options, caches, true);
-    found.store().writeValueHeads(valueHeads);
     return () -> new LsmEngine(env, options, found);
   }
 
   /// As [LsmEngine#openDeterministic], with an [eager][TableFileCache#eager] cache of files.
-  ///
-  /// @param valueHeads false: tables keep version 3 until [LsmEngine#allowValueHeads]
-  public static LsmEngine open(Env env, String directory, LsmOptions options, boolean valueHeads) {
+  public static LsmEngine open(Env env, String directory, LsmOptions options) {
     var cache = options.cache();
     var caches =
         new TableCaches(
             new BlockCache(cache.blockBytes()), TableFileCache.eager(cache.openTables()));
     var found = LsmRecovery.of(env, directory, options, caches, true);
-    found.store().writeValueHeads(valueHeads);
     return new LsmEngine(env, options, found);
   }
 

@@ -168,11 +168,6 @@ public final class LsmEngine implements Engine, ResizableEngine {
     }
   }
 
-  /// Lets new tables have the heads of separated values, if [LsmDirectory] has opened it without.
-  public void allowValueHeads() {
-    store.writeValueHeads(true);
-  }
-
   /// Whether the files equal those of other deterministic engines with the same input.
   public boolean isDeterministic() {
     return !incoming.isReplacing() && store.ids().areDeterministic() && !store.ids().haveDiverged();

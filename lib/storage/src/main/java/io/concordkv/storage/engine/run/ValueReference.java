@@ -11,7 +11,7 @@ import io.concordkv.storage.engine.Cursor;
 /// @param file the id of the value file
 /// @param offset the position of the value's block
 /// @param length the size of the block with its trailer
-/// @param valueBytes the length of the value; -1: an older release has written the reference
+/// @param valueBytes the length of the value, or -1 if it was stored by format 5 or earlier
 /// @param head the first [Cursor#HEAD_BYTES] of the value, if its length is known
 public record ValueReference(long file, long offset, int length, int valueBytes, Bytes head) {
   private static final int MOST_BYTES = 30 + Cursor.HEAD_BYTES;

@@ -117,12 +117,9 @@ public final class Compaction {
         continue;
       }
       var reference = merge.reference();
-      if (reference != null && reference.hasHead() && !store.writesValueHeads()) {
-        // A compaction resumes at the start, before the owner of the engine can allow heads.
-        store.writeValueHeads(true);
-      }
       if (reference != null && !left.contains(reference.file())) {
-        if (!reference.hasHead() && store.writesValueHeads()) {
+        if (!reference.hasHead()) {
+          // Stored by format 5 or earlier.
           merged += reference.length();
           reference = reference.describing(Objects.requireNonNull(merge.value()));
         }

@@ -41,7 +41,6 @@ public final class TableStore {
   private final FileIds ids;
   private final Runnable beforeFile;
   private final AtomicBoolean closed = new AtomicBoolean();
-  private final AtomicBoolean valueHeads = new AtomicBoolean(true);
 
   /// The number of bytes that a flush or a compaction writes in one step.
   private volatile int stepBytes = STEP_BYTES;
@@ -75,15 +74,6 @@ public final class TableStore {
   /// Call it before the creation of a file that this store does not create itself.
   public void beforeFile() {
     beforeFile.run();
-  }
-
-  /// Whether new references to values get heads, which need version 4 of the tables.
-  public boolean writesValueHeads() {
-    return valueHeads.get();
-  }
-
-  public void writeValueHeads(boolean write) {
-    valueHeads.set(write);
   }
 
   public FileIds ids() {

@@ -62,7 +62,7 @@ public final class ValueOutput {
       writer = open;
     }
     var reference = open.add(value);
-    table.refer(key, store.writesValueHeads() ? reference.describing(value) : reference);
+    table.refer(key, reference.describing(value));
   }
 
   /// Adds an entry whose value stays in its value file.

@@ -10,7 +10,6 @@ import io.concordkv.node.access.UserAccounts;
 import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.Header;
-import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.auth.AuthChange;
@@ -22,24 +21,17 @@ import java.util.List;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/// Logins of external users in a cluster that holds its upgrade from format 5. It may only use the
-/// changes of that format, in which all sessions of a user have the same roles.
-final class HeldEnrollmentTest {
+/// The rights of the sessions of external users.
+final class EnrollmentTest {
   private static final String USER = "idp/ann";
   private static final List<String> ROLES = List.of("a", "b", "c");
 
-  private final TestNodes nodes =
-      TestNodes.of(
-          1,
-          NodeConfig.builder()
-              .members(new MemberRules(true, 1, 0, MemberRules.REPLACE_AFTER, null, 0, false))
-              .build());
-  private final NodeCalls calls = new NodeCalls(nodes, nodes.startUpgraded("n0").node());
+  private final TestNodes nodes = TestNodes.found(1, NodeConfig.DEFAULT);
+  private final NodeCalls calls = new NodeCalls(nodes, nodes.one("n0").node());
   private final HostedShard shard = calls.node().defaultShard();
   private int logins;
 
-  HeldEnrollmentTest() {
-    nodes.settle();
+  EnrollmentTest() {
     change(new AuthChange.AddUser("root", PasswordHash.NONE, true));
     change(new AuthChange.GrantRole("root", "root"));
     change(new AuthChange.Enable());
@@ -93,9 +85,6 @@ final class HeldEnrollmentTest {
         sessions.put(token, proved);
       }
     }
-    assertThat(shard.stateMachine().auth().hasExternalRows())
-        .as("rows of a newer format")
-        .isFalse();
   }
 
   @Test
