@@ -275,7 +275,7 @@ void ShardRoutes::load(const std::stop_token& stop) {
   const std::scoped_lock lock(mutex_);
   pause_ = std::min(2 * pause_, max_pause);
   if (keyspace) {
-    shards_.clear();
+    const auto before = std::exchange(shards_, {});
     bounds_.clear();
     for (const auto& each : keyspace->shards()) {
       shards_[each.id()] = {{each.placement().begin(), each.placement().end()}, each.leader()};

@@ -34,12 +34,11 @@ class StockTest {
 
   @Test
   @ConcordTest(shards = 2)
-  void a_sale_changes_two_keys(ConcordClient client, ClientOptions options) {
-    var shop = options.keyspace();
+  void a_sale_changes_two_keys(ConcordClient client) {
     client.kv().put("stock/pears", "3");
     client.transact(tx -> {
-      tx.in(shop).put("sold/pears", tx.in(shop).getForUpdate("stock/pears").orElseThrow());
-      tx.in(shop).delete("stock/pears");
+      tx.put("sold/pears", tx.getForUpdate("stock/pears").orElseThrow());
+      tx.delete("stock/pears");
       return true;
     });
     assertTrue(client.kv().get("sold/pears").isPresent());

@@ -9,6 +9,7 @@ import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
+import io.concordkv.client.transaction.TransactionOptions;
 import io.concordkv.client.transaction.TransactionPriority;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import java.io.IOException;
@@ -62,7 +63,7 @@ final class TransactionsIT {
             .replaceAll("\\s", "");
     var page = Files.readString(CHECKOUT.resolve("docs/develop/transactions.md"));
     var examples = EXAMPLE.matcher(page).results().map(found -> found.group(1)).toList();
-    assertThat(examples).hasSize(5);
+    assertThat(examples).hasSize(6);
     for (var example : examples) {
       var body =
           example
@@ -95,6 +96,7 @@ final class TransactionsIT {
     assertThat(run("--keyspace=orders get stock/apples")).isEqualTo("stock/apples\n4\n");
     exampleOfLocks();
     assertThat(run("--keyspace=orders get stock/apples")).isEqualTo("stock/apples\n3\n");
+    exampleOfOptions();
     exampleOfAdds();
     run("--keyspace=orders put stock/apples 4");
     assertThat(run("--keyspace=shipping get parcel/17")).isEqualTo("parcel/17\napples\n");
@@ -184,6 +186,24 @@ final class TransactionsIT {
               repeated ->
                   assertThat(invoices)
                       .containsOnlyKeys("invoices/" + repeated.earlierResult().toStringUtf8()));
+    }
+  }
+
+  private void exampleOfOptions() {
+    try (var client = ConcordClient.open(plain(1))) {
+      var options =
+          TransactionOptions.DEFAULT
+              .withTimeout(Duration.ofMinutes(1))
+              .withIdempotencyKey("restock/4");
+      client.transact(
+          options,
+          tx -> {
+            tx.add("stock/pears", 10);
+            return null;
+          });
+      assertThatThrownBy(() -> client.transact(options, _ -> 0))
+          .hasMessageContaining("committed before");
+      assertThat(client.kv().getText("stock/pears")).hasValue("10");
     }
   }
 
