@@ -30,7 +30,6 @@ import io.concordkv.node.HostedShard;
 import io.concordkv.node.Node;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.Declaration;
-import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardRouter;
@@ -410,8 +409,8 @@ public final class SeriesService implements ServerFeature {
   }
 
   private boolean isSharded(String keyspace) {
-    return keyspaces.map().keyspace(keyspace) instanceof KeyspaceDescriptor found
-        && found.isSharded();
+    var found = keyspaces.map().keyspace(keyspace);
+    return found != null && found.isSharded();
   }
 
   private void explainDenial(UnaryCall<?> call, String keyspace, List<NeededPermission> needed) {
