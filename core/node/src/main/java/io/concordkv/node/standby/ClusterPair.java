@@ -25,8 +25,8 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Builds and drives a member's parts for the replication between primary and standby. Identifiers
-/// call these two clusters a `pair`.
+/// Builds and drives a member's parts for the replication between primary and standby. The two
+/// clusters are a pair.
 public final class ClusterPair implements Standby, NodeComponent {
   /// A compaction between the two hashes of a shard makes them differ.
   private static final int HASH_ATTEMPTS = 5;
