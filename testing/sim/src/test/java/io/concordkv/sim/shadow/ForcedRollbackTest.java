@@ -136,6 +136,8 @@ final class ForcedRollbackTest {
   @Test
   void it_does_not_close_a_shadow_that_has_changed_while_the_operator_was_asked() {
     migration.switchOver();
+    // Its next report would restore the id.
+    migration.killReplicator();
     migration.whileAsked =
         keyspace ->
             keyspace.update(edit -> {

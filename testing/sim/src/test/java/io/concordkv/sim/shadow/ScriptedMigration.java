@@ -151,12 +151,21 @@ final class ScriptedMigration implements AutoCloseable {
     await(() -> world.status.getOwner() != owner);
   }
 
+  void killReplicator() {
+    processes.stream()
+        .filter(process -> process.name().startsWith("replicator"))
+        .forEach(process -> process.env.kill());
+  }
+
+  /// Runs `concord shadow reverse` again, in the background.
+  void repeatReverse() {
+    commands.reverse(etcd());
+  }
+
   /// Kills the replicator, and starts one that has the hooks of this class.
   void replaceReplicator() {
-    processes.stream()
-        .filter(process -> process.name().startsWith("follower"))
-        .forEach(process -> process.env.kill());
-    var process = process("follower");
+    killReplicator();
+    var process = process("replicator");
     var keyspace = keyspace(process);
     var target = etcd();
     var etcd = network(process, target);
@@ -176,7 +185,7 @@ final class ScriptedMigration implements AutoCloseable {
         new ShadowReplicator(process, new ShownStore(keyspace), etcd, copies, world.report());
     var _ =
         process.start(
-            "follower",
+            "replicator",
             () -> {
               try {
                 replicator.run();

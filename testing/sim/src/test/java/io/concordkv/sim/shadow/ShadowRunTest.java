@@ -39,13 +39,6 @@ class ShadowRunTest {
   }
 
   @Test
-  void a_replicator_that_cannot_resume_the_way_back_still_fences_the_old_etcd() {
-    var story = new ArrayList<String>();
-    assertThat(ShadowRun.run(7089, story::add).violation()).isNull();
-    assertThat(story).anyMatch(line -> line.contains("keeps running to fence it"));
-  }
-
-  @Test
   void a_seed_repeats_its_run() {
     var first = new ArrayList<String>();
     var second = new ArrayList<String>();

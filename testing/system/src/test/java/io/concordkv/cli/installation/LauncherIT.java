@@ -258,7 +258,7 @@ final class LauncherIT {
   /// which the JVM compares.
   private static Path copy(Path directory) throws IOException {
     var root = BIN.resolveSibling("");
-    for (var part : List.of("bin", "cli/target/lib")) {
+    for (var part : List.of("bin", "bin/jvm", "cli/target/lib")) {
       Files.createDirectories(directory.resolve(part));
       try (var files = Files.list(root.resolve(part))) {
         for (var file : files.toList()) {
