@@ -8,7 +8,10 @@ final class DefaultShardPace {
   /// The number of rounds between two runs of an idle default shard's periodic work.
   static final int IDLE_ROUNDS = 5;
 
+  /// The applied index in the previous round, or -1 before the first one.
   private long applied = -1;
+
+  /// The rounds since the shard last did its work.
   private int idleRounds;
 
   /// Whether a round leaves out the shard unless [#isDue] adds it.

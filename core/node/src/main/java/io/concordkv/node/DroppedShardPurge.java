@@ -12,6 +12,7 @@ final class DroppedShardPurge {
   /// A shard map that is durable once the default shard has flushed beyond [#index].
   private ShardMap pending;
 
+  /// The log index that must be durable before the pending tombstones may go.
   private long index;
 
   /// @param defaultShard it must not have applied its log yet, so that its map is durable

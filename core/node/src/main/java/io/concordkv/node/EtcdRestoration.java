@@ -33,6 +33,8 @@ public final class EtcdRestoration {
   private final KeyspaceImport keyspace;
   private final EtcdSnapshotFile.Versions versions;
   private final TreeMap<Long, Long> leaseTimes = new TreeMap<>();
+
+  /// The bytes written since the last flush.
   private long unflushedBytes;
 
   /// The revision of the last change of a key that has been read.

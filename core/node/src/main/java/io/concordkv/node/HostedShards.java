@@ -63,7 +63,9 @@ final class HostedShards {
   private final LateBound<Supplier<@Nullable ConcordException>> clusterRefusal =
       new LateBound<>("the guard of the cluster's role");
 
+  /// Whether the task that follows the shard map is posted.
   private boolean followPosted;
+
   private boolean closed;
 
   /// Opens the default shard and begins to open the others. Blocks.

@@ -23,6 +23,8 @@ final class LeadershipTransfer implements ShardComponent {
   private final Replica replica;
   private final List<Move> moves = new ArrayList<>();
   private final List<Consumer<Boolean>> observers = new ArrayList<>();
+
+  /// The last known leader and term.
   private KnownLeader leadership = KnownLeader.UNKNOWN;
 
   /// @param target 0: any other member

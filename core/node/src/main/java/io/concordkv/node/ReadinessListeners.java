@@ -15,8 +15,13 @@ final class ReadinessListeners implements ShardComponent {
   private final List<Runnable> whenReady = new ArrayList<>();
   private final List<Consumer<MemberType>> memberTypeObservers = new ArrayList<>();
   private final BooleanSupplier published;
+
+  /// The current type of this member.
   private MemberType memberType;
+
   private final List<LongConsumer> leaderObservers = new ArrayList<>();
+
+  /// The last known leader, or 0.
   private long leader;
 
   /// @param published whether this member has published itself, if it has to, and has applied a due

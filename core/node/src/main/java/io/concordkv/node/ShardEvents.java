@@ -37,14 +37,24 @@ final class ShardEvents implements ShardListener {
   private final MemberIdentity identity;
   private final ReadinessListeners readiness;
   private final Observer observer;
+
+  /// The shard's state, or null until the shard is assembled.
   private @Nullable ShardStateMachine state;
+
+  /// Its waiting writes, or null until then.
   private @Nullable PendingWrites writes;
+
+  /// Its components. There are none until then.
   private ShardComponents components = new ShardComponents();
+
   private Consumer<CorruptionError> damaged =
       damage -> {
         throw damage;
       };
+
+  /// The last known leader and term.
   private KnownLeader leadership = KnownLeader.UNKNOWN;
+
   private boolean stopped;
 
   ShardEvents(

@@ -73,6 +73,7 @@ final class ShardMapFollower {
 
   private final ShardMapObservers observers;
 
+  /// The shard map that the replicas follow.
   private ShardMap map = ShardMap.EMPTY;
 
   /// The map that a witness has fetched; null on other members.
@@ -81,7 +82,10 @@ final class ShardMapFollower {
   /// Whether a replica may have to start or stop although the map is the same.
   private boolean unsettled;
 
+  /// The sweeps since the start, up to [#MAX_WAITING_SWEEPS]. Until then, replicas wait for a
+  /// leader of `default`.
   private int sweeps;
+
   private boolean closed;
 
   ShardMapFollower(NodeContext node, NodeConfig config, HostedShards shards, ShardLimits limits) {

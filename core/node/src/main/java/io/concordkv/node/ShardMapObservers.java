@@ -20,7 +20,9 @@ final class ShardMapObservers {
   /// Whether a replica has started or stopped since the last report.
   private boolean due;
 
+  /// Whether the report is posted.
   private boolean posted;
+
   private boolean closed;
 
   ShardMapObservers(Scheduler loop) {

@@ -62,9 +62,16 @@ final class SoleVoterCheck {
   /// The id of the first shard that was created after the confirmation; 0: not confirmed.
   private long firstNewShard;
 
+  /// Whether the linearizable read of the shard map has started and not failed.
   private boolean confirming;
+
+  /// Whether the other members have been asked for their replicas.
   private boolean asked;
+
+  /// The time of the first question.
   private long firstAskedNanos;
+
+  /// The time of the last one.
   private long lastAskedNanos;
 
   SoleVoterCheck(

@@ -29,9 +29,17 @@ public final class ArrivalMemory {
   private final long limitBytes;
   private final LongSupplier nanos;
   private final Set<ConnectionArrivals> connections = new LinkedHashSet<>();
+
+  /// The memory of all incomplete requests.
   private long bytes;
+
+  /// The refusals since the last log line.
   private long refusals;
+
+  /// The number of the current period.
   private int period;
+
+  /// The start of that period.
   private long periodStartNanos;
 
   ArrivalMemory(MemoryBudget budget, LongSupplier nanos) {

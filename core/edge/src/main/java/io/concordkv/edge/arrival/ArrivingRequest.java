@@ -3,6 +3,8 @@ package io.concordkv.edge.arrival;
 /// The memory of one request while it arrives. Only the thread of its connection uses it.
 public final class ArrivingRequest {
   private final ConnectionArrivals connection;
+
+  /// The memory that this request holds.
   private long bytes;
 
   /// The period of [ArrivalMemory] in which the first of the bytes arrived.

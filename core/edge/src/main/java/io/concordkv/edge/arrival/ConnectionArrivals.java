@@ -10,7 +10,11 @@ import java.util.function.Consumer;
 /// The memory of the incomplete requests of one connection.
 public final class ConnectionArrivals {
   private final ArrivalMemory memory;
+
+  /// Closes the connection, with a reason. It does nothing until the connection is attached.
   private Consumer<String> disconnect = _ -> {};
+
+  /// The memory of this connection's incomplete requests.
   private long bytes;
 
   /// The part of `bytes` that belongs to requests from earlier periods.

@@ -31,12 +31,17 @@ public final class HeaderBlocks extends ChannelInboundHandlerAdapter {
 
   private final ArrivingRequest block;
   private final IntSupplier lastStream;
+
+  /// The bytes that are left of the preface or of the current frame's payload.
   private int skipBytes = PREFACE_BYTES;
 
   /// The frame header that is arriving: length (3 bytes), type, flags, and the stream.
   private final byte[] header = new byte[FRAME_HEADER_BYTES];
 
+  /// The bytes of the next frame's header that have arrived.
   private int headerBytes;
+
+  /// Whether the connection is refused. Further input is discarded.
   private boolean refused;
 
   /// Whether the payload that is arriving continues a header block.

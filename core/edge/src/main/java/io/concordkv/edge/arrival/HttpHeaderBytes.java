@@ -20,7 +20,11 @@ public final class HttpHeaderBytes extends ChannelInboundHandlerAdapter {
   private static final int INCLUDED_BYTES = 2 << 10;
 
   private final ArrivingRequest arrival;
+
+  /// The bytes since the decoder's last output.
   private long bytes;
+
+  /// Whether the connection is refused. Further input is discarded.
   private boolean refused;
 
   public HttpHeaderBytes(ConnectionArrivals connection) {

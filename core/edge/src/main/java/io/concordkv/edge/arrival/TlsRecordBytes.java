@@ -21,10 +21,20 @@ public final class TlsRecordBytes extends ChannelInboundHandlerAdapter {
 
   private final MemoryBudget budget;
   private final Future<?> handshake;
+
+  /// The bytes of the next record's header that have arrived.
   private int headerBytes;
+
+  /// The length of the current record.
   private int recordBytes;
+
+  /// The bytes of that record that have not arrived.
   private int missingBytes;
+
+  /// The length of all records so far, which counts during the handshake.
   private long totalBytes;
+
+  /// The memory that the budget has been charged.
   private long chargedBytes;
 
   public TlsRecordBytes(ArrivalMemory memory, Future<?> handshake) {

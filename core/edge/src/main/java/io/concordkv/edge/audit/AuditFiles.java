@@ -25,10 +25,20 @@ final class AuditFiles implements AutoCloseable {
 
   private final AuditRules rules;
   private final HashChain chain;
+
+  /// The current file, or null while none is open.
   private @Nullable FileChannel file;
+
+  /// The time at which it was opened.
   private Instant opened = Instant.EPOCH;
+
+  /// Its size in bytes.
   private long size;
+
+  /// The number of the next line.
   private long next = 1;
+
+  /// The hash of the previous line.
   private String hash = HashChain.START;
 
   AuditFiles(AuditRules rules) {

@@ -38,15 +38,24 @@ public final class AuditLog implements AutoCloseable {
   private final Condition changed = lock.newCondition();
   private final CountDownLatch ended = new CountDownLatch(1);
 
+  /// The entries that the thread has not taken yet.
   private ArrayDeque<Entry> waiting = new ArrayDeque<>();
+
+  /// Their length; at most [#MAX_WAITING_CHARS].
   private long waitingChars;
+
+  /// The number of dropped entries that the log has not recorded yet.
   private long lost;
+
   private boolean closed;
+
+  /// Whether entries are being lost, because the queue is full or the files fail.
   private volatile boolean broken;
 
   /// The entries that the thread has taken, and whose sync or notice of loss is outstanding.
   private volatile long unsynced;
 
+  /// The time of the thread's last progress.
   private volatile long progressNanos;
 
   private record Entry(Instant time, String fields) {}

@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 public final class AuditReader {
   private final AuditRules rules;
   private final AtomicBoolean checking = new AtomicBoolean();
+
+  /// The result of the last check of the hash chain, or null before the first one.
   private volatile @Nullable AuditCheck checked;
 
   AuditReader(AuditRules rules) {

@@ -40,12 +40,17 @@ final class AuditSearch {
   private final Predicate<AuditEntryOrBuilder> visible;
   private final ReadAuditResponse.Builder page;
   private final long begunNanos = System.nanoTime();
+
+  /// The size of the entries in the page.
   private long pageBytes;
+
+  /// The size of the lines that were read.
   private long searchedBytes;
 
   /// The value of [#searchedBytes] at the last entry that was not too old.
   private long recentBytes;
 
+  /// The time of the last entry that was read.
   private long searchedMillis = Long.MAX_VALUE;
 
   /// @param page gets the entries, and the position of the next page

@@ -18,8 +18,14 @@ public final class AuditVerifier {
   private static final String PREVIOUS = "\"event\":\"opened\",\"previous\":\"";
 
   private final HashChain chain;
+
+  /// The number of the first line, or 0 before it is read.
   private long first;
+
+  /// The number of the last checked line.
   private long last;
+
+  /// The hash of that line.
   private String hash = HashChain.START;
 
   private AuditVerifier(@Nullable SecretKeySpec key) {

@@ -61,8 +61,14 @@ public final class AuditedCall {
   private final boolean stream;
   private final ArrayDeque<Request> open = new ArrayDeque<>();
   private final CallUsers users;
+
+  /// Whether the cluster's root has made the call.
   private volatile boolean byClusterRoot;
+
+  /// Whether a response has been sent.
   private boolean answered;
+
+  /// The revision in the response, or 0 if it has none.
   private long revision;
 
   /// @param parts the request by keyspace

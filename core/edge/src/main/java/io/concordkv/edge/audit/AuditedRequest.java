@@ -27,6 +27,8 @@ final class AuditedRequest {
   private final List<String> fields;
   private final List<String> ranges = new ArrayList<>();
   private final AuditJson details = new AuditJson();
+
+  /// The number of key ranges that the entry omits.
   private int more;
 
   private AuditedRequest(MethodSpec<?, ?> method) {

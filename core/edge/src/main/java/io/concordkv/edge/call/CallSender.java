@@ -19,6 +19,8 @@ public final class CallSender extends Caller {
   private final ServerCall<?, ?> call;
   private final Metadata headers;
   private final @Nullable Deadline deadline = Context.current().getDeadline();
+
+  /// Whether the stream has started.
   private boolean begun;
 
   public CallSender(ServerCall<?, ?> call, Metadata headers) {

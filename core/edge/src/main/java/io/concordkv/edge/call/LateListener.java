@@ -9,6 +9,8 @@ import org.jspecify.annotations.Nullable;
 /// thread, and the first events may arrive before it returns.
 public final class LateListener<Q> extends ServerCall.Listener<Q> {
   private final ArrayDeque<Consumer<ServerCall.Listener<Q>>> early = new ArrayDeque<>();
+
+  /// The real listener, or null until the call has started.
   private ServerCall.@Nullable Listener<Q> started;
 
   void start(ServerCall.Listener<Q> listener) {

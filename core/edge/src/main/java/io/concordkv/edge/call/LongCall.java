@@ -21,11 +21,15 @@ public abstract class LongCall<Q, A> extends ServerCall.Listener<ReceivedMessage
     Runnable follow(Runnable end);
   }
 
+  /// Stops watching the caller's session.
   private volatile Runnable unfollow = () -> {};
+
   private final ServerCall<ReceivedMessage<Q>, A> call;
   private final OpenStreams streams;
   private final boolean needsLeader;
   private final Caller sender;
+
+  /// Whether the stream has ended. Nothing is sent afterwards.
   private boolean ended;
 
   public LongCall(ServerCall<ReceivedMessage<Q>, A> call, Metadata headers, OpenStreams streams) {

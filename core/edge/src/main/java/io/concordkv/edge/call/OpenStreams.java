@@ -43,6 +43,7 @@ public final class OpenStreams {
   /// Has the streams that follow a move, after [#stopForMove].
   private volatile @Nullable OpenStreams successor;
 
+  /// The consecutive ticks without a leader.
   private int leaderlessTicks;
 
   public OpenStreams(LeaderRule leaderRule) {

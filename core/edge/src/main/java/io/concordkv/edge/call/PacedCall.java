@@ -15,6 +15,8 @@ public abstract class PacedCall<Q, A> extends LongCall<Q, A> {
   }
 
   private final Object room = new Object();
+
+  /// Whether the stream has ended, which releases the waiting threads.
   private boolean over;
 
   protected PacedCall(

@@ -21,6 +21,8 @@ public final class ServiceBuilder {
   private final KeyspaceMemory memory;
   private final SlowCalls slowCalls;
   private final int limitBytes;
+
+  /// The keyspace's rate limit, or null if this service is not charged to it.
   private @Nullable RateRule rateRule;
 
   public ServiceBuilder(

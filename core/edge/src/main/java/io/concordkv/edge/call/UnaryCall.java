@@ -48,7 +48,10 @@ public final class UnaryCall<A> extends Caller {
   /// Set by [#fault]. Steps that the handler has begun may still try to complete the call.
   private volatile boolean faulted;
 
+  /// The staleness that the client accepts, or 0 if it accepts none.
   private long maxStalenessNanos;
+
+  /// The idempotency key of the write, or null.
   private @Nullable IdempotencyKey idempotencyKey;
 
   final OuterCall outer;

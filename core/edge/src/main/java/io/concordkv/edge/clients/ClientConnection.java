@@ -35,12 +35,25 @@ public final class ClientConnection {
   private final long startedMillis = System.currentTimeMillis();
   private final AtomicLong calls = new AtomicLong();
   private final AtomicInteger streams = new AtomicInteger();
+
+  /// The protocol of the calls, or empty before the first one.
   private volatile String protocol = "";
+
+  /// The client's user agent, shortened, or empty.
   private volatile String userAgent = "";
+
+  /// The user of the calls, or empty.
   private volatile String user = "";
+
+  /// The member that has opened this connection, or 0 for a client.
   private volatile long member;
+
+  /// The name in the admitted client certificate, or empty.
   private volatile String certificate = "";
+
+  /// Whether the certificate has been compared with the bindings of tenants.
   private volatile boolean bindingChecked;
+
   private final AtomicBoolean retired = new AtomicBoolean();
 
   ClientConnection(long number, Channel channel) {

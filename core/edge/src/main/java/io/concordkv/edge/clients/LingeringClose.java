@@ -19,8 +19,13 @@ final class LingeringClose extends ChannelDuplexHandler {
 
   private static final long MAX_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+  /// Whether the output is closed.
   private boolean closing;
+
+  /// The time of that close.
   private long startNanos;
+
+  /// The time of the last input since then.
   private long latestReadNanos;
 
   @Override

@@ -53,7 +53,11 @@ public final class CallerRequests {
 
   // Only the thread of the requests uses these fields.
   private boolean admitted;
+
+  /// Whether a watch of this caller has started at least once.
   private boolean watched;
+
+  /// The pauses between failed watches. A successful start resets them.
   private RetryPauses watchPauses = new RetryPauses();
 
   /// @param context has the deadline of the caller

@@ -10,7 +10,10 @@ import java.util.concurrent.ThreadLocalRandom;
 final class RetryPauses {
   private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(20), Duration.ofSeconds(2));
 
+  /// The number of pauses so far.
   private int retries;
+
+  /// Their total length.
   private long totalMillis;
 
   /// The sum of the pauses so far.

@@ -14,7 +14,10 @@ final class CallProgress extends ClientStreamTracer.Factory {
   private static final RefusalLog LOG =
       new RefusalLog(LoggerFactory.getLogger(CallProgress.class)::warn);
 
+  /// Whether the call has been written to a connection.
   private volatile boolean sent;
+
+  /// Whether the other member has sent anything for the call.
   private volatile boolean responded;
 
   /// Whether a connection has taken the call. Otherwise it has no effect.

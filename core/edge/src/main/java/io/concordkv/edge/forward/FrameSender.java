@@ -44,7 +44,11 @@ final class FrameSender {
 
   private final MemberCalls members;
   private final LongAdder responses = new LongAdder();
+
+  /// Whether the members accept calls in frames.
   private volatile boolean enabled;
+
+  /// The time from which gets use frames again, after a response that was too large.
   private volatile long smallReadsNanos = System.nanoTime();
 
   FrameSender(MemberCalls members) {

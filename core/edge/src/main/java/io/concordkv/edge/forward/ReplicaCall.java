@@ -72,8 +72,14 @@ final class ReplicaCall<A> extends ClientCall<byte[], A> {
 
   // Only events use these fields.
   private final List<Long> failed = new ArrayList<>();
+
+  /// The status with which the call ends if no further member can be tried.
   private Status failure = ErrorStatuses.of(ErrorCode.NO_REPLICA_HERE);
+
+  /// The receiver of the responses, from the start on.
   private Listener<A> listener = new Listener<>() {};
+
+  /// The headers for each attempt.
   private Metadata headers = new Metadata();
 
   /// The first request, as long as another attempt is possible.
@@ -88,8 +94,12 @@ final class ReplicaCall<A> extends ClientCall<byte[], A> {
   /// Whether the first attempt waits for the request, which decides between a frame and gRPC.
   private boolean undecided;
 
+  /// The number of requested responses, which each attempt requests again.
   private int wanted;
+
+  /// Whether the caller has sent its last request.
   private boolean halfClosed;
+
   private boolean closed;
 
   ReplicaCall(

@@ -72,9 +72,17 @@ public final class ReplicaChoice {
 
   private final long shard;
   private final long self;
+
+  /// The members that should have a replica.
   private List<Long> placement = List.of();
+
+  /// The members in this member's datacenter.
   private List<Long> near = List.of();
+
+  /// The members that have left the placement, and may still have a replica.
   private List<Long> former = List.of();
+
+  /// The last reported leader, or `NOBODY`.
   private long leader;
 
   /// In the order of preference.

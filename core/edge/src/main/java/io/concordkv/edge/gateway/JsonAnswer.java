@@ -26,6 +26,8 @@ final class JsonAnswer implements Appendable {
 
   private final GatewayResponse response;
   private final StringBuilder part = new StringBuilder();
+
+  /// Whether a part has been sent, so that the HTTP status can no longer change.
   private boolean started;
 
   JsonAnswer(GatewayResponse response) {

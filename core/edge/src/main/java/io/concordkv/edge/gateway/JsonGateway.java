@@ -61,6 +61,8 @@ public final class JsonGateway {
   private final long bodyLimitBytes;
   private final MemoryAccount memory;
   private final BiConsumer<Duration, Runnable> timer;
+
+  /// Counts the calls for the metrics.
   private volatile ServerStreamTracer.Factory counts = new Uncounted();
 
   private static final class Uncounted extends ServerStreamTracer.Factory {

@@ -17,6 +17,8 @@ public final class HistoryHeader {
       Metadata.Key.of(NAME, Metadata.ASCII_STRING_MARSHALLER);
 
   private final HostedKeyspaces keyspaces;
+
+  /// The ids of the cluster, as the loop has last reported them.
   private volatile HistoryIds ids = HistoryIds.NONE;
 
   public HistoryHeader(Node node, HostedKeyspaces keyspaces) {

@@ -49,6 +49,8 @@ public final class HostedKeyspaces implements MetricSource {
   private static final int MAX_NAMES = 100;
 
   private final Node node;
+
+  /// The location of each keyspace, by its name. A change replaces the map.
   private volatile Map<String, KeyspaceLocation> places = Map.of();
 
   /// The replicas on this node, with the knowledge whether they have a leader.
@@ -59,8 +61,11 @@ public final class HostedKeyspaces implements MetricSource {
 
   // Only the loop uses these fields.
   private final List<Waiting> waiting = new ArrayList<>();
+
+  /// The version of the shard map that `places` reflects.
   private long version;
 
+  /// Whether `default` has authentication.
   private volatile boolean clusterHasUsers;
 
   /// The shard map that `places` follows.
@@ -72,8 +77,13 @@ public final class HostedKeyspaces implements MetricSource {
   /// The shards that were split while this process ran, as long as their keyspace exists.
   private final Map<Long, ShardDescriptor> parents = new ConcurrentHashMap<>();
 
+  /// Whether this member is a witness.
   private volatile boolean witness;
+
+  /// Runs after each change of the keyspaces.
   private volatile Runnable changed = () -> {};
+
+  /// Gets the name of a keyspace whose callers have to be checked again.
   private volatile Consumer<String> revoked = _ -> {};
 
   /// A task that waits for a version of the shard map.

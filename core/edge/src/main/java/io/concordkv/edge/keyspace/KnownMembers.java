@@ -16,7 +16,11 @@ import org.jspecify.annotations.Nullable;
 /// may read them.
 public final class KnownMembers {
   private final ClusterMembership membership;
+
+  /// The members at the last refresh.
   private volatile List<Member> members = List.of();
+
+  /// The hosts in their client URLs.
   private volatile Set<String> hosts = Set.of();
 
   public KnownMembers(ClusterMembership membership) {

@@ -45,8 +45,13 @@ public final class MemberTrust {
   private final TlsSettings dialing;
   private final Bytes key;
 
+  /// The key and the certificates of each other member.
   private volatile Map<Long, Card> cards = Map.of();
+
+  /// The certificate that this member has issued to itself for calls to the others, or null.
   private volatile @Nullable IssuedCertificate substitute;
+
+  /// The certificate of the client ports in this member's card, or null without TLS.
   private @Nullable X509Certificate announced;
 
   /// The hashes are empty without such a certificate.

@@ -22,6 +22,7 @@ public final class CallGroup {
   /// The open calls, with the tasks that end them.
   private final Map<Object, Runnable> open = new LinkedHashMap<>();
 
+  /// The status that has ended the group, or null while it runs.
   private @Nullable Status end;
 
   /// @param context has the deadline of the calls

@@ -24,13 +24,18 @@ public final class LocalAnswers implements LocalCall.Receiver, AutoCloseable {
   /// The requests that the method wants and has not got.
   private final Semaphore demand = new Semaphore(0);
 
+  /// The call, or null before its start.
   private @Nullable LocalCall<?, ?> call;
 
   /// Whether the reading thread has had an answer.
   private boolean taken;
 
   private boolean closed;
+
+  /// Whether the call has ended.
   private boolean over;
+
+  /// Releases the memory of the last response.
   private Runnable sent = () -> {};
 
   private final Consumer<LocalAnswers> whenClosed;

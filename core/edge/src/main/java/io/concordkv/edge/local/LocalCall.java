@@ -56,10 +56,17 @@ public final class LocalCall<Q, A> extends ServerCall<Q, A> {
   // Only events use these fields.
   private ServerCall.Listener<Q> listener = new ServerCall.Listener<>() {};
   private final ArrayDeque<Q> requests = new ArrayDeque<>();
+
+  /// The number of requests that the service has asked for and not got.
   private int wanted;
+
+  /// Whether the service has yet to learn that no further request follows.
   private boolean lastRequestSent;
+
+  /// Whether the call has ended, by either side.
   private boolean ended;
 
+  /// Whether the call has ended without the service's consent.
   private volatile boolean cancelled;
 
   private LocalCall(ServerMethodDefinition<Q, A> method, Attributes attributes, Receiver receiver) {

@@ -9,6 +9,8 @@ public final class OneAnswer<A> implements LocalCall.Receiver {
   private final Consumer<A> done;
   private final Consumer<Status> failed;
   private final Consumer<Runnable> whenSent;
+
+  /// The response, between its arrival and the end of the call; otherwise null.
   private @Nullable Object answer;
 
   /// @param done gets the answer

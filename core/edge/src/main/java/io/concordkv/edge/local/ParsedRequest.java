@@ -10,6 +10,8 @@ import org.jspecify.annotations.Nullable;
 /// encoded only if the call is forwarded. Internal.
 public final class ParsedRequest extends InputStream implements KnownLength {
   private final MessageLite message;
+
+  /// The encoded message, or null as long as nobody has read it as bytes.
   private @Nullable ByteArrayInputStream encoded;
 
   /// @param message its sender accounts for its memory

@@ -43,6 +43,8 @@ public final class AssembledAnswer implements AutoCloseable {
 
   private final MemoryAccount account;
   private final long startNanos = System.nanoTime();
+
+  /// The memory of the current attempt.
   private MemoryReservation reservation;
 
   /// The reservation, and the size of a small answer.
@@ -54,8 +56,12 @@ public final class AssembledAnswer implements AutoCloseable {
   /// Parts of earlier rounds count no longer.
   private int round;
 
+  /// Ends the call if the budget needs its memory, or null.
   private @Nullable Consumer<ConcordException> cancel;
+
+  /// Whether a reservation has failed in the current attempt.
   private boolean lacking;
+
   private boolean closed;
 
   public AssembledAnswer(MemoryAccount account) {

@@ -64,9 +64,16 @@ public final class MemoryMonitor {
   private final long tripBytes;
   private final long resetBytes;
 
+  /// Whether the live data exceeded the limit at the last measurement.
   private boolean heapFull;
+
+  /// The live data at that measurement, or 0 if it was harmless.
   private long liveBytes;
+
+  /// The least pause before the next measurement. It doubles while measurements follow each other.
   private long pauseNanos = FIRST_PAUSE_NANOS;
+
+  /// The earliest time of the next measurement.
   private long nextNanos;
 
   /// The occupancy above which a measurement cannot wait.
@@ -75,7 +82,10 @@ public final class MemoryMonitor {
   /// The earliest such measurement of the monitor's own thread.
   private long urgentNanos;
 
+  /// The direct memory at the last check.
   private long directBytes;
+
+  /// The time until which the direct memory counts as full.
   private long directFullUntilNanos;
 
   MemoryMonitor(MemoryBudget budget, Gauges jvm, LongSupplier nanos) {

@@ -57,11 +57,22 @@ public final class PassedMemory<A> {
   /// The request, if it decides whether the call writes.
   private byte @Nullable [] deciding;
 
+  /// The memory of the response that is arriving.
   private long arrivingBytes;
+
+  /// The number of stalls so far, which tells a timer whether its stall has ended.
   private long stalls;
+
+  /// Whether a response waits for a client that does not read.
   private boolean stalled;
+
+  /// Whether the timer of a stall is set.
   private boolean timing;
+
+  /// The call to the other member, or null before its start.
   private @Nullable ClientCall<byte[], A> to;
+
+  /// The error for lack of memory, or null.
   private volatile @Nullable Status refusal;
 
   /// @param raw whether answers stay encoded

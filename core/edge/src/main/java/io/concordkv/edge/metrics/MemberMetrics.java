@@ -25,10 +25,14 @@ public final class MemberMetrics {
   private final LongAdder logBytes = new LongAdder();
   private final LongAdder lateHeartbeats = new LongAdder();
   private final NodeMeasures measures = new NodeMeasures();
+
+  /// Tells whether a member is connected.
   private volatile LongPredicate connected = _ -> false;
 
   // Only the loop of the node uses these fields.
   private long ticks;
+
+  /// Whether the current tick came late.
   private boolean tickIsLate;
 
   void measure(Measure measure, String label, long value) {

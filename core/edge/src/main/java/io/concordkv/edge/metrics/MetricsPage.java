@@ -30,6 +30,8 @@ public final class MetricsPage {
 
   // Only the loop of the node uses these fields.
   private long leaderTerm;
+
+  /// The number of leader changes that this member has seen.
   private long leaderChanges;
 
   /// @param leaderless whether a replica of a keyspace knows no leader; any thread calls it

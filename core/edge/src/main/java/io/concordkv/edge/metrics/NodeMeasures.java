@@ -15,7 +15,11 @@ final class NodeMeasures {
   private final Map<Measure, Map<String, DurationHistogram>> values = new EnumMap<>(Measure.class);
   private final LongAdder slowApplies = new LongAdder();
   private final DurationHistogram savedSnapshots = buckets(Measure.SNAPSHOT_RECEIVED);
+
+  /// The duration from which an applied entry counts as slow.
   private volatile long slowApplyNanos = Long.MAX_VALUE;
+
+  /// The end of the last compaction, in seconds since 1970, or 0.
   private volatile long compactedSeconds;
 
   NodeMeasures() {

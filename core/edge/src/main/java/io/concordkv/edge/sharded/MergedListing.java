@@ -56,6 +56,7 @@ final class MergedListing {
   /// The name at which the merge begins, and the number of rows before it.
   private ByteString start;
 
+  /// The number of rows before the current position of the merge.
   private long position;
 
   MergedListing(Shards calls, List<Long> shards, ListKeysRequest request) {

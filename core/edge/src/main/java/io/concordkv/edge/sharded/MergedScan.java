@@ -54,6 +54,8 @@ final class MergedScan implements AutoCloseable {
   private final List<Pages> all = new ArrayList<>();
   private final PriorityQueue<Pages> unread =
       new PriorityQueue<>(Comparator.comparing(pages -> pages.head().getKey(), BY_BYTES));
+
+  /// The number of keys in the range, over all shards.
   private long count;
 
   /// Reads the first pages of all shards.

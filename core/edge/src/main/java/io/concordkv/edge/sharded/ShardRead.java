@@ -14,9 +14,17 @@ final class ShardRead implements AutoCloseable {
   private final ShardRequests requests;
   private final long shard;
   private final SplitRetries attempts;
+
+  /// The last request, for a repetition.
   private RangeRequest request = RangeRequest.getDefaultInstance();
+
+  /// Its call, or null before the first request.
   private ShardRequests.@Nullable Answers<RangeResponse> sent;
+
+  /// The memory of its response, or null before the first request.
   private AssembledAnswer.@Nullable Part part;
+
+  /// The reason why that request could not be sent, or null.
   private @Nullable StatusException unsent;
 
   ShardRead(ShardRequests requests, long shard) {

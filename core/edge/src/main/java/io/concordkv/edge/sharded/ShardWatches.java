@@ -80,6 +80,8 @@ public final class ShardWatches {
 
   // Guarded by `this`.
   private final Map<Long, Watch> watches = new LinkedHashMap<>();
+
+  /// The call to the shard's member, or null before the first one.
   private ShardRequests.@Nullable Answers<WatchResponse> stream;
 
   /// The watches without a first response. A refusal has no id, but these responses are in order.

@@ -61,6 +61,7 @@ public final class ShardedWatchCall extends PacedCall<WatchRequest, WatchRespons
   /// Guarded by itself.
   private final TreeMap<Long, Watching> watches = new TreeMap<>();
 
+  /// The lowest id that the stream may give to a watch without one.
   private long nextId;
 
   /// The id of the latest watch in the shards. A client may use its own ids again.

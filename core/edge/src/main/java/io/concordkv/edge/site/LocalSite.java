@@ -21,8 +21,14 @@ public final class LocalSite implements ServerInterceptor, ServerFeature {
       Metadata.Key.of("concord-datacenter-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
   private final Node node;
+
+  /// The latest shard map.
   private volatile ShardMap map = ShardMap.EMPTY;
+
+  /// This member's datacenter, or empty.
   private volatile String name = "";
+
+  /// The number of shards whose latest writes are in one datacenter only, at the last tick.
   private volatile long exposedShards;
 
   public LocalSite(Node node) {

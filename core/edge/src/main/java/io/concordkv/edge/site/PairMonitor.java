@@ -20,14 +20,23 @@ final class PairMonitor implements MetricSource {
   private static final long REPEAT_NANOS = Duration.ofMinutes(1).toNanos();
 
   private final Standby standby;
+
+  /// The latest state of the replication, or null.
   private volatile @Nullable Sample last;
 
   // While the lag or the silence is unknown, it grows from its last value, or from the start.
   private long copiedNanos = System.nanoTime();
+
+  /// The time of the peer's last response.
   private long answeredNanos = copiedNanos;
 
+  /// The warnings that the log has, so that each appears once.
   private List<String> warnings = List.of();
+
+  /// Whether the last sample had a problem.
   private boolean failing;
+
+  /// The time at which that problem was last logged.
   private long loggedNanos;
 
   private record Sample(StandbyStatus status, long lagNanos, long silentNanos) {}

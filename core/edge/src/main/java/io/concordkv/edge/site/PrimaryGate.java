@@ -60,7 +60,11 @@ public final class PrimaryGate implements ServerInterceptor, ServerFeature {
   private final Node node;
   private final PairMonitor monitor;
   private final ClientConnections connections;
+
+  /// The role of this cluster.
   private volatile PairRole role = PairRole.ALONE;
+
+  /// The number of changes of the primary, which responses report to clients.
   private volatile long generation;
 
   /// A witness knows no generation, and must not look like a rebuilt cluster.

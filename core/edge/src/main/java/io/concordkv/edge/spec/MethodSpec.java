@@ -40,14 +40,32 @@ public final class MethodSpec<Q extends Message, A> implements ProtoMethodDescri
 
   private final MethodDescriptor<Q, A> method;
   private final CallPermission permission;
+
+  /// Whether the method reads or writes.
   private Effect effect;
+
+  /// Tells whether one request of a writing method writes.
   private Predicate<Q> writesIf = _ -> true;
+
+  /// The permission for one request, or null if all requests need the same.
   private @Nullable Function<Q, CallPermission> permissionOf;
+
+  /// The part of the cluster that the method concerns.
   private MethodScope scope = MethodScope.KEYSPACE;
+
+  /// The types of members that serve the method.
   private ServingMembers members = ServingMembers.VOTERS;
+
+  /// Selects the requests for which `members` holds, or null for all. Others need a voter.
   private @Nullable Predicate<Q> membersIf;
+
+  /// The HTTP paths of the method.
   private List<String> paths = List.of();
+
+  /// The fields of a request that the audit log may contain.
   private List<String> auditedFields = List.of();
+
+  /// The further rules that apply to the method.
   private Set<MethodTrait> traits = Set.of();
 
   private MethodSpec(MethodDescriptor<Q, A> method, CallPermission permission, Effect effect) {

@@ -20,6 +20,8 @@ public final class LockedRead {
   private final int operations;
   private final AssembledAnswer memory;
   private final Consumer<LockResponse> done;
+
+  /// The response without the read, for the case that the read fails.
   private LockResponse locked = LockResponse.getDefaultInstance();
 
   /// Create it on the thread on which the request has arrived.

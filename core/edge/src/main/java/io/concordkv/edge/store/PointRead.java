@@ -79,6 +79,7 @@ public final class PointRead {
   /// The revisions of one point in time, by shard. Empty: the read takes the newest ones.
   private Map<Long, Long> revisions = Map.of();
 
+  /// The reads of the current attempt, one for each range.
   private List<RangeReading> readings = List.of();
 
   /// The number of starts with the newest state.
@@ -87,6 +88,7 @@ public final class PointRead {
   /// Whether the current results can come from an older state.
   private boolean older;
 
+  /// Whether this is the first attempt.
   private boolean first = true;
 
   /// The number of calls of step 1.

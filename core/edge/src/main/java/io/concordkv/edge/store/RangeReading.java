@@ -30,6 +30,8 @@ final class RangeReading {
   private final String keyspace;
   private final long limit;
   private final List<Part> parts;
+
+  /// The keys of all shards in order, once all have responded.
   private List<KeyValue> merged = List.of();
 
   private static final class Part {

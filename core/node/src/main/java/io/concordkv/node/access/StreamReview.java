@@ -21,6 +21,8 @@ public final class StreamReview {
   private final AuthStore auth;
   private final Scheduler loop;
   private final Set<Followed> streams = new LinkedHashSet<>();
+
+  /// Whether the timer for the streams of external users is set.
   private boolean scheduled;
 
   private record Followed(Caller caller, boolean external, Runnable ended, Runnable narrowed) {}

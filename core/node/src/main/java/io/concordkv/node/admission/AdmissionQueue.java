@@ -96,21 +96,42 @@ public final class AdmissionQueue {
   /// For small and large reads, and small and large writes.
   private final List<ServiceTime> services = Stream.generate(ServiceTime::new).limit(4).toList();
 
+  /// The measurements since the queue became busy.
   private QueueLoad load = new QueueLoad(0);
+
+  /// The number of queued calls so far, which orders them.
   private long arrivals;
+
+  /// The cost of the queued calls, in rows.
   private long queuedRows;
+
+  /// The number of queued calls that are the first of their connection.
   private int queuedFirstCalls;
+
+  /// The cost of the calls in progress, in rows.
   private long heldRows;
 
   /// The part of `heldRows` whose calls have ended.
   private long endedRows;
 
+  /// Whether the node's admission control tracks this queue. A quiet shard skips it.
   private boolean busy;
+
+  /// Whether the task that starts queued calls is posted.
   private boolean resumeDue;
+
   private boolean closed;
+
+  /// The consecutive ticks in which the shard has lagged, up to [#BACKLOG_TICKS].
   private int backlogTicks;
+
+  /// The last overload, for the metrics and `concord doctor`, or null.
   private @Nullable KeyspaceOverload overload;
+
+  /// The time of that overload.
   private long overloadNanos;
+
+  /// The demand at that time, in rows.
   private long overloadRows;
 
   /// @param backlog null: the queue has no shard and no window, and only applies the rate limit

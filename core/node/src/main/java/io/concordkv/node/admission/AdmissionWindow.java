@@ -45,19 +45,28 @@ final class AdmissionWindow {
   /// It also gains this fraction in each tick, since all its calls may wait for a lock.
   private static final long SLOW_GROWTH_DIVISOR = 256;
 
+  /// The current size of the window.
   private long rows = LARGE_ROWS;
 
   /// The rows of ended calls that have not yet let the window grow. At most one window counts.
   private long endedRows;
 
+  /// The last time at which several keyspaces competed.
   private long contendedNanos;
+
+  /// The time of the last tick.
   private long tickNanos;
 
   /// The rows that have started after a wait since `rateNanos`.
   private long startedRows;
 
+  /// The start of the current measurement of the throughput.
   private long rateNanos;
+
+  /// Whether the last measurement was so low that the window must not shrink further.
   private boolean starved;
+
+  /// Whether the last tick came late, which shows an overloaded loop.
   private boolean late;
 
   AdmissionWindow(long nowNanos) {

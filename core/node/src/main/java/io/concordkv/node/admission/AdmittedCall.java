@@ -29,10 +29,20 @@ final class AdmittedCall<T> implements ForwardingReply<T> {
   private final Env env;
   private final Reply<T> reply;
   private final Consumer<Reply<T>> request;
+
+  /// Whether the call has used a token of the rate limit that has not been refunded.
   private boolean hasToken;
+
+  /// The rows that the call holds in the window.
   private long heldRows;
+
+  /// The estimate that this call is a sample for, or null.
   private @Nullable ServiceTime service;
+
+  /// The time at which the call left the queue.
   private long startNanos;
+
+  /// The number of similar calls in progress at that time.
   private int concurrent;
 
   AdmittedCall(AdmissionQueue queue, CallCost cost, Reply<T> reply, Consumer<Reply<T>> request) {

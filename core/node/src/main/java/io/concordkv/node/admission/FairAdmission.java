@@ -61,6 +61,8 @@ public final class FairAdmission implements NodeComponent {
   final int maxWaiting;
   final long maxWaitNanos;
   final FairQueue<AdmissionQueue> flows = new FairQueue<>(false);
+
+  /// Whether queued calls are being started, so that a release does not recurse.
   boolean dispatching;
 
   /// The queues of [#charge], by keyspace.
@@ -71,9 +73,16 @@ public final class FairAdmission implements NodeComponent {
   private final KeyspaceCounts others = new KeyspaceCounts();
   private final LinkedHashSet<AdmissionQueue> open = new LinkedHashSet<>();
   private final ArrayDeque<AdmissionQueue> busy = new ArrayDeque<>();
+
+  /// The keyspace of the last call, or -1 before the first one.
   private int latestKeyspace = -1;
+
+  /// The timer of the next tick, or null while no queue is busy.
   private @Nullable Timer timer;
+
+  /// Whether that timer has the long delay.
   private boolean slow;
+
   private boolean closed;
 
   public FairAdmission(Env env, NodeConfig config) {

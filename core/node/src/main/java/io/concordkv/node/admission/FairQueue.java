@@ -28,8 +28,14 @@ final class FairQueue<T> implements Iterable<FairQueue.Flow<T>> {
           Comparator.<Flow<T>>comparingDouble(flow -> flow.tag)
               .thenComparingLong(flow -> flow.sequence));
   private final boolean idleCredit;
+
+  /// The start tag of the service in progress. It never decreases.
   private double virtualTime;
+
+  /// How far an idle flow may start before the virtual time.
   private long credit;
+
+  /// The number of additions so far, which orders equal tags.
   private long sequence;
 
   FairQueue(boolean idleCredit) {

@@ -15,6 +15,7 @@ final class KeyspaceShare {
   /// The number of shards that are open, and of those that are busy. The latter divide the window.
   int shards;
 
+  /// The number of this keyspace's shards whose queue is busy.
   int busyShards;
 
   /// The queued calls of all shards, without releases.
@@ -23,11 +24,22 @@ final class KeyspaceShare {
   /// Null before the first call.
   @Nullable KeyspaceCounts counts;
 
+  /// The keyspace's rate limit on this node.
   private RateLimit limit = RateLimit.NONE;
+
+  /// The calls that may start at once, as of `filledNanos`.
   private double tokens;
+
+  /// The time at which tokens were last added.
   private long filledNanos;
+
+  /// The last time at which the rate limit was exceeded, or null.
   private @Nullable Long exceededNanos;
+
+  /// The time of the last rejected call, or null.
   private @Nullable Long rejectedNanos;
+
+  /// The start of the current series of rejections.
   private long firstRejectedNanos;
 
   KeyspaceShare(int id) {

@@ -10,11 +10,22 @@ final class QueueLoad {
   /// The start of the current period.
   long periodNanos;
 
+  /// The longest wait of a call in this period.
   long longestWaitNanos;
+
+  /// The cost of the calls that have started in this period.
   private long startedRows;
+
+  /// Whether a call was rejected in this period.
   private boolean rejected;
+
+  /// The consecutive periods with a long wait.
   private int slowPeriods;
+
+  /// The consecutive periods with a rejection.
   private int rejectingPeriods;
+
+  /// The estimated throughput. It rises at once, and falls slowly.
   private double rowsPerNano;
 
   QueueLoad(long nowNanos) {

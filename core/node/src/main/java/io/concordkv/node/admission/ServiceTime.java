@@ -8,9 +8,16 @@ final class ServiceTime {
   /// An estimate expires, because rejected calls cannot correct it.
   private static final long VALID_NANOS = 2_000_000_000;
 
+  /// The number of calls in progress.
   private int inFlight;
+
+  /// The moving average of their duration.
   private double meanNanos;
+
+  /// The moving average of `inFlight` at their starts, or 0 before the first sample.
   private double meanInFlight;
+
+  /// The time of the last sample.
   private long sampledNanos;
 
   /// Returns the number of calls in flight, with the new one.

@@ -15,6 +15,7 @@ public abstract class Caller {
   /// The cluster itself, which may do everything. Never for requests of clients.
   public static final Caller CLUSTER = new Caller(Principal.CLUSTER) {};
 
+  /// The user, once the credentials have proved one.
   private Principal principal;
 
   protected Caller() {

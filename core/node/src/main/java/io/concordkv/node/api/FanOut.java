@@ -26,8 +26,14 @@ public final class FanOut<T, R> {
   private final Completion<Map<T, R>> reply;
   private final OnFailure onFailure;
   private final Map<T, R> results = new LinkedHashMap<>();
+
+  /// The error of a failed call, or null.
   private @Nullable ConcordException failure;
+
+  /// The number of calls in progress.
   private int running;
+
+  /// Whether calls are being started, so that an immediate result does not recurse.
   private boolean starting;
 
   private FanOut(

@@ -36,11 +36,19 @@ public final class AuthStore {
   /// The size of the users and roles.
   private long bytes;
 
+  /// Whether permissions are enforced.
   private boolean enabled;
+
+  /// The revision of users and roles, which each change raises.
   private long revision = FIRST_REVISION;
+
   private final List<Consumer<Boolean>> observers = new ArrayList<>();
   private final List<Runnable> resetObservers = new ArrayList<>();
+
+  /// Runs after a change that may have taken a permission away.
   private Runnable narrowed = () -> {};
+
+  /// Gets the secret of each session that ends.
   private Consumer<Bytes> loggedOut = _ -> {};
 
   public AuthStore(UserSessions sessions) {

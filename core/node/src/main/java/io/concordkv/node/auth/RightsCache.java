@@ -13,6 +13,8 @@ final class RightsCache {
 
   private final Map<String, AuthRole> roles;
   private final TreeMap<String, Map<List<String>, UserRights>> byKeyspace = new TreeMap<>();
+
+  /// The number of cached permissions, which bounds the memory.
   private long items;
 
   RightsCache(Map<String, AuthRole> roles) {

@@ -30,6 +30,7 @@ public final class UserSessions {
   /// In the order of the last use.
   private final LinkedHashMap<Bytes, Session> sessions = new LinkedHashMap<>(16, 0.75f, true);
 
+  /// The time without use after which a session ends.
   private long ttlNanos = DEFAULT_TTL.toNanos();
 
   private static final class Session {

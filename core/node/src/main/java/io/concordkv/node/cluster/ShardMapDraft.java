@@ -10,6 +10,8 @@ import java.util.Objects;
 public final class ShardMapDraft {
   private final long version;
   private final LinkedHashMap<Bytes, Row> rows = new LinkedHashMap<>();
+
+  /// The map with all changes so far.
   private ShardMap map;
 
   public ShardMapDraft(ShardMap start) {

@@ -34,8 +34,13 @@ final class ShardMapIndex {
   /// The number of closed keyspaces.
   private int closed;
 
+  /// The number of ranked keyspaces.
   private int ranked;
+
+  /// The number of keyspaces with a rate limit.
   private int rateLimited;
+
+  /// The number of keyspaces that need an archive of write results.
   private int retaining;
 
   /// The default keyspace and its shard, which exist without rows.

@@ -9,6 +9,8 @@ import org.jspecify.annotations.Nullable;
 public final class ShardNotes<V> {
   private final LongPredicate dropped;
   private final TreeMap<Long, V> notes = new TreeMap<>();
+
+  /// The number of entries after the last removal. The next one is due at twice as many.
   private int prunedSize;
 
   /// @param dropped whether a shard has been dropped, by the latest shard map

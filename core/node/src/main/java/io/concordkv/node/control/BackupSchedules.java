@@ -59,10 +59,19 @@ public final class BackupSchedules implements NodeComponent {
   private final TreeMap<String, Long> reportedNanos = new TreeMap<>();
   private final TreeSet<String> reporting = new TreeSet<>();
   private final ScheduleEvents events = new ScheduleEvents();
+
+  /// Whether the targets are known. No schedule runs before that.
   private boolean connected;
+
   private final LongSupplier retentionMillis;
+
+  /// Runs the test restores, or null if this member cannot.
   private RestoreProof.@Nullable Prover prover;
+
+  /// Gets each problem of a schedule, as a line for the log.
   private Consumer<String> warnings = _ -> {};
+
+  /// Gets the other events of the schedules.
   private Consumer<String> notes = _ -> {};
 
   /// @param readers the journals of this cluster for the name of a reader

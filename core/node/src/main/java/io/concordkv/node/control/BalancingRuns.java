@@ -50,6 +50,8 @@ final class BalancingRuns {
   private final Clock clock;
   private final ControlledShards shards;
   private final LoadSurvey survey;
+
+  /// The last series, running or ended, or null.
   private @Nullable Series current;
 
   BalancingRuns(Clock clock, ControlledShards shards, LoadSurvey survey) {

@@ -46,7 +46,11 @@ public final class ClusterPlacement {
   private final BalancingRuns balancing;
   private final WitnessMaps witnesses;
   private final DatacenterSurvey datacenters;
+
+  /// Gets `shortages` at each change.
   private Consumer<SortedMap<String, ShardCopies>> shortageObserver = _ -> {};
+
+  /// The keyspaces that lack replicas, by name, at the last count.
   private SortedMap<String, ShardCopies> shortages = new TreeMap<>();
 
   /// A node that can have replicas.

@@ -58,9 +58,17 @@ final class PlacementDriver implements NodeComponent {
   private final KeyspaceRemoval removal;
   private final SilentNodes silent = new SilentNodes();
   private final MemberDepartures departures;
+
+  /// The time of the next step.
   private long nextNanos;
+
+  /// The time at which the nodes were last asked for their load.
   private long askedNanos;
+
+  /// The time of the last full run of the balancer.
   private long balancedNanos;
+
+  /// The time of the last count of replicas.
   private long countedNanos;
 
   /// Whether the previous period has asked for reports.
@@ -69,12 +77,16 @@ final class PlacementDriver implements NodeComponent {
   /// The inputs for which no placement was to change.
   private @Nullable ShardMap settledMap;
 
+  /// The nodes at the last step that found nothing to do.
   private List<PlacementNode> settledNodes = List.of();
 
   /// Whether a shard without a leader was left out.
   private boolean leaderless;
 
+  /// Whether this node led at the last step.
   private boolean leading;
+
+  /// Whether a change of the shard map is in the log. At most one is.
   private boolean changing;
 
   PlacementDriver(

@@ -36,6 +36,8 @@ final class ShardMapChanges {
   private final int maxRows;
   private final int maxShared;
   private final ArrayDeque<Change> waiting = new ArrayDeque<>();
+
+  /// Whether a command is being prepared or is in the log.
   private boolean busy;
 
   /// @param edit computes the update from the current map, or throws a [ConcordException]

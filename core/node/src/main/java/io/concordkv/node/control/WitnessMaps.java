@@ -38,10 +38,19 @@ final class WitnessMaps implements NodeComponent {
   /// On a witness: its labels, until the map shows them.
   private SortedMap<String, String> unpublished = new TreeMap<>();
 
+  /// The version of the shard map that the witnesses were last told.
   private long toldVersion;
+
+  /// The time at which they are told again.
   private long nextRoundNanos;
+
+  /// On a witness, the earliest time at which it asks for the map again.
   private long nextQuestionNanos;
+
+  /// Counts the sendings of labels, so that each goes to the next voter.
   private int rounds;
+
+  /// Whether the labels of a witness are being stored.
   private boolean storing;
 
   /// It stays true, so that witnesses also learn of the removal of the last certificate.

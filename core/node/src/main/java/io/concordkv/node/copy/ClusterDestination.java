@@ -37,7 +37,11 @@ public final class ClusterDestination implements RestoreDestination {
   private final Env env;
   private final ClusterLink link;
   private final @Nullable Plan plan;
+
+  /// The job at the cluster, with the progress of each shard. Each opening replaces it.
   private Session session = new Session(0);
+
+  /// The cluster's notes about the promotion.
   private List<String> notes = List.of();
 
   /// The knowledge of one job, from [#open] on.

@@ -43,10 +43,19 @@ public final class ClusterJournals implements ClusterLink, NodeComponent {
   private final ShadowMarks marks;
   private final RestoreProtection protection;
   private final Map<ClusterCall, Handler> handlers = new TreeMap<>();
+
+  /// Returns this member's encoded status as a primary or a standby.
   private Supplier<Bytes> pairStatus = () -> Bytes.EMPTY;
+
+  /// A random id of this member's time as the leader.
   private Bytes incarnation = Bytes.EMPTY;
+
+  /// The term for which that id was drawn, or -1.
   private long incarnationTerm = -1;
+
   private boolean closed;
+
+  /// Gets a line for each journal that has been cut.
   private Consumer<String> warnings = _ -> {};
 
   /// The times of the warnings of the last minute, by shard.

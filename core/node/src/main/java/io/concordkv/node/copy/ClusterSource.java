@@ -25,6 +25,8 @@ public final class ClusterSource implements JournalSource {
   private final String reader;
   private final Duration expiry;
   private final long pass;
+
+  /// Whether a member may respond with a catalog that no quorum has confirmed.
   private boolean allowsStale;
 
   /// @param reader the name of the reader, with at most 200 characters

@@ -52,11 +52,22 @@ public final class DestinationDriver {
   private final TreeMap<Long, JournalStatus> replayed = new TreeMap<>();
   private final TreeMap<Long, String> failures = new TreeMap<>();
   private final TreeSet<Long> replaying = new TreeSet<>();
+
+  /// The id of the copy that the other fields belong to.
   private long task;
+
   private long copyingNanos;
+
+  /// The last replayed shard, so that the next round starts after it.
   private long lastSource;
+
+  /// The shape of the copied keyspaces that the shard map has, or -1.
   private long publishedShape;
+
+  /// The last error outside the replay, or empty.
   private String problem = "";
+
+  /// Whether a step is running. At most one is.
   private boolean busy;
 
   DestinationDriver(

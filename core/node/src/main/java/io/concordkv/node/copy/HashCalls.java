@@ -21,7 +21,11 @@ final class HashCalls {
   private final ShardContext shard;
   private final Consumer<CorruptionError> damaged;
   private final List<Completion<Bytes>> waiting = new ArrayList<>();
+
+  /// The running computation, or null.
   private @Nullable ShardHashing running;
+
+  /// The result of the last one, or null.
   private @Nullable ContentHash last;
 
   /// The stamp of the journal at the last hash. With another one, the content may be replaced.

@@ -14,7 +14,11 @@ public final class IdAssignment implements NodeComponent {
 
   private final CopyContext context;
   private final boolean founds;
+
+  /// Whether an assignment is running.
   private boolean busy;
+
+  /// The earliest time of the next attempt.
   private long dueNanos;
 
   /// @param founds whether this process has founded the cluster, which therefore is not upgraded

@@ -43,8 +43,14 @@ public final class JournalKeeper implements ShardComponent {
   private final StorageQuota quota;
   private final JournalReads reads;
   private final StagedReplay replay;
+
+  /// Whether a command about the journal is in the log. At most one is.
   private boolean trimming;
+
+  /// The applied index at the last removal of outcomes. The next one removes those up to it.
   private long outcomeIndex;
+
+  /// The time of that removal.
   private long outcomeNanos;
 
   /// @param damaged begins the repair of the state

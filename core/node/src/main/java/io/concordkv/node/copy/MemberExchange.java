@@ -46,7 +46,9 @@ final class MemberExchange {
   /// The members that have answered last, for shards without a replica here.
   private final ShardNotes<Long> learned;
 
+  /// The number of the last request. It starts at a random value, so that no late response matches.
   private long numbers;
+
   private boolean closed;
 
   private record Request(long number, long member, long shard, MemberCall call, Bytes payload) {}

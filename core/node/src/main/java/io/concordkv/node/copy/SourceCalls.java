@@ -38,7 +38,10 @@ public final class SourceCalls {
   /// Since when this member knows the last renewal of each reader.
   private final TreeMap<String, Renewal> renewals = new TreeMap<>();
 
+  /// The shard map from which `encodedKeyspaces` was made.
   private ShardMap encodedMap = ShardMap.EMPTY;
+
+  /// The keyspaces of the catalog, kept until the map changes.
   private List<ClusterCatalog.Keyspace> encodedKeyspaces = List.of();
 
   private record Renewal(long stamp, long nanos) {}

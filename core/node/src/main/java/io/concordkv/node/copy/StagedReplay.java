@@ -37,12 +37,26 @@ final class StagedReplay {
   private final ShardContext shard;
   private final ShardJournal journal;
   private final JournalReads reads;
+
+  /// The stamp of the newest cut. An older cut does not change the limit.
   private long stamp;
+
+  /// The number of staged items that the cut includes.
   private long limit;
+
+  /// Whether items are being read or proposed.
   private boolean running;
+
+  /// The caller that waits for the replay, or null.
   private @Nullable Runnable waiting;
+
+  /// The timer that responds to that caller if the replay takes long, or null.
   private @Nullable Timer timer;
+
+  /// The number of proposals without a result.
   private int proposed;
+
+  /// Whether a proposal of this round was refused for overload.
   private boolean overloaded;
 
   StagedReplay(ShardContext shard, JournalReads reads) {

@@ -53,6 +53,7 @@ final class CutCoordinator {
   /// The request numbers for the next attempt, by gateway.
   private final TreeMap<Long, Long> waiting = new TreeMap<>();
 
+  /// The running attempt, or null.
   private @Nullable Attempt attempt;
 
   /// Ends the current step, or the rest. Null before the first attempt.

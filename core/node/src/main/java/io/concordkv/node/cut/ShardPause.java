@@ -24,8 +24,14 @@ final class ShardPause {
   private final long attempt;
   private final Consumer<CutMessage.Report> coordinator;
   private final Runnable removal;
+
+  /// The last step that was ordered, or null before the first one.
   private @Nullable Step step;
+
+  /// The timer that ends the pause, or null.
   private @Nullable Timer expiry;
+
+  /// Whether the shard has resumed.
   private boolean ended;
 
   /// @param loop the node's loop, whose timers outlast the replica

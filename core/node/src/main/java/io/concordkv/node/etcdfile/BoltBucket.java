@@ -39,8 +39,14 @@ final class BoltBucket {
   private final Supplier<Rows> source;
   private final List<Leaf> leaves = new ArrayList<>();
   private final List<Branch> branches = new ArrayList<>();
+
+  /// The page of the bucket's root.
   private long root;
+
+  /// The rows of the second pass, or null before it.
   private @Nullable Rows rows;
+
+  /// The number of written leaves.
   private int written;
 
   BoltBucket(Supplier<Rows> source) {

@@ -19,6 +19,8 @@ final class BoltWriter {
   private final ArrayDeque<Bytes> heading = new ArrayDeque<>();
   private final Iterator<BoltBucket> left;
   private final long pages;
+
+  /// The bucket that is being written, or null before the first one.
   private @Nullable BoltBucket current;
 
   /// Reads all rows once. Blocks.

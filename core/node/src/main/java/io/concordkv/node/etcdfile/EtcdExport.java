@@ -38,8 +38,14 @@ public final class EtcdExport implements AutoCloseable {
   private final OmittedData omitted;
   private final boolean shadow;
   private final MessageDigest digest = Sha256.start();
+
+  /// The database, or null before it is opened.
   private @Nullable BoltWriter file;
+
+  /// The bytes of the current part that are not sent yet.
   private Bytes rest = Bytes.EMPTY;
+
+  /// Whether the last blob has been returned.
   private boolean complete;
 
   public EtcdExport(

@@ -35,16 +35,29 @@ public final class ClockWatch implements NodeComponent {
   private final Supplier<List<Long>> peerIds;
   private final BooleanSupplier hasRetention;
   private final PeerClocks peers;
+
+  /// The clock for retention. The start replaces it by one that continues the stored state.
   private SteadyClock steady;
+
+  /// Gets a line for each wrong clock.
   private Consumer<String> warnings = _ -> {};
 
   /// The part of the current step that lies before the start of this process.
   private long downtimeMillis;
 
+  /// The time of the next look at the wall clock.
   private long lookNanos;
+
+  /// The time at which the state is stored next.
   private long storeNanos;
+
+  /// Whether [#start] has run.
   private boolean started;
+
+  /// Whether a worker is storing the state.
   private boolean storing;
+
+  /// Whether the last attempt to store it has failed, so that the log has one line.
   private boolean storeFailed;
 
   /// @param hasRetention whether the cluster has backup schedules or series

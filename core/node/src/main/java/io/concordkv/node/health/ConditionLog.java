@@ -19,7 +19,11 @@ public final class ConditionLog implements NodeComponent {
   private final Clock clock;
   private final Supplier<List<MemberCondition>> conditions;
   private final Set<MemberCondition.Kind> reported = EnumSet.noneOf(MemberCondition.Kind.class);
+
+  /// Gets the lines, or null until it is set.
   private @Nullable Consumer<String> observer;
+
+  /// The time of the last look.
   private long lookNanos;
 
   public ConditionLog(Clock clock, Supplier<List<MemberCondition>> conditions) {

@@ -30,8 +30,14 @@ public final class DiskWatch implements NodeComponent {
   private final ReplicaHost host;
   private final Duration stallLimit;
   private final String logDirectory;
+
+  /// The condition of a lost file, or null. It never ends.
   private @Nullable MemberCondition loss;
+
+  /// The start of the last check of the files.
   private long checkNanos;
+
+  /// Whether that check is running.
   private boolean checking;
 
   public DiskWatch(WatchedEnv env, NodeConfig config, ReplicaHost host) {

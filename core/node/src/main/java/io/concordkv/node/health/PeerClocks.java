@@ -22,6 +22,8 @@ final class PeerClocks {
   private final Clock clock;
   private final Transport transport;
   private final TreeMap<Long, Reading> readings = new TreeMap<>();
+
+  /// The time of the next questions.
   private long dueNanos;
 
   /// The two times of a member at a moment of the local monotonic clock.

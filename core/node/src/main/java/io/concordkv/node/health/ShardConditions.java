@@ -22,8 +22,14 @@ public final class ShardConditions implements ShardComponent {
   private final ReplicaProgress progress;
   private final DiskWatch disk;
   private final List<Consumer<Boolean>> observers = new ArrayList<>(0);
+
+  /// Returns the condition of the disk space, or null if there is enough.
   private Supplier<@Nullable MemberCondition> space = () -> null;
+
+  /// The last known leader and term.
   private KnownLeader leadership = KnownLeader.UNKNOWN;
+
+  /// Whether this replica leads, or follows a leader without a stall, as last reported.
   private boolean follows;
 
   public ShardConditions(ShardContext context, DiskWatch disk) {

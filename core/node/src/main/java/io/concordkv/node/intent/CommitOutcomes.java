@@ -27,7 +27,11 @@ final class CommitOutcomes {
 
   // The ring of entries. `stored` has the log index and, in the lowest bits, the flags.
   private long[] high = new long[MIN_CAPACITY];
+
+  /// The lower half of each idempotency key, in the slots of the ring.
   private long[] low = new long[MIN_CAPACITY];
+
+  /// The log index of each outcome, with its flags in the lowest bits.
   private long[] stored = new long[MIN_CAPACITY];
 
   /// The results of single adds; empty before the first one.
@@ -36,7 +40,10 @@ final class CommitOutcomes {
   /// The fingerprints of the commits; 0: unknown.
   private int[] fingerprints = new int[MIN_CAPACITY];
 
+  /// The slot of the oldest outcome.
   private int first;
+
+  /// The number of outcomes.
   private int size;
 
   /// Positions in the ring plus one; 0: free.

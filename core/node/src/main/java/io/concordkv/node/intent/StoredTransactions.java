@@ -79,10 +79,17 @@ public final class StoredTransactions implements TransactionState {
   private final Supplier<LogPosition> applied;
   private final List<Runnable> releaseObservers = new ArrayList<>();
   private final LinkedHashSet<Runnable> releaseTasks = new LinkedHashSet<>();
+
+  /// Asks coordinators about pending writes. It does nothing until the node connects it.
   private ReadBarriers barriers = (_, _, _) -> {};
+
   private final LateBound<Predicate<Boolean>> paused = new LateBound<>("the guard of splits");
   private final OutcomeWindow window = new OutcomeWindow();
+
+  /// The intents, records and outcomes. A snapshot replaces them.
   private TransactionTables tables;
+
+  /// The number of changes that a lock has refused.
   private long excludedChanges;
 
   /// Whether locks have ended since the observers were told.

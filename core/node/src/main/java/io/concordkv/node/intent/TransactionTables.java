@@ -36,6 +36,8 @@ final class TransactionTables {
   final StoredOutcomes outcomes = new StoredOutcomes();
   final WriteResults results = new WriteResults();
   private final IntentLocks locks;
+
+  /// The size of all intents.
   private long intentBytes;
 
   /// @param leaseKeys returns the keys of a lease

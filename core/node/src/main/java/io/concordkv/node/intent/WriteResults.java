@@ -53,14 +53,21 @@ public final class WriteResults {
   /// The last results that were read from the archive.
   private final Map<WriteId, WriteResult> fetched = new HashMap<>(0);
 
+  /// The older results, which are only on disk.
   private ResultArchive archive = ResultArchive.NONE;
 
   /// In the order of their indexes.
   private LinkedHashMap<WriteId, WriteResult> results = new LinkedHashMap<>();
 
+  /// The memory of the results that are not archived.
   private long memoryBytes;
+
+  /// The part of it that belongs to keys that callers have chosen.
   private long chosenBytes;
+
+  /// The log index up to which results may be missing, or 0.
   private long gap;
+
   private long clusterGap;
 
   private static ByteWriter key(int kind) {

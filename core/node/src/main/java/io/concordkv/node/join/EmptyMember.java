@@ -20,11 +20,14 @@ public final class EmptyMember {
 
   private final JoinCandidate self;
   private final List<String> clientUrls;
+
+  /// The leader's peer URLs, once a member has named them.
   private List<String> leaderUrls = List.of();
 
   /// The last reason from a member; empty: this process has met no cluster.
   private String obstacle = "";
 
+  /// The identity with which the node starts, or null until it is admitted or founds the cluster.
   private @Nullable Bootstrap bootstrap;
 
   public EmptyMember(JoinCandidate self, List<String> clientUrls) {

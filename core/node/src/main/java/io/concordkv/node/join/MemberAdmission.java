@@ -24,11 +24,14 @@ public final class MemberAdmission {
   private final ShardStateMachine state;
   private final List<Member> founders;
   private final List<String> peerUrls;
+
+  /// Whether a change of members is running. At most one is.
   private boolean changing;
 
   /// The candidate of the last change, and the failure of that change; empty: none.
   private long lastCandidate;
 
+  /// The error of the last change, or empty.
   private String lastFailure = "";
 
   /// @param peerUrls the advertised ones of `node`; empty: the stored ones

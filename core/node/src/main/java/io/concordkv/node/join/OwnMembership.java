@@ -19,6 +19,8 @@ public final class OwnMembership {
   private final List<String> peerUrls;
   private final Consumer<String> problems;
   private final Runnable stored;
+
+  /// The last reported problem, so that each is reported once.
   private String lastProblem = "";
 
   private OwnMembership(

@@ -34,8 +34,13 @@ public final class ReplicaCatchUp {
   private final VoterConnections connections;
   private final TreeSet<Long> current = new TreeSet<>();
   private final TreeSet<Long> reading = new TreeSet<>();
+
+  /// The keyspaces whose replicas have not caught up.
   private List<String> behind = List.of("default");
+
+  /// The start of the wait for the replicas, which is limited.
   private long sinceNanos;
+
   private boolean stopped;
 
   private ReplicaCatchUp(Node node) {

@@ -25,6 +25,7 @@ public final class ReturningMember {
   /// The latest member list of each member that has responded.
   private final TreeMap<Long, List<Member>> lists = new TreeMap<>();
 
+  /// Whether a member has reported that this one is removed.
   private boolean removed;
 
   public ReturningMember(MemberIdentity identity, List<String> peerUrls, List<String> joinUrls) {

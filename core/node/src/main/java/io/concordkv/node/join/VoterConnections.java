@@ -19,7 +19,11 @@ final class VoterConnections {
   private static final Duration RETRY = Duration.ofMillis(500);
 
   private final Node node;
+
+  /// The reason why the wait goes on, or empty once it has ended.
   private String problem = "the connections to the other voters are not checked yet";
+
+  /// The start of the wait.
   private long sinceNanos;
 
   VoterConnections(Node node) {

@@ -40,12 +40,26 @@ public final class ClusterCopies {
   private final TreeMap<String, JournalReader> readers = new TreeMap<>();
   private final TreeMap<Integer, ClusterCatalog.Keyspace> keyspaces = new TreeMap<>();
   private final TreeMap<Long, DestinationShard> shards = new TreeMap<>();
+
+  /// The copy that this cluster receives, or `NONE`.
   private DestinationState destination = DestinationState.NONE;
+
+  /// This cluster's role as a primary or a standby.
   private PairState pair = PairState.NONE;
+
+  /// The decision of the last restore, or `NONE`.
   private RestoreDecision decision = RestoreDecision.NONE;
+
+  /// The stored facts about the peer cluster.
   private PeerNotes peer = PeerNotes.NONE;
+
+  /// The number of conditional updates so far. Each names the version that it has read.
   private long version;
+
+  /// Whether any row about copies is stored.
   private boolean used;
+
+  /// Counts the changes that concern the shard map. It is not stored.
   private long shape;
 
   public void clear() {

@@ -27,11 +27,13 @@ public final class SavedUsers {
   /// [AuthUser#since] as of the base. Later users have none.
   private final TreeMap<String, Long> since = new TreeMap<>();
 
+  /// Whether authentication is on after the items so far.
   private boolean enabled;
 
   /// The run and the last position of the previous object.
   private String run = "";
 
+  /// The position of the last item.
   private long position;
 
   /// Whether the current base has no further users. They precede its other rows.

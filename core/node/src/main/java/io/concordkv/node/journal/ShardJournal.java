@@ -25,20 +25,46 @@ public final class ShardJournal {
   /// The factor by which a floor that is ahead of the clock rises more slowly than the clock.
   private static final int SLOWDOWN = 8;
 
+  /// The number of the last record.
   private long position;
+
+  /// The number of the last record that is no longer stored; at most `position`.
   private long trimmed;
+
+  /// The estimated size of the stored records.
   private long bytes;
+
+  /// Whether changes are recorded.
   private boolean recording;
+
+  /// The highest stamp of a command that has turned the recording on or off.
   private long recordingStamp;
+
+  /// Whether the shard serves clients or receives a copy.
   private ShardRole role = ShardRole.PRIMARY;
+
+  /// The stamp of the last change of the role.
   private long stamp;
+
+  /// The stamp of the job that may stage items.
   private long stagingStamp;
+
+  /// The number of staged items.
   private long staged;
+
+  /// The number of those that are applied; at most `staged`.
   private long replayed;
+
+  /// The memory that the base that is being loaded needs, or 0 if none is.
   private long loadingBytes;
+
+  /// The part of it that is loaded.
   private long loadedBytes;
 
+  /// Whether the journal's row is stored.
   private boolean used;
+
+  /// Whether the row has to be written with the next batch.
   private boolean changed;
 
   /// A number that the source of a copy at `value` cannot have reached.

@@ -13,7 +13,10 @@ final class ArchiveClock {
 
   static final Duration MAX_LEAD = PERIOD.multipliedBy(2);
 
+  /// The estimate. It is never behind the stored time, and at most [#MAX_LEAD] ahead.
   private long millis;
+
+  /// The monotonic time that `millis` belongs to.
   private long readNanos;
 
   ArchiveClock(long nowNanos) {

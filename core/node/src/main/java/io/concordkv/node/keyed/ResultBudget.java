@@ -9,6 +9,8 @@ public final class ResultBudget {
   private static final long KEPT_BYTES = 64 << 10;
 
   private final long limitBytes;
+
+  /// The memory of the results of all shards.
   private long usedBytes;
 
   /// The number of shards with results.

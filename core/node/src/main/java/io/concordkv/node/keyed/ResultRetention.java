@@ -43,8 +43,14 @@ public final class ResultRetention implements ShardComponent {
   private final ResultBudget budget;
   private final LongSupplier roomBytes;
   private final IndexAges ages = new IndexAges(WINDOW);
+
+  /// The memory that the budget knows of this shard.
   private long countedBytes;
+
+  /// The earliest time at which expired results are removed next.
   private long expiryNanos;
+
+  /// Whether a removal is running. At most one is.
   private boolean forgetting;
 
   /// @param roomBytes returns the memory by which the keyspace may still grow

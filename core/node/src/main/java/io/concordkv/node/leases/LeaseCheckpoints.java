@@ -64,11 +64,14 @@ final class LeaseCheckpoints implements ShardComponent {
   private final Clock clock;
   private final ShardStateMachine shard;
   private final Lessor lessor;
+
+  /// The last known leader and term.
   private KnownLeader leadership = KnownLeader.UNKNOWN;
 
   /// The term and the [Lessor#promotions] for which this leader has shortened the timers.
   private long trackedTerm;
 
+  /// The lessor's number of promotions when the tracking started. A new one restarts it.
   private long trackedPromotions;
 
   /// When this leader has shortened the timers.
@@ -89,6 +92,7 @@ final class LeaseCheckpoints implements ShardComponent {
   /// Whether an entry with removals, or with records, waits to be applied.
   private boolean removing;
 
+  /// Whether a record is in the log. At most one is.
   private boolean recording;
 
   /// The number of the last command.
@@ -97,11 +101,13 @@ final class LeaseCheckpoints implements ShardComponent {
   /// The leases that the current pass has not examined yet.
   private Iterator<StoredLease> pass = Collections.emptyIterator();
 
+  /// The start of the next pass over the leases.
   private long nextPassNanos;
 
   /// The stops and transfers that wait for the end of the current pass, until `departureNanos`.
   private final List<Runnable> departures = new ArrayList<>();
 
+  /// The time at which a leader stops recording before it transfers leadership.
   private long departureNanos;
 
   private record Renewal(long lease, Consumer<Boolean> removed) {}

@@ -38,14 +38,22 @@ public final class LeaseExpiry implements ShardComponent {
   private final MvccStore store;
   private final PendingWrites writes;
   private final SplitTable split;
+
+  /// Follows the leases whose home is another shard, or null outside sharded keyspaces.
   private @Nullable LeaseCopies copies;
+
   private final TreeMap<Long, Long> retryNanosByLease = new TreeMap<>();
 
   /// The unfinished revocations of the current batch.
   private int open;
 
+  /// The number of the last batch. A result of an earlier one is ignored.
   private long batch;
+
+  /// The start of that batch.
   private long batchNanos;
+
+  /// Whether the pause after a batch is running.
   private boolean pausing;
 
   /// Whether the shard has refused renewals since the last sweep that could revoke.

@@ -58,8 +58,12 @@ public final class LeaseQueries implements ShardComponent {
   /// comes first, and has the earliest deadline.
   private final LinkedHashMap<Long, Asked> asked = new LinkedHashMap<>();
 
+  /// The last known leader and term.
   private KnownLeader leadership = KnownLeader.UNKNOWN;
+
   private boolean closed;
+
+  /// The number of the last question.
   private long sequence;
 
   /// The state of a lease at a revision.

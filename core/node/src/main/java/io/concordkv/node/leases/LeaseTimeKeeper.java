@@ -25,11 +25,14 @@ final class LeaseTimeKeeper implements ShardComponent {
 
   private final ShardContext shard;
   private final BooleanSupplier renewalsNeedLog;
+
+  /// Whether a linearizable read is checking that the shard makes progress.
   private boolean probing;
 
   /// Whether no probe has succeeded since the one that started at `unconfirmedNanos`.
   private boolean unconfirmed;
 
+  /// The start of the first probe that has not succeeded.
   private long unconfirmedNanos;
 
   /// @param renewalsNeedLog whether a renewal waits for a log entry

@@ -34,13 +34,20 @@ final class DiskReserve extends GrowthLimit {
   private final Env env;
   private final long logBytes;
   private final LongSupplier unflushedBytes;
+
+  /// The size of the files that compactions may write again.
   private long rewritableBytes;
 
   /// The free space at the last sample, and the writes since its begin.
   private long sampledBytes;
 
+  /// The estimated bytes written since the last sample of the free space.
   private long writtenBytes;
+
+  /// The time of that sample.
   private long sampledNanos;
+
+  /// Whether a worker is taking a sample.
   private boolean sampling;
 
   /// Blocks.

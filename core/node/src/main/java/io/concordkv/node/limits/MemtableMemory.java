@@ -34,9 +34,17 @@ final class MemtableMemory {
   private final long limitBytes;
   private final Collection<ShardAccount> shards;
   private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
+
+  /// The size of the memtables that take writes.
   private long activeBytes;
+
+  /// The size of the memtables that wait for their flush.
   private long frozenBytes;
+
+  /// The value of `activeBytes` at which the next search for memtables to flush starts.
   private long nextSearchBytes;
+
+  /// Whether the task that resumes the waiting shards is posted.
   private boolean resumePosted;
 
   private record Waiting(ShardAccount shard, Runnable proceed) {}

@@ -53,6 +53,8 @@ public final class NodeLimits {
   private final TreeMap<Long, ShardAccount> shards = new TreeMap<>();
   private final TreeMap<Integer, KeyspaceSums> keyspaces = new TreeMap<>();
   private final TreeMap<String, Long> reportedNanos = new TreeMap<>();
+
+  /// Gets the keyspace and the text of each refusal for the log.
   private BiConsumer<Integer, String> observer = (_, _) -> {};
 
   /// Blocks.

@@ -38,13 +38,27 @@ final class ShardAccount implements ApplyPace.Account, MemberLimits {
   /// The end of the log at the start. Earlier entries had room when they were written.
   private final long replayedIndex;
 
+  /// The reported size of the memtable that takes writes.
   private long activeBytes;
+
+  /// The reported size of the memtables that wait for their flush.
   private long frozenBytes;
+
+  /// The reported memory of the shard's state.
   private long stateBytes;
+
+  /// The memory of the first and last keys of the tables.
   private long boundBytes;
+
+  /// The part of `stateBytes` that is such keys.
   private long countedBoundBytes;
+
+  /// The reported size of the files.
   private long fileBytes;
+
+  /// The part of it that compactions may write again.
   private long rewritableBytes;
+
   private boolean closed;
 
   ShardAccount(NodeLimits node, int keyspace, KeyspaceSums sums, NodeLimits.Parts parts) {

@@ -29,7 +29,11 @@ final class StateMemory extends GrowthLimit {
   private final MemoryCharge charge;
   private final long limitBytes;
   private final DynamicThreshold threshold;
+
+  /// The memory of the states of all replicas.
   private long dataBytes;
+
+  /// The number of replicas, each of which has a fixed cost, too.
   private long replicas;
 
   /// The part of the data that the bounds of tables take.

@@ -29,8 +29,14 @@ final class AutoCompaction {
   private final RevisionAgeKeeper ages;
   private final long periodNanos;
   private final long intervalNanos;
+
+  /// The time of the last check, in nanoseconds.
   private long checkedAt;
+
+  /// The time of the last successful compaction, in nanoseconds.
   private long compactedAt;
+
+  /// Whether a compaction is in the log.
   private boolean underWay;
 
   AutoCompaction(

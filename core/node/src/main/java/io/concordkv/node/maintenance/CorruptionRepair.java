@@ -30,7 +30,10 @@ public final class CorruptionRepair implements ShardComponent {
   private final StateScans scans;
   private final List<Runnable> whenStatePresent = new ArrayList<>();
   private final BooleanSupplier hasLostFiles;
+
+  /// The replica's number of reverts that is reported.
   private int reverts;
+
   private boolean stopped;
 
   /// @param checksLog whether this shard checks the log, which all shards of the node share

@@ -18,6 +18,8 @@ final class DamageAlarms {
 
   private final TreeMap<Part, String> active = new TreeMap<>();
   private final List<String> untold = new ArrayList<>();
+
+  /// Gets the lines for the log, or null until it is set.
   private @Nullable Consumer<String> observer;
 
   /// Reports to `told` all earlier and all later changes.

@@ -39,7 +39,10 @@ public final class EtcdSnapshots implements ShardComponent {
   private final BooleanSupplier witness;
   private final SnapshotAdmission admission;
   private final Supplier<List<Declaration>> declarations;
+
+  /// The number of open snapshots; at most [#MAX_OPEN].
   private int open;
+
   private boolean closed;
 
   EtcdSnapshots(

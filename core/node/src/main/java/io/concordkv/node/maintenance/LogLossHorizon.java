@@ -29,8 +29,13 @@ public final class LogLossHorizon implements NodeComponent {
   /// The end of the log when the replica was first seen as trusted; -1: not yet.
   private long trustedEnd = -1;
 
+  /// Whether the first new shard is known.
   private boolean found;
+
+  /// Whether the log keeps its segments, so that a restart finds the same damage.
   private boolean keepsEvidence;
+
+  /// The sweeps for which a witness has waited for the shard map.
   private int sweepsWithoutMap;
 
   /// @param replica that of the default shard, with its `state`

@@ -47,13 +47,27 @@ public final class MemberComparison implements ShardComponent {
   /// The revisions that other members asked for and that are not answered yet.
   private final TreeMap<Long, Long> asked = new TreeMap<>();
 
+  /// The last known leader and term.
   private KnownLeader leadership = KnownLeader.UNKNOWN;
+
+  /// Whether a worker is hashing. At most one is.
   private boolean hashing;
+
+  /// Whether the comparison at the start has begun or is not wanted.
   private boolean startChecked;
+
+  /// The start of the last periodic comparison, in nanoseconds.
   private long comparedAt;
+
+  /// The time of the last look for a new compaction, in nanoseconds.
   private long compactionSeenAt;
+
+  /// The last compared compact revision, or -1.
   private long comparedCompaction = -1;
+
+  /// The running comparison, or null.
   private @Nullable Comparison current;
+
   private boolean closed;
 
   private static final class Comparison {

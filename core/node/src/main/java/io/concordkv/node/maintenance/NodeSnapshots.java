@@ -51,7 +51,10 @@ public final class NodeSnapshots implements ShardComponent {
   private final SnapshotAdmission admission;
   private final Replica replica;
   private final BooleanSupplier witness;
+
+  /// Fails the request of the running snapshot, or null if none runs.
   private @Nullable Consumer<ConcordException> underWay;
+
   private boolean closed;
 
   /// @param parent the directory of the shard in the data directory: empty, or with a final slash

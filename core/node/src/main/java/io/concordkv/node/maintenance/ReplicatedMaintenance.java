@@ -38,13 +38,28 @@ public final class ReplicatedMaintenance implements ShardComponent {
   private final AutoCompaction compaction;
   private final SpaceReclaimer space;
   private BooleanSupplier storesAges = () -> false;
+
+  /// Whether a purge step is in the log, or the pause after it is running.
   private boolean purging;
+
+  /// Whether the command for a flush point is in the log.
   private boolean requestingFlushPoint;
+
+  /// Whether a flush point was wanted at the last sweep.
   private boolean waiting;
+
+  /// The time since which it is wanted, in nanoseconds.
   private long waitingSince;
+
+  /// Whether this member leads.
   private boolean leads;
+
+  /// The applied index at the last sweep.
   private long seenIndex;
+
+  /// The time since which that index has not changed, in nanoseconds.
   private long seenSince;
+
   private boolean closed;
 
   /// @param witness whether this node is a witness, which receives no commands

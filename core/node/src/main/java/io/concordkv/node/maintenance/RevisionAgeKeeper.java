@@ -23,12 +23,16 @@ final class RevisionAgeKeeper {
   private final RevisionTimeline timeline;
   private final long storeNanos;
 
+  /// The stored ages that the timeline already has.
   private RevisionAges merged = RevisionAges.NONE;
+
+  /// The time of the last command that stored ages, in nanoseconds.
   private long storedAt;
 
   /// The state to which the samples belong. A reloaded one may reuse revision numbers.
   private long era = -1;
 
+  /// The shadow's epoch that the timeline belongs to.
   private long shadowEpoch;
 
   RevisionAgeKeeper(Clock clock, ShardStateMachine shard, PendingWrites writes, Duration period) {

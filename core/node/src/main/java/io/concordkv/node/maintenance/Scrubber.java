@@ -30,8 +30,12 @@ final class Scrubber {
   /// Files of the state still to be read.
   private final ArrayDeque<Long> files = new ArrayDeque<>();
 
+  /// The running check of the log, or null.
   private @Nullable WalScrub log;
+
+  /// The running check of a file of the state, or null.
   private @Nullable Scrub file;
+
   private boolean closed;
 
   /// The result of one step on a worker. Without bytes or damage, the file is complete.

@@ -56,11 +56,21 @@ public final class SpaceReclaimer implements ShardComponent {
   /// The requests for the next run.
   private final List<Reply<Boolean>> waiting = new ArrayList<>();
 
+  /// The running reclamation, or null.
   private @Nullable Run run;
+
+  /// The time of the last check.
   private long checkedNanos;
+
+  /// The engine's written bytes at that check, which show whether it is busy.
   private long writtenBytes;
+
+  /// The number of checks that have waited for a purge.
   private int postponed;
+
+  /// Whether the node lacks disk space, which makes the next check early and thorough.
   private boolean urgent;
+
   private boolean gaveWay;
   private boolean closed;
 

@@ -18,6 +18,8 @@ public final class SweepRounds<T> {
   private final TreeMap<Long, T> busy = new TreeMap<>();
   private final List<TreeMap<Long, T>> idle =
       IntStream.range(0, PARTS).mapToObj(_ -> new TreeMap<Long, T>()).toList();
+
+  /// The part of the idle shards that was due last.
   private int round;
 
   public SweepRounds(Predicate<T> isIdle) {

@@ -39,6 +39,7 @@ public final class ClusterMembership {
   private final PendingWrites writes;
   private final Supplier<Header> header;
 
+  /// Returns the keyspaces that still need a member, for the error of its removal.
   private LongFunction<List<String>> stranded = _ -> List.of();
 
   /// The result of adding a member.

@@ -42,7 +42,11 @@ public final class ClusterUpgrade implements NodeComponent {
   private final ShardStateMachine shard;
   private final PendingWrites writes;
   private final BooleanSupplier leads;
+
+  /// Whether an automatic finalization is running.
   private boolean busy;
+
+  /// The earliest time of the next attempt.
   private long dueNanos;
 
   /// The last time at which this member did not lead.

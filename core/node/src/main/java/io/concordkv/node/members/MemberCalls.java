@@ -111,10 +111,20 @@ public final class MemberCalls implements NodeComponent {
   private final Map<CallId, SentCall> sent = new LinkedHashMap<>();
   private final Map<CallId, ServedCall> served = new LinkedHashMap<>();
   private final Map<Long, Peer> peers = new HashMap<>();
+
+  /// Gets `enabled` at each change.
   private Consumer<Boolean> observer = _ -> {};
+
+  /// Whether calls may travel in frames.
   private boolean enabled;
+
+  /// Serves the calls of other members, or null before the start and after a drain.
   private @Nullable Server server;
+
+  /// The task that waits for the end of the served calls, or null.
   private @Nullable Runnable drained;
+
+  /// The number of the last sent call, or 0 before the first one, which gets a random number.
   private long number;
 
   /// @param trusted whether a member may call this one

@@ -47,6 +47,9 @@ public final class MemberChanges implements ShardComponent {
 
   private final TreeMap<Long, Long> connectedSinceNanos = new TreeMap<>();
   private final DepartureFence fence;
+
+  /// Decides whether the keyspaces can do without a member. Only the default shard has such a
+  /// check.
   private DepartureCheck departures = DepartureCheck.NONE;
 
   public MemberChanges(

@@ -37,12 +37,16 @@ public final class MemberIntroductions implements NodeComponent {
   /// The members that have the present card of this one.
   private final TreeSet<Long> informed = new TreeSet<>();
 
+  /// Gets the cards of all other members at each change.
   private Consumer<SortedMap<Long, Bytes>> observer = _ -> {};
+
+  /// This member's card.
   private Bytes own = Bytes.EMPTY;
 
   /// The number of cards that this member has had; 0: it has none, and ignores those of others.
   private long version;
 
+  /// The time at which it was last sent.
   private long sentNanos;
 
   public MemberIntroductions(

@@ -17,7 +17,11 @@ public final class MemberPublication {
   private final ShardStateMachine shard;
   private final PendingWrites writes;
   private final Command.Publish publish;
+
+  /// Whether the entry has been proposed at least once.
   private boolean tried;
+
+  /// The time of the next attempt.
   private long retryNanos;
 
   public MemberPublication(

@@ -18,6 +18,8 @@ import io.concordkv.node.shard.ShardStateMachine;
 public final class RemovedMemberRelease {
   private final ShardStateMachine shard;
   private final PendingWrites writes;
+
+  /// Whether a release is in the log.
   private boolean underWay;
 
   public RemovedMemberRelease(ShardStateMachine shard, PendingWrites writes) {

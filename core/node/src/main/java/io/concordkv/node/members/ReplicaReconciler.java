@@ -68,16 +68,28 @@ public final class ReplicaReconciler {
   /// The nodes that this leader has told to delete their replica.
   private final TreeSet<Long> dismissed = new TreeSet<>();
 
+  /// The nodes that should have a replica.
   private List<Long> placement = List.of();
+
+  /// The datacenters of the nodes.
   private SiteLayout layout = SiteLayout.NONE;
 
   /// The witness that belongs to the placement; 0: none.
   private long witness;
 
+  /// Tells whether a node has left the cluster.
   private LongPredicate departed = _ -> false;
+
+  /// The last known leader and term.
   private KnownLeader leadership = KnownLeader.UNKNOWN;
+
+  /// Whether a change of members is in the log. At most one is.
   private boolean changing;
+
+  /// Whether the members equalled the placement at the last step.
   private boolean settled;
+
+  /// The time of the next step.
   private long nextNanos;
 
   /// The time of the last change of the placement or the leader.

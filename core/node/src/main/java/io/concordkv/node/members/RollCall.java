@@ -17,6 +17,7 @@ final class RollCall {
   /// The index of the entry; 0: no roll call runs.
   private long index;
 
+  /// The time at which the current empty entry was proposed.
   private long startNanos;
 
   RollCall(Replica replica) {

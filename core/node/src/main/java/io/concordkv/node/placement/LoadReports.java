@@ -28,6 +28,7 @@ public final class LoadReports {
 
   private final TreeMap<Long, ShardHistory> histories = new TreeMap<>();
 
+  /// The nodes that are witnesses.
   private List<Long> witnesses = List.of();
 
   private record Dated(long nanos, LoadReport report, SortedMap<Long, Replica> byShard) {}

@@ -49,9 +49,16 @@ public final class MemberDepartures {
   /// From which version of the shard map on no placement has a drained node.
   private final TreeMap<Long, Long> unplacedSince = new TreeMap<>();
 
+  /// The shard map at the last observation.
   private ShardMap map = ShardMap.EMPTY;
+
+  /// The members at that time.
   private Collection<Long> members = new TreeSet<>();
+
+  /// Tells whether a node is running.
   private LongPredicate alive = _ -> false;
+
+  /// The time at which this node became the leader.
   private long leadingSinceNanos;
 
   public MemberDepartures(LoadReports reports) {

@@ -65,7 +65,11 @@ final class NodeLoads {
 
   private final TreeMap<Long, Holder> holders = new TreeMap<>();
   private final double tolerance;
+
+  /// The mean size of a node's replicas.
   private double meanSize;
+
+  /// The mean rate of a node's requests.
   private double meanRate;
 
   /// @param tolerance the relative difference up to which two nodes count as equal in size

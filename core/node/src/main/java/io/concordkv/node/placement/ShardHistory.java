@@ -17,14 +17,23 @@ final class ShardHistory {
   private static final Duration REST = Duration.ofMinutes(10);
 
   private final TreeMap<Long, Long> arrivalNanos = new TreeMap<>();
+
+  /// The leader's report in the last sample.
   private Replica last;
+
+  /// The time of that sample.
   private long lastNanos;
+
+  /// The reads of all replicas since then.
   private long newReads;
 
   /// The weight of all samples. It approaches 1, and corrects the average of the first few.
   private double weight;
 
+  /// The moving average of the log entries.
   private double entriesPerSecond;
+
+  /// The moving average of the reads.
   private double readsPerSecond;
 
   ShardHistory(Replica leader, long nowNanos) {

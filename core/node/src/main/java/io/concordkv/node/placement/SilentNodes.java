@@ -20,6 +20,8 @@ public final class SilentNodes {
 
   private final TreeMap<Long, Long> connectedSinceNanos = new TreeMap<>();
   private final TreeMap<Long, Long> silentSinceNanos = new TreeMap<>();
+
+  /// The time of the last observation.
   private long nanos;
 
   /// Notes the present state of all nodes. Call this every second.

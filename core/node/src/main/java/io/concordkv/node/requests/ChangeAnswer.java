@@ -14,7 +14,11 @@ final class ChangeAnswer implements Reply<Result> {
   private final Reply<Result> reply;
   private final MemoryAccount account;
   private final long limitBytes;
+
+  /// The memory that is reserved for the response.
   private long reservedBytes;
+
+  /// The reservation beyond the first estimate, or null if none was needed.
   private @Nullable MemoryReservation growth;
 
   /// @param reply holds `reservedBytes`

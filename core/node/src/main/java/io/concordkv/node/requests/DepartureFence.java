@@ -16,7 +16,11 @@ import org.jspecify.annotations.Nullable;
 public final class DepartureFence {
   private final ShardStateMachine shard;
   private final Replica replica;
+
+  /// The position of the last proposed change of the shard map, or null.
   private @Nullable LogPosition lastMapChange;
+
+  /// The position of the last proposed departure, or null.
   private @Nullable LogPosition lastDeparture;
 
   public DepartureFence(ShardStateMachine shard, Replica replica) {

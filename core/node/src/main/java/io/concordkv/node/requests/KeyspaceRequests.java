@@ -26,6 +26,8 @@ public final class KeyspaceRequests {
   private final CompactionWaiters compactions;
   private final ResponseHeaders headers;
   private final KeyedSubmission keyed;
+
+  /// The number of reads so far, for the placement.
   private long readCount;
 
   public KeyspaceRequests(

@@ -17,6 +17,8 @@ public final class LeaderProposals {
   private final Replica replica;
   private final Function<Bytes, @Nullable ErrorCode> memberChanges;
   private final DepartureFence fence;
+
+  /// The term of the last accepted proposal.
   private long acceptedTerm;
 
   /// @param memberChanges proposes a command about members; returns the reason of a refusal, or

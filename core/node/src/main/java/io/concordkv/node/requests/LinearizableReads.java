@@ -39,7 +39,10 @@ public final class LinearizableReads implements ShardComponent {
   /// The start of the newest confirmed read; valid if `confirmed`.
   private long confirmedNanos;
 
+  /// Whether any read has been confirmed, so that the staleness of the state has a bound.
   private boolean confirmed;
+
+  /// Whether a read is renewing that bound in the background.
   private boolean refreshing;
 
   /// A read without an answer. The replica keeps it until its own quorum round ends, so a cancelled

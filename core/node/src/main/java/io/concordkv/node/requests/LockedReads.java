@@ -35,7 +35,11 @@ final class LockedReads {
   private final Env env;
   private final LinkedHashSet<Waiting> waiting = new LinkedHashSet<>();
   private final StoredTransactions transactions;
+
+  /// The number of the last waiting read.
   private long numbers;
+
+  /// The timer of the next tick, or null while no read waits.
   private @Nullable Timer timer;
 
   /// A waiting read; compared by identity.

@@ -70,8 +70,14 @@ public final class PendingWrites implements ShardComponent {
 
   private final ShardStateMachine shard;
   private final Supplier<@Nullable ConcordException> memberRefusal;
+
+  /// The last known leader and term.
   private KnownLeader leadership = KnownLeader.UNKNOWN;
+
+  /// The last time at which a leader was lost, which selects the error of a timeout.
   private long leaderLostNanos;
+
+  /// The sequence number of the last command.
   private long sequence;
 
   /// Total size of the waiting commands. A leader limits its uncommitted entries to the same size,

@@ -29,8 +29,14 @@ public final class TransactionSteps {
   private final LeaderProposals proposals;
   private final ShardJournal journal;
   private final LinkedHashMap<Long, Consumer<StepResult>> waiting = new LinkedHashMap<>();
+
+  /// The last known leader and term.
   private KnownLeader leadership = KnownLeader.UNKNOWN;
+
+  /// The sequence number of the last step.
   private long sequence;
+
+  /// Whether steps that store pending writes are refused.
   private boolean rejectsIntents;
 
   /// The sequence number of the last step that stores pending writes.

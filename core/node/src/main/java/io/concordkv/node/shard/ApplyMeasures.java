@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
 /// Reports applied changes for the metrics. No state depends on the times that it reads.
 final class ApplyMeasures {
   private final Env env;
+
+  /// The start of the current batch.
   private long batchNanos;
 
   /// The time of the last compaction; the start of the shard if it began earlier.

@@ -43,7 +43,10 @@ public final class ApplyPace {
   private final Scheduler loop;
   private final LsmEngine engine;
   private final Runnable proceed;
+
+  /// The node's limits. There are none until the node has added the shard.
   private Account account = new NoAccount();
+
   private boolean closed;
 
   /// @param proceed ends a delay

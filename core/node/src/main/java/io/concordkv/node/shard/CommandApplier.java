@@ -84,7 +84,11 @@ final class CommandApplier {
   private final PurgeHandler purgeHandler;
   private final CopyHandler copyHandler;
   private final ShadowHandler shadowHandler;
+
+  /// The position and the configuration after the last applied entry.
   private SnapshotMark applied;
+
+  /// The flush points that the engine has not made durable yet.
   private FlushPoints flushPoints;
 
   /// The index of the last entry for which a flush point was requested.
@@ -92,11 +96,22 @@ final class CommandApplier {
 
   // The entries being applied, and the index of the next one to start.
   private List<Entry> entries = List.of();
+
+  /// Runs when all current entries are applied.
   private Runnable whenApplied = () -> {};
+
+  /// The index of the next one among the current entries.
   private int place;
+
+  /// Whether there are current entries.
   private boolean applying;
+
+  /// Whether a batch waits for a worker or for memory.
   private boolean busy;
+
+  /// Whether the loop over the batches is running, so that an immediate result does not recurse.
   private boolean goingOn;
+
   private boolean closed;
 
   /// @param applied the position of `target`, which is durable

@@ -33,8 +33,13 @@ public final class CompactionHashes {
   /// The hashes in progress by revision, with the tasks that wait for them.
   private final TreeMap<Long, Running> running = new TreeMap<>();
 
+  /// The limit of concurrent hashes, which several shards may share.
   private HashingLimit limit = new HashingLimit();
+
+  /// The last revision whose hash was started.
   private long compactRevision;
+
+  /// The store's era that the hashes belong to.
   private long era;
 
   private boolean closed;

@@ -12,7 +12,11 @@ public final class FlushSchedule {
 
   private final long maxEntries;
   private final long maxBytes;
+
+  /// The entries since the last flush point.
   private long entries;
+
+  /// The bytes written since then.
   private long bytes;
 
   public FlushSchedule(long maxEntries, long maxBytes) {

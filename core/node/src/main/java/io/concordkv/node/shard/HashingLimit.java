@@ -13,6 +13,7 @@ public final class HashingLimit {
 
   private static final long MAX_STEP_BYTES = 4 << 20;
 
+  /// The cost of the running hashes; at most [#MAX_BYTES].
   private long bytes;
 
   /// Counts the hash of a store, if there is room for it.

@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
 /// Damaged pairs count as missing: their chunk is transferred like any chunk that differs.
 final class LocalPairs implements AutoCloseable {
   private final View view;
+
+  /// The position in the local state, or null before the start and after the close.
   private @Nullable Cursor cursor;
 
   /// The last key that was passed.

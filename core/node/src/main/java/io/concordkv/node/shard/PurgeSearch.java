@@ -20,11 +20,22 @@ public final class PurgeSearch {
   private final Env env;
   private final MvccStore store;
   private final CompactionHashes hashes;
+
+  /// The step of the last search, or null.
   private @Nullable PurgeStep step;
+
+  /// The store's era at that search.
   private long era;
+
+  /// Whether a worker is searching.
   private boolean searching;
+
+  /// The rows of `step`, or null until they are found.
   private @Nullable PurgeRows found;
+
+  /// The task that waits for the running search, or null.
   private @Nullable Runnable whenFound;
+
   private boolean closed;
 
   PurgeSearch(Env env, MvccStore store, LongSupplier fileBytes) {

@@ -71,8 +71,13 @@ final class StateSource implements SnapshotSource {
   /// The time of the first [#isReady()]. A stream may wait for other streams before that.
   private @Nullable Long since;
 
+  /// The state to send, or null until it is ready.
   private @Nullable Frozen frozen;
+
+  /// Its position, or null until then.
   private @Nullable SnapshotMark mark;
+
+  /// Whether the first part has been returned.
   private boolean begun;
 
   /// The unsent part of the description of files.

@@ -33,11 +33,17 @@ final class HalfCopier {
   private final Predicate<Bytes> wanted;
   private final Runnable progress;
   private final Consumer<String> impossible;
+
+  /// Whether a piece is being read or sent.
   private boolean busy;
+
+  /// Whether the last piece has reached the parent's latest revision.
   private boolean caughtUp;
 
   // The missing revisions at the last check, and its time.
   private long lag = Long.MAX_VALUE;
+
+  /// The time of the last check that the copy gains on the writes.
   private long checkedNanos;
 
   /// @param progress runs after each applied piece

@@ -77,7 +77,10 @@ final class LeaseMessenger {
   private final Supplier<ShardMap> map;
   private final Handler handler;
   private final LinkedHashMap<Long, Open> open = new LinkedHashMap<>();
+
+  /// The number of the last request. It starts at a random value, so that no late response matches.
   private long numbers;
+
   private boolean closed;
 
   LeaseMessenger(

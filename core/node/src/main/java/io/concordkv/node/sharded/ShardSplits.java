@@ -59,6 +59,7 @@ public final class ShardSplits implements NodeComponent {
   /// The parents that may have to be reopened, with whether that is under way.
   private final TreeMap<Long, Boolean> parents = new TreeMap<>();
 
+  /// Gets a line for the log at each event of a split.
   private Consumer<String> observer = _ -> {};
 
   /// @param splitBytes the size above which a shard that this node leads is split; 0: none

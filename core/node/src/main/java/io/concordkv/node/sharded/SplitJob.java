@@ -48,8 +48,14 @@ final class SplitJob {
   private final ShardDescriptor lower;
   private final List<HalfCopier> copiers;
   private final long startNanos;
+
+  /// The time of the last progress.
   private long progressNanos;
+
+  /// Whether a step is running. At most one is.
   private boolean busy;
+
+  /// Whether the job has ended.
   private boolean ended;
 
   /// The reason to give up; null: none.

@@ -28,8 +28,14 @@ final class CloneCheck {
 
   private final ClusterJournals journals;
   private final PeerWatch watch;
+
+  /// The last definite verdict.
   private boolean clone;
+
+  /// Whether a check or the pause after it is running.
   private boolean pending;
+
+  /// The peer's incarnation that was last noted, or 0.
   private long peerIncarnation;
 
   CloneCheck(ClusterJournals journals, PeerWatch watch) {

@@ -45,11 +45,22 @@ public final class ClusterPair implements Standby, NodeComponent {
   private final PairDiagnosis diagnosis;
   private final List<Consumer<String>> waitingObservers = new ArrayList<>();
   private final List<BiConsumer<PairRole, Long>> observers = new ArrayList<>();
+
+  /// The state that the observers have last got.
   private PairState told;
+
+  /// The last reported reason why the cluster waits, or empty.
   private String toldWaiting = "";
+
+  /// The task that waits until the peers have been asked, or null.
   private @Nullable Runnable whenAsked;
+
+  /// The leader's last status, or null if the local one applies.
   private @Nullable StandbyStatus ofLeader;
+
+  /// Whether a request for that status, or the pause after it, is running.
   private boolean sampling;
+
   private boolean closed;
 
   /// Called on the loop.

@@ -27,9 +27,17 @@ final class ContinuedSource implements JournalSource {
   private final JournalSource source;
   private final RecordFingerprints copied;
   private final TreeSet<Long> diverged = new TreeSet<>();
+
+  /// Whether the primary's last catalog lacks changes that were copied.
   private boolean olderCatalog;
+
+  /// The highest version of a catalog so far.
   private long catalogVersion;
+
+  /// Whether all shards have to be compared before the copy continues.
   private boolean doubted = true;
+
+  /// Whether a mismatch has ever stopped the copy.
   private boolean hasRefused;
 
   ContinuedSource(CopyContext context, JournalSource source, RecordFingerprints copied) {

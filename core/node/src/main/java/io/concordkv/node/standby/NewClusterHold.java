@@ -30,12 +30,17 @@ final class NewClusterHold {
   private final CopyContext context;
   private final PeerWatch watch;
   private final Runnable changed;
+
+  /// One inquiry for each configured peer cluster.
   private List<Inquiry> inquiries = List.of();
 
   /// The cluster that a new one follows by itself, or empty if there is none.
   private String standbyOf = "";
 
+  /// Whether the peers are known.
   private boolean connected;
+
+  /// Whether the result is being stored.
   private boolean storing;
 
   /// The questions to one cluster, with the last answer and the last failure.

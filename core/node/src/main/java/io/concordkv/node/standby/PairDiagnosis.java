@@ -29,9 +29,17 @@ final class PairDiagnosis {
   private final PairDriver driver;
   private final CloneCheck clones;
   private final Clock clock;
+
+  /// The standby's last status, or null.
   private @Nullable StandbyStatus standby;
+
+  /// The time at which it was requested.
   private long standbyNanos;
+
+  /// The time until which a change of roles explains a silent peer.
   private long settledNanos;
+
+  /// Whether a request or the pause after it is running.
   private boolean pending;
 
   PairDiagnosis(ClusterJournals journals, PeerWatch watch, PairDriver driver, CloneCheck clones) {

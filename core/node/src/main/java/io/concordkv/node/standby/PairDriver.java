@@ -51,11 +51,22 @@ final class PairDriver {
   private final ClusterCopies copies;
   private final PeerWatch watch;
   private final CloneCheck clones;
+
+  /// The standby's copy job, or null while this cluster follows no primary.
   private @Nullable StandbyCopy copy;
+
+  /// The stored state at the last sweep.
   private PairState seen = PairState.NONE;
+
+  /// The time since which the cluster is in that state.
   private long sinceNanos;
+
   private long sealedMapVersion = -1;
+
+  /// The reason why the last step could not proceed, or empty.
   private String problem = "";
+
+  /// The running step, or null.
   private @Nullable Step running;
 
   PairDriver(ClusterJournals journals, PeerWatch watch, CloneCheck clones) {

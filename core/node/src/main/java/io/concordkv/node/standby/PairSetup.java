@@ -38,7 +38,11 @@ final class PairSetup {
   private final PeerWatch watch;
   private final NewClusterHold hold;
   private final PairCommands commands;
+
+  /// The reason why a new cluster cannot follow its peer yet, or empty.
   private String problem = "";
+
+  /// Whether an attempt or the pause after it is running.
   private boolean busy;
 
   PairSetup(ClusterJournals journals, PeerWatch watch, NewClusterHold hold, PairCommands commands) {

@@ -29,16 +29,29 @@ final class PeerWatch {
   private final ClusterCopies copies;
   private final Clock clock;
   private final Runnable changed;
+
+  /// The links to the configured clusters, by their names.
   private SortedMap<String, ClusterLink> peers = new TreeMap<>();
+
+  /// The peer's last response, or null.
   private @Nullable Sighting last;
+
+  /// The last response that has renewed the right to serve, or null.
   private @Nullable Sighting renewal;
+
+  /// The error of the last question, or empty after a response.
   private String failure = "";
+
+  /// Whether this cluster had no role at the last sweep.
   private boolean alone;
 
   /// The results of earlier questions are outdated.
   private long validNanos;
 
+  /// The time of the last question.
   private long askedNanos;
+
+  /// The number of questions without a result; at most [#MAX_OPEN].
   private int open;
 
   private record Sighting(long askedNanos, PeerFacts facts) {}

@@ -33,6 +33,7 @@ final class RecordFingerprints implements JournalDestination {
   /// The shards whose last record exceeds [#MAX_OVERLAP_BYTES].
   private final TreeSet<Long> large = new TreeSet<>();
 
+  /// The number of fingerprints in all shards.
   private int count;
 
   RecordFingerprints(Env env, JournalDestination destination) {

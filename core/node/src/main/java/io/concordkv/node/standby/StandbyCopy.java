@@ -37,11 +37,23 @@ final class StandbyCopy implements CopyJob.Listener {
   private final ContinuedSource source;
   private final CopyJob job;
   private final ArrayDeque<Goal> goals = new ArrayDeque<>();
+
+  /// The primary's positions in its last response.
   private ShardPositions reported = ShardPositions.NONE;
+
+  /// The newest of the primary's reported states that the copy has, or null.
   private @Nullable Goal reached;
+
+  /// The last error of the copy, or empty once it has caught up.
   private String problem = "";
+
+  /// The ids whose content the copy has to reach, or `NONE`.
   private HistoryIds awaited = HistoryIds.NONE;
+
+  /// The time since which they are awaited.
   private long awaitedNanos;
+
+  /// The primary's last incarnation, or 0.
   private long primaryIncarnation;
 
   /// A cut that has all that the primary reported at a time.

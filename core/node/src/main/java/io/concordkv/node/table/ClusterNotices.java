@@ -22,6 +22,7 @@ public final class ClusterNotices implements ReplicatedTable<Command.Notice> {
       new TreeSet<>(
           Comparator.comparingInt(Alarm::type).thenComparing(Alarm::member, Long::compareUnsigned));
 
+  /// The announced version, or empty.
   private String downgradeTarget = "";
 
   ClusterNotices() {}

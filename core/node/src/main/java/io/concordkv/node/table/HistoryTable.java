@@ -25,7 +25,11 @@ public final class HistoryTable implements ReplicatedTable<HistoryChange> {
 
   private final ClusterCopies copies;
   private final List<Consumer<HistoryIds>> observers = new ArrayList<>(0);
+
+  /// The stored ids, or `NONE`.
   private HistoryIds ids = HistoryIds.NONE;
+
+  /// The id of the backup from which the cluster was restored, or empty.
   private String origin = "";
 
   HistoryTable(ClusterCopies copies) {

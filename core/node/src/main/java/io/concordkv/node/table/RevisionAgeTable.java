@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 final class RevisionAgeTable implements ReplicatedTable<RevisionAges> {
   private static final Bytes KEY = ShardKeys.named("ages").finish();
 
+  /// The stored ages, or `NONE`.
   private RevisionAges current = RevisionAges.NONE;
 
   RevisionAges current() {

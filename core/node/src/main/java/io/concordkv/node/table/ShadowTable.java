@@ -32,14 +32,31 @@ public final class ShadowTable implements ReplicatedTable<ShadowCommand> {
   /// The start of the report after a rollback: the phase `SWITCHED`, and `reversed`.
   private static final Bytes REPORT_OF_RETURN = Bytes.wrap(new byte[] {8, 5, 16, 1});
 
+  /// The access that clients have.
   private ShadowMode mode = ShadowMode.OPEN;
+
+  /// Whether the keyspace takes its users from etcd.
   private boolean copiesUsers;
+
+  /// The number of the replicator's epoch, or 0 if no replicator owns the shadow.
   private long owner;
+
+  /// The log index of the last update, or 0 if the keyspace has no shadow.
   private long version;
+
+  /// The time of that update, by its sender's clock.
   private long updatedMillis;
+
+  /// The log index of the last command that has replaced the keys or the users.
   private long epoch;
+
+  /// The sub-revision of the next loaded version, or `NO_BASE` while no base is being loaded.
   private int nextSub = NO_BASE;
+
+  /// The revision at which a replayed change has differed from etcd's, or 0.
   private long differsAt;
+
+  /// The replicator's encoded report, which the node does not read.
   private Bytes report = Bytes.EMPTY;
 
   ShadowTable() {}

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class ShardGrowthTable implements ReplicatedTable<EnableShardGrowth> {
   private static final Bytes KEY = ShardKeys.named("features").finish();
 
+  /// Whether the row is stored.
   private boolean enabled;
 
   @Override

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The stored shard map, according to the log. Only shard 1 has rows.
 public final class ShardMapTable implements ReplicatedTable<Command.UpdateShardMap> {
+  /// The stored map.
   private ShardMap current = ShardMap.EMPTY;
 
   /// Each applied batch stores it, and its computation reads the whole map.

@@ -30,12 +30,26 @@ public final class SplitTable implements ReplicatedTable<SplitCommand>, ApplyObs
   private final ClusterNotices notices;
   private final LeaseTimes leaseTimes;
   private final List<Runnable> observers = new ArrayList<>();
+
+  /// The rest of the shard's state, or null until it is open.
   private @Nullable Parts parts;
+
+  /// The id of the lower half in this shard's last split.
   private long lowerHalf;
+
+  /// This shard's phase as a parent.
   private Phase phase = Phase.CANCELLED;
+
+  /// The revision at which that split began.
   private long baseRevision;
+
+  /// The number of pieces that this shard has got as a half.
   private long pieces;
+
+  /// The position of the next piece in the parent.
   private PartialCopy.Position position = PartialCopy.Position.START;
+
+  /// Whether this half has all rows of its parent.
   private boolean filled;
 
   /// Stands for a missing row.

@@ -14,7 +14,10 @@ final class BlockedKeys {
   /// Time between two searches that find nothing.
   private static final long SEARCH_NANOS = 1_000_000_000;
 
+  /// Gets the lines for the log.
   private Consumer<String> observer = _ -> {};
+
+  /// The time of the next search.
   private long nextNanos;
 
   BlockedKeys(long nowNanos) {

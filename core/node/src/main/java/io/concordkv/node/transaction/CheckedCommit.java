@@ -47,6 +47,8 @@ public final class CheckedCommit {
   private final CommitRequest request;
   private final Reply<CommitOutcome> reply;
   private final long startNanos;
+
+  /// The number of checks so far; at most [#MAX_CHECKS].
   private int checks;
 
   /// The services of the node that has received the commit.

@@ -44,10 +44,20 @@ final class CommitAdmission {
   private final Map<Priority, Queue> queues = new EnumMap<>(Priority.class);
   private final ConcurrencyLimit places = new ConcurrencyLimit();
   private final DeadlineLimit deadlines = new DeadlineLimit();
+
+  /// The number of commits in progress.
   private int executing;
+
+  /// The number of waiting commits, over all queues.
   private int waiting;
+
+  /// Whether waiting commits are being started, so that an immediate end does not recurse.
   private boolean admitting;
+
+  /// The time of the last search for expired commits.
   private long sweptNanos;
+
+  /// The queue of the last commit, or null.
   private @Nullable Queue lastQueue;
 
   /// The last time at which a commit had another priority than the one before it.

@@ -38,7 +38,10 @@ final class CommitGateway {
   private final Coordinators coordinators;
   private final ShardRouters routers = new ShardRouters();
   private final LinkedHashMap<Long, Pending> pending = new LinkedHashMap<>();
+
+  /// The number of the last attempt. It starts at a random value, so that no late response matches.
   private long number;
+
   private boolean closed;
 
   /// Sends attempts to the leaders of shards.

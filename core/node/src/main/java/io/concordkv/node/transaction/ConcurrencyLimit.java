@@ -23,11 +23,22 @@ final class ConcurrencyLimit {
   /// The part of a change that the rate must follow.
   private static final double RESPONSE = 0.5;
 
+  /// The limit.
   private int current = FIRST;
+
+  /// The limit during the previous measurement.
   private int previous = FIRST;
+
+  /// The commits per second in that measurement, or 0 if there is none.
   private double previousRate;
+
+  /// Whether a measurement is running, which needs waiting commits.
   private boolean measuring;
+
+  /// The start of that measurement.
   private long sinceNanos;
+
+  /// The commits that have ended since then.
   private int commits;
 
   int current() {

@@ -13,12 +13,25 @@ final class DeadlineLimit {
   static final int FEWEST = 2;
   private static final long PERIOD_NANOS = 1_000_000_000;
 
+  /// The upper bound for the number of commits.
   private int limit = ConcurrencyLimit.MOST;
+
+  /// The number of commits at a time that the node has shown to handle in time, or 0.
   private int proven;
+
+  /// The highest number of commits in progress in this period.
   private int peak;
+
+  /// The start of the period.
   private long sinceNanos;
+
+  /// The commits that have ended in the period.
   private int commits;
+
+  /// Those of them that took more than a quarter of their time limit.
   private int slow;
+
+  /// Those that took less than a tenth.
   private int fast;
 
   /// Returns `places`, or fewer.

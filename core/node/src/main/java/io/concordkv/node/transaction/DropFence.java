@@ -24,6 +24,8 @@ final class DropFence {
   private final LocalShard shard;
   private final long term;
   private final Supplier<ShardMap> map;
+
+  /// Whether the entry that raises the fence is in the log.
   private boolean proposing;
 
   DropFence(LocalShard shard, long term, Supplier<ShardMap> map) {

@@ -41,7 +41,11 @@ public final class ExpiringCommit {
   private final Reply<CommitOutcome> reply;
   private final long startNanos;
   private final SequencedMap<AddedKey, GrantedLease> leases = new LinkedHashMap<>();
+
+  /// The number of reads of the counters so far; at most [#MAX_READS].
   private int reads;
+
+  /// Whether the commit has been sent, so that it may have taken effect.
   private boolean sent;
 
   /// The services of the node that has received the commit.

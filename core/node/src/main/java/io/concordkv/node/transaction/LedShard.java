@@ -68,7 +68,10 @@ final class LedShard {
   /// Whether a timer will propose the postponed outcomes.
   private boolean postponed;
 
+  /// Whether outputs are being performed, so that a new one does not recurse.
   private boolean performing;
+
+  /// Whether the term has ended here.
   private boolean ended;
 
   /// Sends a message to the leader of another shard.

@@ -44,7 +44,10 @@ final class LockGateway {
   private final ShardRouters routers = new ShardRouters();
   private final TreeMap<TransactionRank, Open> transactions = new TreeMap<>();
   private final LinkedHashMap<Long, Pending> pending = new LinkedHashMap<>();
+
+  /// The number of the last request. It starts at a random value, so that no late response matches.
   private long number;
+
   private boolean closed;
 
   /// Sends messages to the leaders of shards.

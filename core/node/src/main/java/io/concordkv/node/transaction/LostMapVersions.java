@@ -19,6 +19,8 @@ import java.util.function.Supplier;
 public final class LostMapVersions {
   private final Supplier<ShardMap> local;
   private final BiConsumer<Function<ShardMap, ShardMapUpdate>, Reply<ShardMap>> change;
+
+  /// Whether a change of the shard map is running.
   private boolean raising;
 
   /// @param local returns the latest known shard map

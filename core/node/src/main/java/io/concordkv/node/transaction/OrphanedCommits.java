@@ -29,7 +29,11 @@ final class OrphanedCommits {
   private final ShardPolls polls;
   private final RecordCopies copies;
   private final BiConsumer<TransactionId, Boolean> resolve;
+
+  /// The running round of questions, or null.
   private @Nullable Round round;
+
+  /// The time of the next look.
   private long nextNanos;
 
   /// A poll of `shards` about `orphans`.

@@ -39,6 +39,7 @@ final class RecordCopies {
   /// The copies at the begin of the last round.
   private List<TransactionId> seen = List.of();
 
+  /// The start of the last round over the copies.
   private long roundNanos;
 
   /// @param query asks the coordinator whether it has the record

@@ -25,6 +25,8 @@ final class ShardPolls {
   private final int maxAsked;
   private final BiConsumer<Long, Inquiry> send;
   private final TreeMap<Long, Poll> open = new TreeMap<>();
+
+  /// The number of the last poll.
   private long numbers;
 
   /// A question for the leader of a shard. It answers when its log has a fence ([DropFence]).

@@ -9,6 +9,8 @@ import java.util.TreeMap;
 /// needed first.
 final class ShardRouters {
   private final TreeMap<Integer, ShardRouter> routers = new TreeMap<>();
+
+  /// The shard map that the routers belong to.
   private ShardMap map = ShardMap.EMPTY;
 
   /// @param latest the map that has the keyspace

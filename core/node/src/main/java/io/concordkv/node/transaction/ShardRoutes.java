@@ -41,6 +41,7 @@ final class ShardRoutes
   /// The last known leaders of shards without a replica here.
   private final ShardNotes<Long> learned;
 
+  /// The index of the last node that was guessed as a leader.
   private int nextNode;
 
   /// @param receiver gets the messages to this node, with their shards

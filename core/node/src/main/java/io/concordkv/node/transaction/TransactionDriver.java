@@ -75,7 +75,9 @@ public final class TransactionDriver implements Transactions, NodeComponent {
   /// The shards that this node leads and that have transactions.
   private final TreeMap<Long, LedShard> led = new TreeMap<>();
 
+  /// The timer of the next tick, or null while no transaction is open.
   private @Nullable Timer timer;
+
   private boolean closed;
 
   /// @param self the id of this node
