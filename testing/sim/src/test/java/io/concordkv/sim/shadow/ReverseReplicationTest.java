@@ -22,7 +22,7 @@ final class ReverseReplicationTest {
     migration.reverse();
 
     assertThat(migration.switchOver(Duration.ofSeconds(30)))
-        .startsWith("UNCHANGED")
+        .startsWith("REFUSED: nothing was changed")
         .contains("concord shadow rollback");
     assertThat(world.isOpen()).isTrue();
   }
